@@ -13,7 +13,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze), and the level after it begins.
-const FeatureLevel = 3
+const FeatureLevel = 4
 
 //go:embed levels/1.txt
 var level1 string
@@ -21,10 +21,13 @@ var level1 string
 //go:embed levels/2.txt
 var level2 string
 
+//go:embed levels/3.txt
+var level3 string
+
 // released has the names of all that a command could hold, by level from 1, without the newest level.
 var released = sync.OnceValue(func() []map[string]bool {
 	var levels []map[string]bool
-	for _, list := range []string{level1, level2} {
+	for _, list := range []string{level1, level2, level3} {
 		known := make(map[string]bool)
 		for _, name := range strings.Fields(list) {
 			known[name] = true
