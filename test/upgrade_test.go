@@ -50,7 +50,7 @@ func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
 }
 
 // released is the commit of the version that was released last.
-const released = "9997d19"
+const released = "bc01443"
 
 // releasedVersion builds it from the history of this clone.
 func releasedVersion(t *testing.T) (binary string) {

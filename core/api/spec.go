@@ -52,6 +52,9 @@ func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSp
 		return nil, err
 	}
 	if !result.(core.SpecReplaced).Unchanged {
+		if _, err := wire.EncodeCommandFor(command, view.Level()); err != nil { // so that a dry run reports it too
+			return nil, err
+		}
 		if err := s.preparePlugins(ctx, view, &spec); err != nil {
 			return nil, err
 		}

@@ -66,6 +66,12 @@ func (s snapshots) UnpackSnapshot(r io.Reader) (api.UnpackedSnapshot, error) {
 	if err != nil {
 		return api.UnpackedSnapshot{}, badSnapshot(err)
 	}
+	// The state enters the log as opaque bytes, so the check of commands does not see its fields and keys.
+	if level := s.store.View().Level(); snapshot.Header.Level > level {
+		return api.UnpackedSnapshot{}, core.Errorf(core.Conflict,
+			"the snapshot needs feature level %d and this cluster is at level %d: upgrade all controllers first; nothing was restored",
+			snapshot.Header.Level, level)
+	}
 	var packed bytes.Buffer
 	w, err := flate.NewWriter(&packed, flate.BestSpeed)
 	if err == nil {

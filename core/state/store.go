@@ -26,7 +26,8 @@ func New() *Store {
 	s := &Store{level: wire.FeatureLevel}
 	tables, rules := newTables(), newRules()
 	s.current.Store(&View{
-		db: newDB(), tables: tables, changed: make(chan struct{}), head: head{nextJob: 1, rules: rules, usage: countUsage(tables.jobs, rules)},
+		level: s.level,
+		db:    newDB(), tables: tables, changed: make(chan struct{}), head: head{nextJob: 1, rules: rules, usage: countUsage(tables.jobs, rules)},
 	})
 	return s
 }
@@ -92,6 +93,7 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 
 // publish makes next the newest state and wakes those who waited on the one before.
 func (s *Store) publish(next *View) {
+	next.level = s.level
 	close(s.current.Swap(next).changed)
 }
 

@@ -17,7 +17,11 @@ type View struct {
 	db      *memdb.MemDB // no longer written to
 	tables  tables       // likewise
 	changed chan struct{}
+	level   uint32 // set when the store publishes the view
 }
+
+// Level returns the cluster's feature level as of the view's index; 0 for a view without a store.
+func (v *View) Level() uint32 { return v.level }
 
 // Index returns the Raft index of the last entry in the view, 0 before the first.
 func (v *View) Index() uint64 { return v.index }
@@ -74,6 +78,7 @@ func (v *View) Members() []core.Member {
 // Try returns what applying a command next would give, and changes nothing.
 func (v *View) Try(command core.Command) core.Result {
 	e := newEntry(v, v.index+1, v.at, &hasher{})
+	e.level = v.level
 	defer e.txn.Abort()
 	if result := e.apply(command); e.broken == nil {
 		return result
@@ -85,6 +90,7 @@ func (v *View) Try(command core.Command) core.Result {
 // be refused, and changes nothing.
 func (v *View) TrySubmit(job core.Submission, at time.Time) (*core.Job, error) {
 	e := newEntry(v, v.index+1, at, &hasher{})
+	e.level = v.level
 	submitted, err := e.submitJobs(core.SubmitJobs{RequestKey: "try", Jobs: []core.Submission{job}})
 	if err != nil {
 		e.txn.Abort()

@@ -2,6 +2,7 @@ package wire
 
 import (
 	_ "embed" // the lists of what was released
+	"fmt"
 	"strings"
 	"sync"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
-// release that adds anything to commands freezes the list of what they can hold as
+// release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze), and the level after it begins.
 const FeatureLevel = 4
 
@@ -24,17 +25,9 @@ var level2 string
 //go:embed levels/3.txt
 var level3 string
 
-// released has the names of all that a command could hold, by level from 1, without the newest level.
-var released = sync.OnceValue(func() []map[string]bool {
-	var levels []map[string]bool
-	for _, list := range []string{level1, level2, level3} {
-		known := make(map[string]bool)
-		for _, name := range strings.Fields(list) {
-			known[name] = true
-		}
-		levels = append(levels, known)
-	}
-	return levels
+// released has the schema of each level from 1, without the newest level.
+var released = sync.OnceValue(func() []*schema {
+	return []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3)}
 })
 
 // dispensable fields only add to what a command does. A cluster with controllers that do not know
@@ -62,33 +55,43 @@ func EncodeCommandFor(command core.Command, level uint32) ([]byte, error) {
 }
 
 // reduce clears what is dispensable and not known, and refuses what is not dispensable.
-func reduce(m protoreflect.Message, known map[string]bool) (err error) {
+func reduce(m protoreflect.Message, known *schema) (err error) {
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
-		case known[string(field.FullName())]:
+		case known.names[string(field.FullName())]:
 			err = reduceValue(field, value, known)
 		case dispensable[field.FullName()]:
 			m.Clear(field)
 		default:
-			err = notKnown(field)
+			err = notKnown(string(field.FullName()))
 		}
 		return err == nil
 	})
 	return err
 }
 
-func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, known map[string]bool) (err error) {
+func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, known *schema) (err error) {
+	name := string(field.FullName())
 	one := func(value protoreflect.Value) error {
 		if enum := field.Enum(); enum != nil {
-			if number := enum.Values().ByNumber(value.Enum()); number != nil && !known[string(number.FullName())] {
-				return notKnown(number)
+			if number := enum.Values().ByNumber(value.Enum()); number != nil && !known.names[string(number.FullName())] {
+				return notKnown(string(number.FullName()))
 			}
 			return nil
 		}
-		return reduce(value.Message(), known)
+		if field.Message() != nil {
+			return reduce(value.Message(), known)
+		}
+		if !known.allows(name, value.String()) {
+			return valueNotKnown(name, value.String())
+		}
+		return nil
 	}
 	switch {
-	case field.IsMap() || field.Message() == nil && field.Enum() == nil: // no map of ours holds messages
+	case name == "rowel.v1.ReplaceSpec.spec":
+		err = known.checkSpec(value.Bytes())
+	case field.IsMap(): // no map of ours holds messages
+	case field.Message() == nil && field.Enum() == nil && known.values[name] == nil:
 	case field.IsList():
 		for i := 0; i < value.List().Len() && err == nil; i++ {
 			err = one(value.List().Get(i))
@@ -99,6 +102,8 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 	return err
 }
 
-func notKnown(what protoreflect.Descriptor) error {
-	return core.Errorf(core.Conflict, "not every controller of this cluster knows %s yet: upgrade all of them first", strings.TrimPrefix(string(what.FullName()), "rowel.v1."))
+func valueNotKnown(name, value string) error { return notKnown(fmt.Sprintf("%s = %.80q", name, value)) }
+
+func notKnown(name string) error {
+	return core.Errorf(core.Conflict, "not every controller of this cluster knows %s yet: upgrade all of them first", strings.TrimPrefix(name, "rowel.v1."))
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -15,9 +16,9 @@ import (
 
 var freeze = flag.Bool("freeze", false, "write down what commands can hold at this version's feature level: for a release")
 
-// parts returns the names of all fields that a command can have, and of all values of their enumerations.
+// parts returns the lines of the current level's list: fields, specification keys and enumerated values.
 func parts() []string {
-	var names []string
+	names := keysAndValues()
 	seen := make(map[protoreflect.FullName]bool)
 	var walk func(protoreflect.MessageDescriptor)
 	walk = func(m protoreflect.MessageDescriptor) {
@@ -58,7 +59,13 @@ func TestEveryReleasedLevelHasItsList(t *testing.T) {
 func TestReleasedLevelsCanStillBeWritten(t *testing.T) {
 	now := parts()
 	for i, known := range released() {
-		for name := range known {
+		lines := slices.Collect(maps.Keys(known.names))
+		for name, values := range known.values {
+			for _, value := range values {
+				lines = append(lines, name+"="+value)
+			}
+		}
+		for _, name := range lines {
 			if _, found := slices.BinarySearch(now, name); !found {
 				t.Errorf("%s of level %d is gone: released logs have it", name, i+1)
 			}

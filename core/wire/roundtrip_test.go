@@ -1,8 +1,12 @@
 package wire
 
 import (
+	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"reflect"
+	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -17,35 +21,18 @@ func TestRandomValuesComeBackWhole(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
-	for range 500 {
+	commands := examples(t) // TestEveryKindOfCommandHasAnExample keeps it complete
+	for range 200 {
 		var job core.Job
 		fill(r, reflect.ValueOf(&job).Elem())
 		check(t, &job, func() (*core.Job, error) { return ToJob(FromJob(&job)) })
 		var node core.Node
 		fill(r, reflect.ValueOf(&node).Elem())
 		check(t, &node, func() (*core.Node, error) { return ToNode(FromNode(&node)) })
-		for _, command := range []core.Command{
-			core.SubmitJobs{},
-			core.CancelJobs{},
-			core.HoldJobs{},
-			core.ReleaseJobs{},
-			core.RequeueJobs{},
-			core.UpdateJobs{},
-			core.ApplyPlan{},
-			core.ReportJobs{},
-			core.ReportUsage{},
-			core.RegisterNode{},
-			core.DrainNode{},
-			core.MarkNodes{},
-			core.JudgeNodes{},
-			core.ClaimNodes{},
-			core.ActivatePlugin{},
-			core.Forget{},
-			core.AnnounceMember{},
-		} {
-			filled := reflect.New(reflect.TypeOf(command)).Elem()
+		for _, name := range slices.Sorted(maps.Keys(commands)) {
+			filled := reflect.New(reflect.TypeOf(commands[name])).Elem()
 			fill(r, filled)
-			command = filled.Interface().(core.Command)
+			command := filled.Interface().(core.Command)
 			check(t, command, func() (core.Command, error) {
 				data, err := EncodeCommand(command)
 				if err != nil {
@@ -91,6 +78,15 @@ func fill(r *rand.Rand, v reflect.Value) {
 		return
 	case core.Hold:
 		v.SetUint(r.Uint64N(uint64(core.HeldByOperator) + 1))
+		return
+	case core.PluginKind:
+		v.Set(reflect.ValueOf([]core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission}[r.IntN(3)]))
+		return
+	case core.Gres:
+		v.SetString([]string{"", "gpu:2", "gpu:a100:1,nic:3"}[r.IntN(3)])
+		return
+	case json.RawMessage:
+		v.SetBytes([]byte(`{"n":` + strconv.Itoa(r.Int()) + `}`))
 		return
 	case core.IndexSet:
 		v.Set(reflect.ValueOf(randomSet(r)))

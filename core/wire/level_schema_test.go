@@ -1,0 +1,145 @@
+package wire
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// enumerations has the current values of every field and specification key that takes one of a fixed set
+// without being a protobuf enum. -freeze writes them into the level's list.
+func enumerations() map[string][]string {
+	preempt := []string{core.PreemptOff, core.PreemptCancel, core.PreemptRequeue, core.PreemptSuspend}
+	holds := []string{"1", "2"} // core.Hold
+	when, on := []string{core.CheckIdle}, []string{core.CheckOnLeader}
+	return map[string][]string{
+		"rowel.v1.Dependency.kind":   {core.After, core.AfterAny, core.AfterOK, core.AfterNotOK, core.AfterCorr, core.Singleton},
+		"rowel.v1.HoldJobs.hold":     holds,
+		"rowel.v1.RequeueJobs.hold":  holds,
+		"rowel.v1.Judgement.verdict": {string(core.VerdictFit), string(core.VerdictUnfit)},
+		"rowel.v1.Plugin.kind":       {string(core.PluginPolicy), string(core.PluginCheck), string(core.PluginAdmission)},
+		"rowel.v1.Routine.when":      when,
+		"rowel.v1.Routine.on":        on,
+
+		"spec.partitions.state":                {core.PartitionUp, core.PartitionDown, core.PartitionDrain, core.PartitionInactive},
+		"spec.partitions.preempt":              preempt,
+		"spec.qos.preempt":                     preempt,
+		"spec.rights.others_jobs":              {core.OthersFull, core.OthersRedacted, core.OthersHidden},
+		"spec.plugins.routine.when":            when,
+		"spec.plugins.routine.on":              on,
+		"spec.partitions.plugins.routine.when": when,
+		"spec.partitions.plugins.routine.on":   on,
+	}
+}
+
+// walkSpec visits every key below v, parents first. It gives empty lists and pointers one element.
+func walkSpec(path string, v reflect.Value, visit func(path, options string, v reflect.Value)) {
+	if _, encodesItself := v.Interface().(json.Marshaler); encodesItself {
+		return
+	}
+	switch v.Kind() {
+	case reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		walkSpec(path, v.Elem(), visit)
+	case reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		walkSpec(path, v.Index(0), visit)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			key, options, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
+			visit(path+"."+key, options, v.Field(i))
+			walkSpec(path+"."+key, v.Field(i), visit)
+		}
+	}
+}
+
+// keysAndValues returns the lines of a level's list that the protobuf schema does not supply.
+func keysAndValues() (lines []string) {
+	walkSpec(specRoot, reflect.ValueOf(&core.ClusterSpec{}).Elem(), func(path, _ string, v reflect.Value) {
+		lines = append(lines, path)
+		if v.Kind() == reflect.Map || v.Type() == reflect.TypeFor[json.RawMessage]() {
+			lines = append(lines, path+".*")
+		}
+	})
+	for name, values := range enumerations() {
+		for _, value := range values {
+			lines = append(lines, name+"="+value)
+		}
+	}
+	return lines
+}
+
+// A key that is always written would block every apply in a mixed cluster, and change the state digest.
+func TestNewSpecKeysAreOmittedWhenUnset(t *testing.T) {
+	last := released()[FeatureLevel-2]
+	walkSpec(specRoot, reflect.ValueOf(&core.ClusterSpec{}).Elem(), func(path, options string, v reflect.Value) {
+		parent := path[:strings.LastIndex(path, ".")]
+		omitted := options == "omitzero" || options == "omitempty" && v.Kind() != reflect.Struct
+		if !last.names[path] && (parent == specRoot || last.names[parent]) && !omitted {
+			t.Errorf("%s is new: tag it omitzero", path)
+		}
+	})
+	var spec core.ClusterSpec
+	spec.Normalize()
+	if _, err := EncodeCommandFor(core.ReplaceSpec{Spec: spec}, 1); err != nil {
+		t.Errorf("Normalize sets a new key: %v", err)
+	}
+}
+
+func TestEnumerationsMatchSpecValidation(t *testing.T) {
+	var spec core.ClusterSpec
+	walkSpec(specRoot, reflect.ValueOf(&spec).Elem(), func(path, _ string, v reflect.Value) {
+		if v.Kind() == reflect.String {
+			v.SetString(path)
+		}
+	})
+	found := 0
+	for _, problem := range spec.Check() {
+		if path, valid, ok := strings.Cut(problem.Text, " is not known: valid are "); ok {
+			found++
+			if listed := enumerations()[strings.Trim(path, `"`)]; !slices.Equal(listed, strings.Split(valid, ", ")) {
+				t.Errorf("%s takes %s, but enumerations lists %v", path, valid, listed)
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("validation reported no enumerated key")
+	}
+}
+
+func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
+	replace := func(spec core.ClusterSpec) core.Command { return core.Audited{Command: core.ReplaceSpec{Spec: spec}} }
+	for want, c := range map[string]struct {
+		level   uint32
+		command core.Command
+	}{
+		"spec.priority.favor_small":        {1, replace(core.ClusterSpec{Priority: core.PriorityRules{FavorSmall: true}})},
+		`spec.partitions.preempt = "gang"`: {3, replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}})},
+		`Routine.when = "boot"`:            {3, core.ActivatePlugin{Routine: core.Routine{When: "boot"}}},
+		`HoldJobs.hold = "9"`:              {3, core.HoldJobs{Hold: 9}},
+	} {
+		if _, err := EncodeCommandFor(c.command, c.level); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a conflict about %s", err, want)
+		}
+	}
+	for want, text := range map[string]string{
+		"spec.future": `{"future":{"strict":true}}`,
+		"spec.users.accounts.limits.group.future": `{"users":[{"accounts":[{},{"limits":{"group":{"future":1}}}]}]}`,
+	} {
+		if err := released()[2].checkSpec([]byte(text)); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a conflict about %s", err, want)
+		}
+	}
+}
+
+func TestReleasedSpecIsAcceptedAtEveryLevel(t *testing.T) {
+	for level := uint32(1); level <= FeatureLevel; level++ {
+		if _, err := EncodeCommandFor(examples(t)["replace_spec"], level); err != nil {
+			t.Errorf("level %d: %v", level, err)
+		}
+	}
+}
