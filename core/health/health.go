@@ -86,6 +86,8 @@ type beat struct {
 	vitals core.Vitals
 	streak int
 
+	registered time.Time // the node's RegisteredAt when it was last looked at
+
 	claimed  map[string]wish    // for whom the node was last wanted, by check; nil: for none
 	facts    []byte             // the last that came
 	examined []core.CheckReport // last words of checks on the leader
@@ -155,6 +157,12 @@ func (m *Monitor) beatOf(node *core.Node, now time.Time) *beat {
 	if b == nil || b.agent != node.Agent {
 		b = &beat{agent: node.Agent, since: now}
 		m.beats[node.Name] = b
+	}
+	if !b.registered.Equal(node.RegisteredAt) { // the agent reconnected, and its first heartbeat is not due yet
+		b.registered = node.RegisteredAt
+		if now.After(b.since) {
+			b.since = now
+		}
 	}
 	return b
 }
