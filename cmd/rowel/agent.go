@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -24,11 +25,18 @@ func agentCommand() *cli.Command {
 		Usage:    "run jobs on this machine",
 		Description: manual(`Registers this machine as a node and runs the jobs that the controller gives it. Stays in the
 foreground and logs to standard error. Jobs run on while no controller answers, and while no agent runs: SIGTERM ends the
-agent alone, and the next one on the same spool directory takes its jobs over.`,
+agent alone, and the next one on the same spool directory takes its jobs over.
+A node belongs to the first cluster that it registers with and is refused by any other. To move it, stop the agent and
+run this command once with --reset.`,
 			`rowel agent --config /etc/rowel/config.hcl`,
-			"0 it was asked to stop", exitUsage, "69 something that it needs is not there",
+			"0 it was asked to stop, or the node was reset", "1 --reset found running jobs",
+			exitUsage, "69 something that it needs is not there",
 			"73 the spool directory cannot be made or is in use", "78 the configuration is wrong"),
-		Flags:  []cli.Flag{configFlag()},
+		Flags: []cli.Flag{
+			configFlag(),
+			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
+			&cli.BoolFlag{Name: "kill-jobs", Usage: "with --reset, end running jobs (default: refuse to reset)"},
+		},
 		Action: runAgent,
 	}
 }
@@ -37,9 +45,15 @@ func runAgent(c *cli.Context) error {
 	if err := wantArgs(c, 0, 0); err != nil {
 		return err
 	}
+	if c.Bool("kill-jobs") && !c.Bool("reset") {
+		return usageErrorf("%s: --kill-jobs requires --reset", commandName(c))
+	}
 	loaded, err := loadConfig(c, (*config.Config).CheckAgent)
 	if err != nil {
 		return err
+	}
+	if c.Bool("reset") {
+		return resetAgent(c, loaded)
 	}
 	ctx, stop := untilStopped(c.Context)
 	defer stop()
@@ -60,6 +74,19 @@ func runAgent(c *cli.Context) error {
 		return agentError(err)
 	}
 	return node.Run(ctx)
+}
+
+func resetAgent(c *cli.Context, loaded *config.Config) error {
+	archive, err := agent.Reset(loaded.Spool(), loaded.Agent.TmpDir, c.Bool("kill-jobs"))
+	if core.KindOf(err) == core.Conflict {
+		return err
+	}
+	if err != nil {
+		return agentError(err)
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Node %s was reset and joins the first cluster that its agent reaches.\nOld job records and output are in %s\n",
+		loaded.Name, archive)
+	return err
 }
 
 // newAgent returns the agent that a configuration describes. Its jobs end with it, or run

@@ -35,6 +35,7 @@ type Agent struct {
 	incarnation string // random, told to the controller: one process, one name
 	boot        string // of the machine
 	spoolID     string
+	cluster     atomic.Pointer[wire.ClusterBinding] // nil: the node has never registered
 
 	dial   Dialer
 	logger hclog.Logger
@@ -72,6 +73,10 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
+	cluster, err := loadBinding(dir)
+	if err != nil {
+		return nil, err
+	}
 	spoolID, err := dir.ID()
 	if err != nil {
 		return nil, err
@@ -97,6 +102,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		outbox:      newOutbox(),
 		unreadable:  map[spool.Attempt]bool{},
 	}
+	a.cluster.Store(cluster)
 	a.relay = &relay{
 		up: make(chan *wire.StepTransit, bufferedSteps), host: a.hostOf, logger: logger, ends: map[endName]*end{},
 		runs: func(attempt spool.Attempt) bool { return a.registry.find(attempt) != nil }, ended: a.outbox.holds,

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // maxRedirects bounds how often one controller's word about the leader is followed
@@ -30,11 +32,12 @@ func (l *Link) Keep(ctx context.Context) { l.keep(ctx, defaultPace()) }
 
 func (l *Link) keep(ctx context.Context, pace pace) {
 	var (
-		next      int           // in Controllers
-		leader    string        // named by the last one asked
-		redirects int           // followed since the last pause
-		pause     time.Duration // the bound of the next one
-		complaint time.Time     // when the last was logged
+		next      int                      // in Controllers
+		leader    string                   // named by the last one asked
+		redirects int                      // followed since the last pause
+		pause     time.Duration            // the bound of the next one
+		complaint time.Time                // when the last was logged
+		refusals  = map[string]time.Time{} // by address: when its refusal was last logged
 	)
 	for ctx.Err() == nil {
 		address := leader
@@ -56,6 +59,11 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		case errors.As(err, &elsewhere):
 			leader = elsewhere.Leader
 			l.Logger.Debug("controller does not lead", "addr", address, "leader", leader)
+		case !welcomed && isRefusal(err):
+			if time.Since(refusals[address]) > complaintInterval {
+				refusals[address] = time.Now()
+				l.Logger.Error("registration refused, running jobs are not affected", "addr", address, "error", err)
+			}
 		case welcomed || time.Since(complaint) > complaintInterval:
 			complaint = time.Now()
 			l.Logger.Warn("no stream to the leader, jobs run on", "addr", address, "error", err)
@@ -70,6 +78,12 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 			return
 		}
 	}
+}
+
+// isRefusal reports whether an error needs an administrator rather than another try.
+func isRefusal(err error) bool {
+	kind := core.KindOf(err)
+	return kind == core.Denied || kind == core.Conflict || kind == core.Invalid
 }
 
 // sleep waits and tells whether it waited to the end.

@@ -118,6 +118,7 @@ func (a *Agent) hello() *wire.AgentHello {
 			OS:       osName(),
 		}),
 		Running: running,
+		Cluster: a.cluster.Load(),
 	}
 }
 
@@ -202,6 +203,9 @@ func (c *conversation) receive(ctx context.Context) (err error) {
 			return fmt.Errorf("receive from controller: %w", err)
 		}
 		if welcome := message.GetWelcome(); welcome != nil && !welcomed {
+			if err := c.agent.bind(welcome); err != nil {
+				return err
+			}
 			welcomed = true
 			interval := time.Duration(welcome.GetHeartbeatSeconds()) * time.Second
 			if interval <= 0 {

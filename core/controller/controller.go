@@ -191,7 +191,7 @@ func (c *Controller) openRooms(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine},
 		view, c.door(), time.Now, c.log.Named("health"))
-	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery},
+	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member},
 		view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{MaxJobs: c.config.Scheduler.MaxJobsPerCycle},
 		view, c.door(), policies{c.room, &c.audience}, followed{c.fallback, &c.audience}, time.Now, c.log.Named("scheduler"))

@@ -59,6 +59,7 @@ type Heart interface {
 type Config struct {
 	Leader    string        // the name of this controller, told to agents
 	Heartbeat time.Duration // whole seconds; 0: DefaultHeartbeat
+	Cluster   Cluster       // nil: agents of any cluster are accepted
 }
 
 // Dispatch serves agents. Its methods may be called from any goroutine.

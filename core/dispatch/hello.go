@@ -39,6 +39,9 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 		registration.Address = host(s.address)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
+	if err := s.tenure.checkCluster(hello); err != nil {
+		return err
+	}
 	if err := s.tenure.admit(s); err != nil {
 		return err
 	}
@@ -56,7 +59,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	}
 	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
 	s.checks = checksFor(s.tenure.view(), s.node)
-	s.push(welcome(s.tenure.config, s.checks))
+	s.push(welcome(s.tenure.config, s.tenure.binding(), s.checks))
 	s.welcomed.Store(true)
 	join := joining{session: s, known: make(chan struct{})}
 	for _, run := range hello.GetRunning() {
@@ -85,10 +88,10 @@ func (s *session) enter(ctx context.Context, join joining) error {
 	}
 }
 
-func welcome(config Config, checks *wire.Checks) *wire.ControllerMessage {
+func welcome(config Config, cluster *wire.ClusterBinding, checks *wire.Checks) *wire.ControllerMessage {
 	seconds := max(1, (config.Heartbeat+time.Second-1)/time.Second)
 	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_Welcome{Welcome: &wire.Welcome{
-		Leader: config.Leader, HeartbeatSeconds: uint32(seconds), Checks: checks,
+		Leader: config.Leader, HeartbeatSeconds: uint32(seconds), Cluster: cluster, Checks: checks,
 	}}}
 }
 

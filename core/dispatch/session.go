@@ -107,7 +107,8 @@ func (s *session) serve(ctx context.Context) error {
 	}()
 	s.end(s.converse(ctx, incoming))
 	s.outputs.end(core.Errorf(core.Unavailable, "the connection to node %s was lost", s.node))
-	if aborter, ok := s.stream.(Aborter); ok {
+	// Before the welcome no Send can be under way, and an abort would keep the refusal from the agent.
+	if aborter, ok := s.stream.(Aborter); ok && s.welcomed.Load() {
 		aborter.Abort()
 	}
 	<-sent // a Send must not outlive the handler that owns the stream
@@ -123,6 +124,7 @@ func (s *session) converse(ctx context.Context, incoming <-chan received) error 
 		return err
 	}
 	if err := s.greet(ctx, hello); err != nil {
+		s.tenure.logRefusal(s, err)
 		return err
 	}
 	defer s.tenure.leave(s)

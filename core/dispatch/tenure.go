@@ -26,6 +26,9 @@ type tenure struct {
 
 	mu       sync.Mutex
 	sessions map[string]*session // guarded by mu; by node
+
+	refused   map[string]bool // guarded by mu; nodes whose refusal was logged since refusedAt
+	refusedAt time.Time       // guarded by mu
 }
 
 // joining is a session that has been welcomed and what its agent says it has.
@@ -64,7 +67,7 @@ func (t *tenure) admit(s *session) error {
 	old := t.sessions[s.node]
 	if old != nil && old.agent != s.agent && !old.over() && old.silence() <= supplantsHeartbeats*t.config.Heartbeat {
 		return core.Errorf(core.Conflict,
-			"node %s has an agent already, at %s, heard %v ago: stop that one, or give this one another name",
+			"duplicate node name: node %s has an agent already, at %s, heard %v ago: stop that one, or give this one another name",
 			s.node, old.address, old.silence().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s
@@ -102,5 +105,27 @@ func (t *tenure) endAll(cause error) {
 	defer t.mu.Unlock()
 	for _, s := range t.sessions {
 		s.end(cause)
+	}
+}
+
+// maxLoggedRefusals is how many refused nodes are logged in a minute.
+const maxLoggedRefusals = 100
+
+// logRefusal logs why an agent was refused, once a minute for each node: agents keep retrying.
+func (t *tenure) logRefusal(s *session, err error) {
+	if kind := core.KindOf(err); kind != core.Denied && kind != core.Conflict && kind != core.Invalid {
+		return
+	}
+	t.mu.Lock()
+	if time.Since(t.refusedAt) > time.Minute {
+		t.refused, t.refusedAt = map[string]bool{}, time.Now()
+	}
+	first := !t.refused[s.node] && len(t.refused) < maxLoggedRefusals
+	if first {
+		t.refused[s.node] = true
+	}
+	t.mu.Unlock()
+	if first {
+		t.logger.Warn("agent refused", "node", s.node, "addr", s.address, "error", err)
 	}
 }

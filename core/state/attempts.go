@@ -71,3 +71,7 @@ func (e *entry) forgetAttempts(at time.Time, historyIndex uint64) {
 		e.wrote(ended, nil)
 	}
 }
+
+// Restores returns how often the state was restored from a snapshot. Each restore begins a new
+// range of attempt numbers.
+func (v *View) Restores() uint32 { return v.restores }

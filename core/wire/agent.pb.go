@@ -258,6 +258,7 @@ type AgentHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"` // everything whose end is not acknowledged
+	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // not set: the node has never registered, or its agent is older than this field
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +307,74 @@ func (x *AgentHello) GetRunning() []*RunningJob {
 	return nil
 }
 
+func (x *AgentHello) GetCluster() *ClusterBinding {
+	if x != nil {
+		return x.Cluster
+	}
+	return nil
+}
+
+// The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
+type ClusterBinding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                          // empty: the node registered before cluster IDs were exchanged
+	Restores      uint32                 `protobuf:"varint,2,opt,name=restores,proto3" json:"restores,omitempty"`                             // how often the cluster's state was restored from a snapshot
+	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterBinding) Reset() {
+	*x = ClusterBinding{}
+	mi := &file_core_wire_agent_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterBinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterBinding) ProtoMessage() {}
+
+func (x *ClusterBinding) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterBinding.ProtoReflect.Descriptor instead.
+func (*ClusterBinding) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ClusterBinding) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ClusterBinding) GetRestores() uint32 {
+	if x != nil {
+		return x.Restores
+	}
+	return 0
+}
+
+func (x *ClusterBinding) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
+}
+
 type RunningJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -316,7 +385,7 @@ type RunningJob struct {
 
 func (x *RunningJob) Reset() {
 	*x = RunningJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[2]
+	mi := &file_core_wire_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +397,7 @@ func (x *RunningJob) String() string {
 func (*RunningJob) ProtoMessage() {}
 
 func (x *RunningJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[2]
+	mi := &file_core_wire_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +410,7 @@ func (x *RunningJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningJob.ProtoReflect.Descriptor instead.
 func (*RunningJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RunningJob) GetJob() uint64 {
@@ -372,7 +441,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_core_wire_agent_proto_msgTypes[3]
+	mi := &file_core_wire_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -384,7 +453,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[3]
+	mi := &file_core_wire_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -397,7 +466,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Heartbeat) GetSentAt() *timestamppb.Timestamp {
@@ -451,7 +520,7 @@ type JobReports struct {
 
 func (x *JobReports) Reset() {
 	*x = JobReports{}
-	mi := &file_core_wire_agent_proto_msgTypes[4]
+	mi := &file_core_wire_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -463,7 +532,7 @@ func (x *JobReports) String() string {
 func (*JobReports) ProtoMessage() {}
 
 func (x *JobReports) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[4]
+	mi := &file_core_wire_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -476,7 +545,7 @@ func (x *JobReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReports.ProtoReflect.Descriptor instead.
 func (*JobReports) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *JobReports) GetReports() []*JobReport {
@@ -508,7 +577,7 @@ type ControllerMessage struct {
 
 func (x *ControllerMessage) Reset() {
 	*x = ControllerMessage{}
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +589,7 @@ func (x *ControllerMessage) String() string {
 func (*ControllerMessage) ProtoMessage() {}
 
 func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +602,7 @@ func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerMessage.ProtoReflect.Descriptor instead.
 func (*ControllerMessage) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ControllerMessage) GetKind() isControllerMessage_Kind {
@@ -716,14 +785,15 @@ type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Leader           string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
 	HeartbeatSeconds uint32                 `protobuf:"varint,2,opt,name=heartbeat_seconds,json=heartbeatSeconds,proto3" json:"heartbeat_seconds,omitempty"`
-	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"` // not set: none is active
+	Cluster          *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // not set: the controller is older than this field and has not checked the hello's
+	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`  // not set: none is active
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +805,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +818,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -763,6 +833,13 @@ func (x *Welcome) GetHeartbeatSeconds() uint32 {
 		return x.HeartbeatSeconds
 	}
 	return 0
+}
+
+func (x *Welcome) GetCluster() *ClusterBinding {
+	if x != nil {
+		return x.Cluster
+	}
+	return nil
 }
 
 func (x *Welcome) GetChecks() *Checks {
@@ -783,7 +860,7 @@ type Checks struct {
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +872,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +885,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -837,7 +914,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +926,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +939,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -904,7 +981,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +993,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1006,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -957,7 +1034,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1046,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1059,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1019,7 +1096,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1108,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1121,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1080,7 +1157,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1169,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1182,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1142,7 +1219,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1231,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1244,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1208,7 +1285,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1297,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1310,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -1257,7 +1334,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1346,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1359,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -1329,7 +1406,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1418,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1431,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -1377,7 +1454,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1466,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1479,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -1451,11 +1528,16 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\areports\x18\x03 \x01(\v2\x14.rowel.v1.JobReportsH\x00R\areports\x12/\n" +
 	"\x06output\x18\x04 \x01(\v2\x15.rowel.v1.OutputChunkH\x00R\x06output\x12+\n" +
 	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04stepB\x06\n" +
-	"\x04kind\"h\n" +
+	"\x04kind\"\x9c\x01\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
-	"\arunning\x18\x02 \x03(\v2\x14.rowel.v1.RunningJobR\arunning\"8\n" +
+	"\arunning\x18\x02 \x03(\v2\x14.rowel.v1.RunningJobR\arunning\x122\n" +
+	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\"a\n" +
+	"\x0eClusterBinding\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
+	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
+	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\"8\n" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -1487,10 +1569,11 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	" \x01(\v2\x10.rowel.v1.ChecksH\x00R\x06checks\x127\n" +
 	"\vleader_time\x18\v \x01(\v2\x14.rowel.v1.LeaderTimeH\x00R\n" +
 	"leaderTimeB\x06\n" +
-	"\x04kind\"x\n" +
+	"\x04kind\"\xac\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
-	"\x11heartbeat_seconds\x18\x02 \x01(\rR\x10heartbeatSeconds\x12(\n" +
+	"\x11heartbeat_seconds\x18\x02 \x01(\rR\x10heartbeatSeconds\x122\n" +
+	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12(\n" +
 	"\x06checks\x18\n" +
 	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"X\n" +
 	"\x06Checks\x12)\n" +
@@ -1570,79 +1653,82 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 18)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 19)
 	file_core_wire_agent_proto_goTypes   = []any{
 		SignalScope(0),                // 0: rowel.v1.SignalScope
 		OutputStream(0),               // 1: rowel.v1.OutputStream
 		(*AgentMessage)(nil),          // 2: rowel.v1.AgentMessage
 		(*AgentHello)(nil),            // 3: rowel.v1.AgentHello
-		(*RunningJob)(nil),            // 4: rowel.v1.RunningJob
-		(*Heartbeat)(nil),             // 5: rowel.v1.Heartbeat
-		(*JobReports)(nil),            // 6: rowel.v1.JobReports
-		(*ControllerMessage)(nil),     // 7: rowel.v1.ControllerMessage
-		(*Welcome)(nil),               // 8: rowel.v1.Welcome
-		(*Checks)(nil),                // 9: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 10: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 11: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 12: rowel.v1.Launch
-		(*Terminate)(nil),             // 13: rowel.v1.Terminate
-		(*SuspendJob)(nil),            // 14: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 15: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 16: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 17: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 18: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 19: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 20: rowel.v1.StepTransit
-		(*RegisterNode)(nil),          // 21: rowel.v1.RegisterNode
-		(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-		(*CheckReport)(nil),           // 23: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 24: rowel.v1.JobReport
-		(*Activation)(nil),            // 25: rowel.v1.Activation
-		(*Job)(nil),                   // 26: rowel.v1.Job
-		(*Payload)(nil),               // 27: rowel.v1.Payload
+		(*ClusterBinding)(nil),        // 4: rowel.v1.ClusterBinding
+		(*RunningJob)(nil),            // 5: rowel.v1.RunningJob
+		(*Heartbeat)(nil),             // 6: rowel.v1.Heartbeat
+		(*JobReports)(nil),            // 7: rowel.v1.JobReports
+		(*ControllerMessage)(nil),     // 8: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 9: rowel.v1.Welcome
+		(*Checks)(nil),                // 10: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 11: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 12: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 13: rowel.v1.Launch
+		(*Terminate)(nil),             // 14: rowel.v1.Terminate
+		(*SuspendJob)(nil),            // 15: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 16: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 17: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 18: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 19: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 20: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 21: rowel.v1.StepTransit
+		(*RegisterNode)(nil),          // 22: rowel.v1.RegisterNode
+		(*timestamppb.Timestamp)(nil), // 23: google.protobuf.Timestamp
+		(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 25: rowel.v1.JobReport
+		(*Activation)(nil),            // 26: rowel.v1.Activation
+		(*Job)(nil),                   // 27: rowel.v1.Job
+		(*Payload)(nil),               // 28: rowel.v1.Payload
 	}
 )
 
 var file_core_wire_agent_proto_depIdxs = []int32{
 	3,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
-	5,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
-	6,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	19, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	20, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	21, // 5: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	4,  // 6: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	22, // 7: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	23, // 8: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	24, // 9: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	8,  // 10: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	12, // 11: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	13, // 12: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	16, // 13: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	17, // 14: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	18, // 15: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	14, // 16: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	15, // 17: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	20, // 18: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	9,  // 19: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	11, // 20: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	9,  // 21: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	10, // 22: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	25, // 23: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	22, // 24: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	22, // 25: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	26, // 26: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	27, // 27: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	0,  // 28: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	4,  // 29: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	26, // 30: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	1,  // 31: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	2,  // 32: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	7,  // 33: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	33, // [33:34] is the sub-list for method output_type
-	32, // [32:33] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	6,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
+	7,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
+	20, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	21, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	22, // 5: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	5,  // 6: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	4,  // 7: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	23, // 8: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	24, // 9: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	25, // 10: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	9,  // 11: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	13, // 12: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	14, // 13: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	17, // 14: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	18, // 15: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	19, // 16: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	15, // 17: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	16, // 18: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	21, // 19: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	10, // 20: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	12, // 21: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	4,  // 22: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	10, // 23: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	11, // 24: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	26, // 25: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	23, // 26: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	23, // 27: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	27, // 28: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	28, // 29: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	0,  // 30: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	5,  // 31: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	27, // 32: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	1,  // 33: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	2,  // 34: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	8,  // 35: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	35, // [35:36] is the sub-list for method output_type
+	34, // [34:35] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -1661,7 +1747,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_Output)(nil),
 		(*AgentMessage_Step)(nil),
 	}
-	file_core_wire_agent_proto_msgTypes[5].OneofWrappers = []any{
+	file_core_wire_agent_proto_msgTypes[6].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
 		(*ControllerMessage_Launch)(nil),
 		(*ControllerMessage_Terminate)(nil),
@@ -1680,7 +1766,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

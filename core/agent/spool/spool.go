@@ -6,9 +6,12 @@
 //	output/JOB.ATTEMPT.{out,err}  what jobs without output files of their own wrote
 //	tmp/                 the temporary directories of jobs, unless they are elsewhere
 //	shims/NAME           the socket of a shim that runs
+//	id                   tells this spool from one made in its place
+//	cluster              the cluster that all of the above belongs to
+//	former/CLUSTER-N/    jobs, scripts and output of a cluster that the node has left
 //	lock                 held by the one agent that uses it
 //
-// Nothing is synced to disk. The spool guards against the death of a process, not of the
+// Only the cluster file is synced. The spool guards against the death of a process, not of the
 // machine: when the power goes, the jobs are gone as well, and a record that was lost or
 // torn with it is treated like that of a job that did not survive.
 package spool
