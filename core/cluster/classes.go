@@ -13,6 +13,10 @@ const maxClasses = 1 << 14
 // Classes finds the classes of jobs and remembers them, for one goroutine. The zero value
 // is ready to use.
 type Classes struct {
+	// Unbounded keeps every class, and so every Limit.Number, until the rules change.
+	// The owner then bounds the memory by replacing the value.
+	Unbounded bool
+
 	rules   *Rules
 	known   map[Key]*Class
 	lastKey Key // the last answer: neighbours in the queue are often alike
@@ -40,8 +44,8 @@ func (c *Classes) number(limits []Limit) {
 
 // Of returns the class of a job by the rules.
 func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
-	if c.rules != rules || len(c.known) > maxClasses {
-		*c = Classes{rules: rules, known: map[Key]*Class{}, numbers: map[Count]uint32{}}
+	if c.rules != rules || !c.Unbounded && len(c.known) > maxClasses {
+		*c = Classes{Unbounded: c.Unbounded, rules: rules, known: map[Key]*Class{}, numbers: map[Count]uint32{}}
 	}
 	key := KeyOf(job)
 	if c.last != nil && key == c.lastKey {

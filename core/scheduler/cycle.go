@@ -31,6 +31,9 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 		s.picture = &picture{}
 		s.pictures[policy] = s.picture
 	}
+	if force {
+		s.picture.window.turn++
+	}
 	s.picture.recall(s.promisedBy(policy))
 	s.picture.draw(of, s.number, at, s.config.MaxJobs)
 	out := Outcome{
@@ -55,6 +58,13 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 		if failed == nil && !out.FellBack { // who stands in for a policy promises nothing in its name
 			s.told[policy] = s.ledger.expected
 		}
+	}
+	used := s.picture.gate.taken
+	if len(decided.starts) > 0 {
+		used = s.ledger.taken
+	}
+	if s.picture.backlogWaits(used) {
+		s.picture.wake(now.Add(backlogInterval))
 	}
 	if ctx.Err() == nil {
 		failed = errors.Join(failed, s.apply(ctx, decided, s.reasonsDue(force), &out))
@@ -110,7 +120,8 @@ func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decis
 		wrong := s.ledger.admit(plan)
 		if wrong == nil {
 			out.Policy = policy.Name()
-			s.ledger.waits()
+			s.ledger.deferOvertakers(plan)
+			s.ledger.waits(plan)
 			s.ledger.stretch(s.ledger.starts)
 			return s.ledger.decision, nil
 		}

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -105,11 +106,20 @@ type section struct {
 func (s section) Pending() iter.Seq[*core.Job] {
 	return func(yield func(*core.Job) bool) {
 		for job := range s.View.Pending() {
-			if slices.ContainsFunc(job.Spec.Partitions(), s.decides) && !yield(job) {
+			if s.includes(job.Spec) && !yield(job) {
 				return
 			}
 		}
 	}
+}
+
+func (s section) includes(spec *core.JobSpec) bool {
+	for partition := range strings.SplitSeq(cmp.Or(spec.On().Partitions, spec.Partition), ",") {
+		if s.decides(partition) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s section) decides(partition string) bool { return slices.Contains(s.partitions, partition) }

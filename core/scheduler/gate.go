@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"math"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -41,6 +43,14 @@ func (g *gate) limits(job *core.JobSpec, nodes uint32) []cluster.Take {
 	return g.takes
 }
 
+// room returns how many equal starts the limits leave now, and the limit that leaves none.
+func (g *gate) room(takes []cluster.Take) (uint32, *cluster.Limit) {
+	for i := range takes {
+		g.note(takes[i].Limit)
+	}
+	return g.taken.room(takes, math.MaxUint32)
+}
+
 // levelOf returns the level of a job, if there is more than one.
 func (g *gate) levelOf(job *core.JobSpec) cluster.Level {
 	if !g.levelled {
@@ -74,6 +84,12 @@ func (t taken) room(takes []cluster.Take, count uint32) (uint32, *cluster.Limit)
 		count = uint32(min(uint64(count), left/amount))
 	}
 	return count, nil
+}
+
+// allows reports whether the limits leave room for one start.
+func (t taken) allows(takes []cluster.Take) bool {
+	count, _ := t.room(takes, 1)
+	return count > 0
 }
 
 // add notes a start.

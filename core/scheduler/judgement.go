@@ -1,22 +1,31 @@
 package scheduler
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// A queue of a hundred thousand records takes long to judge, and few of them change from one picture to the next. So what
-// was found of a record stands for as long as the record, the cluster's rules and what the nodes could hold do. Whatever
-// else it depends on, such as the time, what runs and what limits leave, is passing, and is asked anew.
+// Few records of a long queue change between two pictures. A judgement caches the facts about one record: holds,
+// dependencies, begin time and array limit. Its cohort caches the facts about its request.
 
-// judgement is what was found of a pending record.
+// judgement is the cached assessment of a pending record.
 type judgement struct {
-	job      *core.Job
-	able     *candidate // nil: it cannot start
-	standing uint64     // in the queue, the lowest first: tier and priority, each from the highest down
-	stale    bool       // the record says of one that can why it could not
-	passing  bool
+	job       *core.Job
+	cohort    *cohort // nil until the record is first ready
+	id        core.JobID
+	submitted int64
+	until     *time.Time // when it expires; nil: never
+	weight    cluster.Weight
+	count     uint32 // how often the record may start if its cohort can; 0: not ready
+	told      uint32 // the cohort's version whose reason the record has
+
+	valid       bool
+	queued      bool // the record's reason suits an eligible job
+	unexplained bool // the record has no reason
 }
 
 // judgements are those of all pending records, by ID. They are gone through in this order, and written over in place.
@@ -30,10 +39,17 @@ type judgements struct {
 
 func (l *judgements) rewind() { l.was, l.old, l.at, l.list = len(l.list), l.list, 0, l.list[:0] }
 
-// next returns what was found of the next record, or a judgement that is passing. It is valid until the next call.
+// next returns the judgement of the next record, which is not valid if the record is new or has changed.
 func (l *judgements) next(job *core.Job) *judgement {
-	for l.at < len(l.old) && l.old[l.at].job != job && l.old[l.at].job.ID < job.ID {
+	for l.at < len(l.old) && l.old[l.at].job != job && l.old[l.at].id < job.ID {
 		l.at++
+	}
+	if l.at < len(l.old) && l.old[l.at].job != job && l.old[l.at].id == job.ID {
+		changed := &l.old[l.at]
+		if changed.job.Spec != job.Spec {
+			changed.cohort = nil
+		}
+		changed.job, changed.valid = job, false
 	}
 	here := len(l.list)
 	switch {
@@ -42,7 +58,7 @@ func (l *judgements) next(job *core.Job) *judgement {
 			l.apart = append(l.apart, l.old[l.at:]...)
 			l.old, l.at = l.apart, 0
 		}
-		l.list = append(l.list, judgement{job: job, passing: true})
+		l.list = append(l.list, judgement{job: job, id: job.ID})
 		return &l.list[here]
 	case here == l.at && len(l.apart) == 0:
 		l.list = l.list[:here+1] // it is there
@@ -64,7 +80,8 @@ func (l *judgements) end() {
 
 // learned is how much the picture knows for the sake of records, also of those that are gone.
 func (p *picture) learned() int {
-	return len(p.shapes.sizes) + len(p.regions.all) + len(p.reasons.known) + len(p.demands.counts) + len(p.kin.all)
+	return len(p.shapes.sizes) + len(p.regions.all) + len(p.reasons.known) + len(p.demands.counts) + len(p.kin.all) +
+		len(p.vacancy.buckets)
 }
 
 // forget has all records judged anew.
@@ -75,49 +92,105 @@ func (p *picture) forget() {
 	p.shapes.reset(p.nodes, &p.regions)
 	p.reasons.reset(p.nodes, &p.regions)
 	p.kin.reset()
-	p.judged = judgements{}
+	p.gate.classes = cluster.Classes{Unbounded: true}
+	p.vacancy = newVacancy()
+	p.generation++
+	for i := range p.judged.list {
+		p.judged.list[i].valid = false
+	}
 }
 
-// gather collects the pending records that a policy is to decide about, in the order of
-// the queue, and why the others wait.
-func (p *picture) gather(of scene, maxJobs int) {
+// gather collects the eligible records.
+func (p *picture) gather(of scene) {
 	p.waits, p.timed, p.expired, p.next = p.waits[:0], false, p.expired[:0], time.Time{}
-	again, moving := requeuedElements{of: of}, p.order.Moving()
+	again := requeuedElements{of: of}
+	p.draws++
+	if p.draws == 1 {
+		p.presize(of)
+	}
 	p.judged.rewind()
-	p.line = p.line[:0]
+	p.queue.byID = p.queue.byID[:0]
 	for job := range of.Pending() {
 		j := p.judged.next(job)
-		if j.passing {
+		if !j.valid || j.until != nil && !p.now.Before(*j.until) {
 			p.judge(j, &again)
-		} else if moving && j.able != nil {
-			j.rank(p.order.At(j.able.weight, p.kin.all[j.able.kin].worth))
 		}
-		if j.able != nil {
-			p.line = append(p.line, place{j.standing, uint32(len(p.judged.list) - 1), j.stale})
+		if j.until != nil && j.until.After(p.now) {
+			p.wake(*j.until)
+		}
+		if j.count == 0 {
+			continue
+		}
+		c := j.cohort
+		if c.draw != p.draws {
+			p.refresh(c)
+		}
+		if t := &c.template; t.count > 0 {
+			p.queue.byID = append(p.queue.byID, entry{
+				at: uint32(len(p.judged.list) - 1), tier: t.tier, priority: p.order.At(j.weight, p.kin.all[c.family].worth),
+				set: t.set, kin: t.kin, memory: mebibytes(t.need.MemoryMiB), limit: t.limit, groups: c.groups,
+			})
 		}
 	}
 	p.judged.end()
-	p.lineUp(maxJobs)
+	p.cohorts.prune(p.draws)
 }
 
-// judge finds out whether a record can start, and notes why not.
+// presize saves a new leader from growing its buffers step by step to the length of the queue.
+func (p *picture) presize(of scene) {
+	n := 0
+	for range of.Pending() {
+		n++
+	}
+	p.judged.list, p.queue.byID = make([]judgement, 0, n+n/8), make([]entry, 0, n+n/8)
+}
+
+// judge finds out whether a record is ready, and notes the reason if it is not.
 func (p *picture) judge(j *judgement, again *requeuedElements) {
-	p.passing = false
-	c, barred := p.assess(j.job, again)
-	if c.job == nil {
-		j.able = nil
-		j.passing = p.wait(j.job, barred) || p.passing // until the record says it
+	job := j.job
+	count, until, barred := p.ready(job, again)
+	*j = judgement{job: job, id: job.ID, cohort: j.cohort, count: count, valid: !again.counts(job)}
+	if !until.IsZero() {
+		j.until = new(time.Time)
+		*j.until = until
+	}
+	if count == 0 {
+		j.valid = !p.wait(job, barred) && j.valid // judged again until the record has the reason
 		return
 	}
-	if j.able == nil {
-		j.able = new(candidate)
+	if j.cohort == nil {
+		j.cohort = p.cohorts.of(job.Spec)
 	}
-	c.kin, c.weight, c.passing = p.kin.of(c.spec, p.order), p.order.Weigh(j.job), p.passing
-	*j.able, j.stale, j.passing = c, stale(j.job), p.passing
-	j.rank(p.order.Of(j.job))
+	j.submitted, j.weight = job.SubmittedAt.UnixMilli(), p.order.Weigh(job)
+	j.queued, j.unexplained = queued(job), job.Reason == core.ReasonNone
 }
 
-func (j *judgement) rank(priority uint32) {
-	j.able.priority = priority
-	j.standing = uint64(^j.able.tier)<<32 | uint64(^priority)
+// listJobs makes a candidate of every job in the window.
+func (p *picture) listJobs() {
+	clear(p.candidateStore[min(p.window.size, len(p.candidateStore)):])
+	p.candidateStore, p.jobs = sized(p.candidateStore, p.window.size), p.jobs[:0]
+	reordered := false
+	for i := 0; len(p.jobs) < p.window.size; i++ {
+		e := &p.queue.byPriority[i]
+		if p.window.rows[e.at] == 0 {
+			continue
+		}
+		j, c := &p.judged.list[e.at], &p.candidateStore[len(p.jobs)]
+		*c = j.cohort.template
+		if c.job = j.job; j.cohort.passing && p.promises.of[j.id] != nil {
+			*c = p.keep(*c, p.variantsOf(j.cohort.request))
+			c.kin = p.kin.of(c.spec, p.order)
+			reordered = reordered || c.tier != e.tier
+		}
+		c.at, c.id, c.submitted, c.priority, c.count = e.at, j.id, j.submitted, e.priority, min(c.count, j.count)
+		p.jobs = append(p.jobs, c)
+	}
+	if reordered {
+		slices.SortFunc(p.jobs, func(a, b *candidate) int {
+			return cmp.Or(cmp.Compare(b.tier, a.tier), cmp.Compare(b.priority, a.priority), cmp.Compare(a.id, b.id))
+		})
+	}
+	for row, c := range p.jobs {
+		p.window.rows[c.at] = uint32(row + 1)
+	}
 }

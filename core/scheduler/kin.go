@@ -33,7 +33,10 @@ func (f *families) reset() {
 // weigh finds out what the priorities of a new picture have for all kin.
 func (f *families) weigh(order *cluster.Priorities) {
 	for i := range f.all {
-		f.all[i].drawn, f.all[i].worth = false, order.OfClass(f.all[i].spec)
+		f.all[i].drawn = false
+		if order.Weights().FairShare > 0 { // the other factors change only with the rules
+			f.all[i].worth = order.OfClass(f.all[i].spec)
+		}
 	}
 }
 

@@ -52,6 +52,7 @@ type ledger struct {
 	limited map[uint32]verdict // by job row: the limit that left no room for a start
 
 	flexible map[core.JobID]*candidate // those started that a shorter time limit will do for
+	deferred map[core.JobID]bool       // left to the next cycle by deferOvertakers
 
 	decision
 	expected []core.ExpectedStart
@@ -66,7 +67,7 @@ func (l *ledger) open(p *picture) {
 	l.seenBy, l.closed = zeroed(l.seenBy, len(p.nodes)), zeroed(l.closed, len(p.nodes))
 	l.taken, l.limited = append(l.taken[:0], p.gate.taken...), nil
 	l.decision, l.expected = decision{}, nil // handed out
-	l.flexible = map[core.JobID]*candidate{}
+	l.flexible, l.deferred = map[core.JobID]*candidate{}, nil
 }
 
 // admit turns a policy's whole plan into the core's, or says which proposal is illegal.
@@ -233,37 +234,8 @@ func (l *ledger) tell(job uint32, reason core.Reason) {
 	}
 }
 
-// waits notes in the picture what the admitted plan says of the records that stay.
-func (l *ledger) waits() {
-	for row := range l.picture.jobs {
-		c := l.picture.jobs[row]
-		limited, isLimited := l.limited[uint32(row)]
-		switch reason := l.told[row]; {
-		case l.started[row] == c.count:
-		case isLimited:
-			l.picture.wait(c.job, limited)
-		case reason == core.ReasonResources:
-			l.picture.wait(c.job, because(reason, "waits until %s are free", needs(c)))
-		case reason != core.ReasonNone:
-			l.picture.wait(c.job, verdict{Reason: reason})
-		case stale(c.job):
-			l.picture.wait(c.job, verdict{})
-		}
-	}
-}
-
-func needs(c *candidate) string {
-	if c.nodes == 1 {
-		return c.need.String() + " on one node"
-	}
-	return fmt.Sprintf("%v on each of %d nodes", c.need, c.nodes)
-}
-
 func zeroed[T any](s []T, size int) []T {
-	if cap(s) < size {
-		return make([]T, size)
-	}
-	s = s[:size]
+	s = sized(s[:0], size)
 	clear(s)
 	return s
 }

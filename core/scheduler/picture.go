@@ -50,10 +50,17 @@ type picture struct {
 	rooms    map[ask]int64
 	judged   judgements
 	kin      families
-	passing  bool // what the record is judged by may be otherwise in the next picture
-	needed   int  // of what was learned, for all records of one picture
-	line     []place
+	passing  bool     // what the record is judged by may be otherwise in the next picture
+	needed   int      // of what was learned, for all records of one picture
 	shown    []uint32 // by node set: its number in the picture, from 1
+
+	cohorts        cohorts
+	vacancy        vacancy
+	queue          queue
+	window         window
+	candidateStore []candidate // backs jobs
+	draws          uint64      // counts pictures
+	generation     uint64      // counts calls of forget
 
 	rows    map[string]uint32            // node name -> row
 	changed []int                        // rows of nodes whose records are others than in the last picture
@@ -78,8 +85,10 @@ type candidate struct {
 	submitted int64
 	limit     uint32
 	kin       uint32
-	weight    cluster.Weight
-	passing   bool
+	at        uint32 // in judgements.list
+
+	takes   []cluster.Take // of limits, by each start
+	reached *cluster.Limit // that makes count 0
 
 	instead *core.ExpectedStart // that it was promised; nil: nothing, or it is shown with that
 }
@@ -94,11 +103,12 @@ type scene interface {
 	Priorities(now time.Time) *cluster.Priorities
 }
 
-// draw fills the picture from a scene. The policy sees at most maxJobs records.
+// draw fills the picture from a scene. maxJobs is the size of the window.
 func (p *picture) draw(of scene, cycle uint64, now time.Time, maxJobs int) {
 	p.Cycle, p.Now, p.Seed = cycle, now.UnixMilli(), seedOf(cycle)
 	p.prepare(of, now)
-	p.gather(of, maxJobs)
+	p.gather(of)
+	p.selectWindow(maxJobs)
 	if p.needed == 0 {
 		p.needed = p.learned()
 	}
@@ -128,36 +138,32 @@ func (p *picture) prepare(of scene, now time.Time) {
 	p.rooms = map[ask]int64{}
 }
 
-// assessAs decides whether a pending record can start with one of its specs.
-func (p *picture) assessAs(job *core.Job, spec *core.JobSpec, again *requeuedElements) (c candidate, barred verdict) {
+// assessAs returns a candidate without a job for one variant of a request, or why no nodes can hold it.
+// The candidate's count is 0 in that case, and at a limit.
+func (p *picture) assessAs(spec *core.JobSpec) (c candidate, barred verdict) {
 	region, barred := p.place(spec)
 	if barred != (verdict{}) {
 		return c, barred
 	}
 	form := p.shape(spec, region)
-	count, limited := p.within(job, spec, form.nodes)
-	p.passing = p.passing || again.counts(job)
-	switch {
-	case form.size < form.nodes:
+	if form.size < form.nodes {
 		return c, p.reasons.unfit(request{form.need, region}, form.nodes)
-	case job.Startable() == 0, again.full(job):
-		return c, arrayLimit(job)
-	case count == 0:
-		return c, limited
 	}
-	return p.candidate(job, spec, form, region, count), verdict{}
+	return p.candidate(spec, form, region), verdict{}
 }
 
-// candidate returns the record as a policy is shown it. One that wants whole nodes needs all CPUs of the smallest.
-func (p *picture) candidate(job *core.Job, spec *core.JobSpec, form shape, region, count uint32) candidate {
+// candidate returns a request as a policy sees it. An exclusive one needs all CPUs of the smallest node.
+func (p *picture) candidate(spec *core.JobSpec, form shape, region uint32) candidate {
 	if spec.Exclusive {
 		form.need.CPUs = max(form.need.CPUs, p.shapes.leastCPUs(form.set))
 	}
-	return candidate{
-		job: job, spec: spec, nodes: form.nodes, need: form.need, set: form.set, count: count, region: region, alone: spec.Exclusive,
-		tier: p.regions.all[region].partition.Tier,
-		id:   job.ID, submitted: job.SubmittedAt.UnixMilli(), limit: limitSeconds(spec.LimitAt(p.now)),
+	c := candidate{
+		spec: spec, nodes: form.nodes, need: form.need, set: form.set, region: region, alone: spec.Exclusive,
+		tier: p.regions.all[region].partition.Tier, limit: limitSeconds(spec.LimitAt(p.now)),
+		takes: slices.Clone(p.gate.limits(spec, form.nodes)),
 	}
+	c.count, c.reached = p.gate.room(c.takes)
+	return c
 }
 
 // shape is on how many nodes a job is to run, what it needs of each, and which it may have.
@@ -216,18 +222,6 @@ func (p *picture) place(spec *core.JobSpec) (in uint32, barred verdict) {
 	return p.regions.find(region{class.Partition, ground, askedBy(spec.On())}), v
 }
 
-// within returns how many times a record may start before it reaches a limit, and for none
-// the limit.
-func (p *picture) within(job *core.Job, spec *core.JobSpec, nodes uint32) (count uint32, limited verdict) {
-	takes := p.gate.limits(spec, nodes)
-	p.passing = p.passing || len(takes) > 0
-	count, limit := p.gate.taken.room(takes, job.Startable())
-	if limit != nil {
-		limited = limit.Verdict()
-	}
-	return count, limited
-}
-
 // wait notes why a job waits, unless its record says so already.
 func (p *picture) wait(job *core.Job, v verdict) (noted bool) {
 	if len(p.section) > 0 && !slices.Contains(p.section, job.Spec.Partition) {
@@ -250,10 +244,7 @@ func (p *picture) drawJobs() {
 	p.levels.reset()
 	p.takes.reset(&p.Limits)
 	for _, shown := range p.jobs {
-		kin, takes := p.drawKin(shown.kin), uint32(0)
-		if shown.passing { // or it takes nothing of any limit
-			takes = p.takes.of(&p.Limits, p.gate.limits(shown.spec, shown.nodes), p.gate.taken)
-		}
+		kin := p.drawKin(shown.kin)
 		c.ID = append(c.ID, uint64(shown.id))
 		c.Priority = append(c.Priority, shown.priority)
 		c.Submitted = append(c.Submitted, shown.submitted)
@@ -265,7 +256,7 @@ func (p *picture) drawJobs() {
 		c.Count = append(c.Count, shown.count)
 		c.User = append(c.User, kin.user)
 		c.Demand = append(c.Demand, p.demands.of(&p.Demands, demand{shown.need.Gres, shown.alone}))
-		c.Takes = append(c.Takes, takes)
+		c.Takes = append(c.Takes, p.takes.of(&p.Limits, shown.takes, p.gate.taken))
 		c.Level = append(c.Level, kin.level)
 	}
 }

@@ -113,8 +113,9 @@ func (p *picture) promised(chosen *candidate, specs []*core.JobSpec, told *core.
 		}
 		rows = append(rows, int(row))
 	}
-	count, _ := p.within(chosen.job, spec, nodes)
-	return p.candidate(chosen.job, spec, shape{nodes: nodes, need: need, set: p.shapes.addRows(rows), size: nodes}, region, count), count > 0
+	c = p.candidate(spec, shape{nodes: nodes, need: need, set: p.shapes.addRows(rows), size: nodes}, region)
+	c.job = chosen.job
+	return c, c.count > 0
 }
 
 // disappointed notes which jobs were shown other nodes than they were promised, and got nothing better by the plan.

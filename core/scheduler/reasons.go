@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -33,6 +34,9 @@ type reasons struct {
 	nodes []*core.Node
 	where *regions
 	known map[question]verdict
+
+	memory   []uint64 // distinct node sizes, ascending
+	censuses map[request]*census
 }
 
 type question struct {
@@ -46,6 +50,7 @@ func (r *reasons) reset(nodes []*core.Node, where *regions) {
 		r.known = map[question]verdict{}
 	}
 	clear(r.known)
+	r.memory, r.censuses = nil, map[request]*census{}
 }
 
 // unfit explains why fewer nodes than asked for take jobs and could hold the request.
@@ -66,23 +71,12 @@ func (r *reasons) explain(asked question) verdict {
 	if node := r.where.missing(asked.region); node != "" {
 		return because(core.ReasonBadConstraints, "asks for node %s, and the cluster has none of that name", node)
 	}
-	all, where := r.where.rows(asked.region)
-	var able uint32
-	var out, shut []*core.Node
-	for _, row := range all {
-		if node := r.nodes[row]; asked.need.FitsIn(node.Capacity) {
-			able++
-			if !node.Schedulable() {
-				out = append(out, node)
-			} else if !r.where.has(asked.region, row) {
-				shut = append(shut, node)
-			}
-		}
-	}
+	c := r.census(asked.request)
+	all, where, able, out, shut := c.all, c.where, c.able, c.out, c.shut
 	switch {
-	case len(all) == 0 && r.where.particular(asked.region):
+	case all == 0 && r.where.particular(asked.region):
 		return because(core.ReasonBadConstraints, "there is no node in %s", where)
-	case len(all) == 0:
+	case all == 0:
 		return because(core.ReasonResources, noNodes+" in %s", where)
 	case able >= asked.nodes && len(shut) > 0:
 		return because(core.ReasonNodesNotAvailable, "the nodes that could hold it are reserved: %s", r.where.reservation(asked.region, shut[0]))
@@ -91,21 +85,58 @@ func (r *reasons) explain(asked question) verdict {
 	case able >= asked.nodes:
 		return because(core.ReasonNodesNotAvailable, "the nodes that could hold it are out of service: %s", standings(out))
 	case able == 0:
-		return because(core.ReasonBadConstraints, "%s", r.tooLarge(asked.need, all))
-	case int(able) == len(all):
+		return because(core.ReasonBadConstraints, "%s", tooLarge(asked.need, c.most))
+	case int(able) == all:
 		return because(core.ReasonBadConstraints, "asks for %s; %s has %d", count(asked.nodes, "node"), where, able)
 	}
 	return because(core.ReasonBadConstraints, "asks for %s of %v each; %s has %d so large", count(asked.nodes, "node"), asked.need, where, able)
 }
 
-// tooLarge explains why none of the rows, in service or not, could hold the need.
-func (r *reasons) tooLarge(need core.Resources, rows []int) string {
-	var most core.Resources
+// census counts the nodes of a region for one request.
+type census struct {
+	where     string
+	all       int
+	able      uint32       // large enough
+	out, shut []*core.Node // of those: out of service, reserved
+	most      core.Resources
+}
+
+// census looks at the nodes once for all amounts of memory between two node sizes.
+func (r *reasons) census(asked request) *census {
+	if r.memory == nil {
+		for _, node := range r.nodes {
+			r.memory = append(r.memory, node.Capacity.MemoryMiB)
+		}
+		slices.Sort(r.memory)
+		r.memory = slices.Compact(r.memory)
+	}
+	key := asked
+	tooSmall, _ := slices.BinarySearch(r.memory, asked.need.MemoryMiB)
+	key.need.MemoryMiB = uint64(tooSmall)
+	if known := r.censuses[key]; known != nil {
+		return known
+	}
+	rows, where := r.where.rows(asked.region)
+	c := &census{where: where, all: len(rows)}
 	for _, row := range rows {
 		node := r.nodes[row]
-		most.CPUs = max(most.CPUs, node.Capacity.CPUs)
-		most.MemoryMiB = max(most.MemoryMiB, node.Capacity.MemoryMiB)
+		c.most.CPUs, c.most.MemoryMiB = max(c.most.CPUs, node.Capacity.CPUs), max(c.most.MemoryMiB, node.Capacity.MemoryMiB)
+		if !asked.need.FitsIn(node.Capacity) {
+			continue
+		}
+		c.able++
+		if !node.Schedulable() {
+			c.out = append(c.out, node)
+		} else if !r.where.has(asked.region, row) {
+			c.shut = append(c.shut, node)
+		}
 	}
+	r.censuses[key] = c
+	return c
+}
+
+// tooLarge explains why no node, in service or not, could hold the need.
+func tooLarge(need, most core.Resources) string {
 	switch {
 	case need.CPUs > most.CPUs:
 		return fmt.Sprintf("asks for %s on one node; the largest node has %d", count(need.CPUs, "CPU"), most.CPUs)
@@ -159,15 +190,9 @@ func arrayLimit(job *core.Job) verdict {
 	return because(core.ReasonJobArrayTaskLimit, "as many of the array's jobs run as its %%%d allows", most)
 }
 
-// stale reports whether a job that a policy is shown still says why it was not.
-func stale(job *core.Job) bool {
-	switch job.Reason {
-	case core.ReasonNone, core.ReasonPriority:
-		return false
-	case core.ReasonResources:
-		return strings.HasPrefix(job.Message, noNodes)
-	}
-	return true
+// queued reports whether a job's reason is one that an eligible job can have.
+func queued(job *core.Job) bool {
+	return job.Reason == core.ReasonPriority || job.Reason == core.ReasonResources && !strings.HasPrefix(job.Message, noNodes)
 }
 
 // requeuedElements looks after elements of arrays that were queued again: they have a

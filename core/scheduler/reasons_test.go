@@ -86,7 +86,7 @@ func TestReasonGoesWhenItNoLongerHolds(t *testing.T) {
 	c.register("n2", size(8, 0))
 	quiet := newPolicy("quiet@1.0.0", silent)
 	c.cycleWith(quiet, quiet)
-	if job := c.job(large); job.Reason != core.ReasonNone || job.Message != "" {
+	if job := c.job(large); job.Reason != core.ReasonPriority || job.Message != "the policy did not start it and gave no reason" {
 		t.Fatalf("a job that fits the new node still waits for %q (%q)", job.Reason, job.Message)
 	}
 	if job := c.job(early); job.State != core.JobRunning {

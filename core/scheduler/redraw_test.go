@@ -18,7 +18,7 @@ func (s *Scheduler) Redraw(view *state.View) string {
 	if drawn.section != nil {
 		of = section{view, drawn.section}
 	}
-	anew.promises = drawn.promises
+	anew.promises, anew.window.turn = drawn.promises, drawn.window.turn
 	anew.promises.tried = maps.Clone(drawn.promises.tried)
 	anew.draw(of, drawn.Cycle, drawn.now, s.config.MaxJobs)
 	type rest struct {
@@ -30,6 +30,9 @@ func (s *Scheduler) Redraw(view *state.View) string {
 		Instead []bool
 	}
 	restOf := func(p *picture) (r rest) {
+		noted := len(p.waits)
+		defer func() { p.waits = p.waits[:noted] }()
+		p.backlogWaits(p.gate.taken)
 		r = rest{Waits: slices.Clone(p.waits), Timed: p.timed, Next: p.next, Expired: p.expired}
 		slices.SortFunc(r.Waits, func(a, b core.Wait) int { return int(a.Job) - int(b.Job) })
 		for _, c := range p.jobs {

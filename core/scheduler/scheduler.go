@@ -48,8 +48,8 @@ type Policies interface {
 
 // Config bounds the scheduler. The zero value of a field stands for its default.
 type Config struct {
-	// MaxJobs is how many pending records a policy is shown, those of the highest
-	// priority. Default 10,000.
+	// MaxJobs is how many pending records a policy is shown. A longer queue shares
+	// that window among partitions, users and job shapes. Default 10,000.
 	MaxJobs int
 
 	// SafetyInterval is how often the policy is called while jobs wait and nothing

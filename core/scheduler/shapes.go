@@ -128,7 +128,7 @@ func (s *shapes) leastCPUs(set uint32) uint32 {
 }
 
 // rows returns a set as abi.Picture has it.
-func (s *shapes) rows(set uint32) []uint64 { return s.sets[int(set)*s.words : (int(set)+1)*s.words] }
+func (s *shapes) rows(set uint32) nodeSet { return s.sets[int(set)*s.words : (int(set)+1)*s.words] }
 
 // has reports whether the node of a row is in a set.
 func (s *shapes) has(set, row uint32) bool {

@@ -6,33 +6,29 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// timely reports whether a pending job may start now as far as its dependencies, its begin
-// time and its deadline go, or else why it waits, and notes when that changes.
-func (p *picture) timely(job *core.Job) (barred verdict, _ bool) {
-	if job.Awaits == nil && job.Spec.Terms == nil {
-		return barred, true // by far the most
-	}
+// ready returns how often a pending record may start as far as its hold, dependencies, begin time, deadline and
+// array limit go, and for 0 the reason. Time alone changes the answer at until, unless that is zero.
+func (p *picture) ready(job *core.Job, again *requeuedElements) (count uint32, until time.Time, barred verdict) {
 	told := verdict{Reason: job.Reason, Message: job.Message}
 	from, known := job.Earliest()
 	switch {
-	case !known:
-		return told, false // which is what it depends on
+	case job.Held != core.NotHeld, !known:
+		return 0, until, told // the state sets these reasons
 	case from.After(p.now):
-		p.passing = true
 		reason, message := core.TooEarly(from)
-		p.wake(from)
-		return verdict{Reason: reason, Message: message}, false
+		return 0, from, verdict{Reason: reason, Message: message}
 	}
-	latest, limited := job.Latest()
-	p.passing = p.passing || limited
-	if limited && p.now.After(latest) {
-		p.expired = append(p.expired, job.ID)
-		return told, false
+	if latest, limited := job.Latest(); limited {
+		if p.now.After(latest) {
+			p.expired = append(p.expired, job.ID)
+			return 0, p.now, told
+		}
+		until = latest.Add(time.Millisecond)
 	}
-	if limited {
-		p.wake(latest.Add(time.Millisecond)) // it may be too late from then on
+	if job.Startable() == 0 || again.full(job) {
+		return 0, until, arrayLimit(job)
 	}
-	return barred, true
+	return job.Startable(), until, barred
 }
 
 // wake has the next cycle no later than at.

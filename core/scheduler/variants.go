@@ -58,36 +58,39 @@ func (p *picture) vary(as variant) *core.JobSpec {
 	return known
 }
 
-// assess decides whether a pending record is one for a policy to decide about, or else why
-// it waits. Of several variants it takes the one that has room first.
-func (p *picture) assess(job *core.Job, again *requeuedElements) (best candidate, barred verdict) {
-	if job.Held != core.NotHeld {
-		return best, verdict{Reason: job.Reason, Message: job.Message} // which it says since it was held
+// assess returns a pending record as a candidate, or else why it waits. It caches nothing.
+func (p *picture) assess(job *core.Job, again *requeuedElements) (candidate, verdict) {
+	count, _, barred := p.ready(job, again)
+	if count == 0 {
+		return candidate{}, barred
 	}
-	if barred, timely := p.timely(job); !timely {
-		return best, barred
+	var alone cohort
+	if alone.template, alone.barred = p.assessRequest(job.Spec); alone.template.count == 0 {
+		return candidate{}, alone.reason()
 	}
-	specs := p.variantsOf(job.Spec)
-	p.passing = p.passing || len(specs) != 1 || specs[0] != job.Spec
+	alone.template.job = job
+	return alone.template, verdict{}
+}
+
+// assessRequest is assessAs for the variant of a request that has room first.
+func (p *picture) assessRequest(request *core.JobSpec) (best candidate, barred verdict) {
+	specs := p.variantsOf(request)
+	if len(specs) == 1 {
+		return p.assessAs(specs[0])
+	}
+	p.passing = true
 	earliest := int64(math.MaxInt64)
 	for _, spec := range specs {
-		c, why := p.assessAs(job, spec, again)
-		if barred == (verdict{}) && spec.On().Prefer == job.Spec.On().Prefer { // nothing waits for what is only preferred
-			barred = why
-		}
-		if c.job == nil {
-			continue
-		}
-		if len(specs) == 1 {
-			best = c
-		} else if at := p.roomFor(&c); best.job == nil || at < earliest {
-			best, earliest = c, at
+		c, why := p.assessAs(spec)
+		if c.count > 0 {
+			if at := p.roomFor(&c); best.count == 0 || at < earliest {
+				best, barred, earliest = c, verdict{}, at
+			}
+		} else if best.spec == nil && barred == (verdict{}) && spec.On().Prefer == request.On().Prefer {
+			best, barred = c, why // a preference is never the reason
 		}
 	}
-	if best.job == nil {
-		return best, barred
-	}
-	return p.keep(best, specs), verdict{}
+	return best, barred
 }
 
 // roomFor returns when enough nodes of a candidate's set have room for it.
