@@ -31,8 +31,9 @@ type JobSelection struct {
 
 // Controlled answers a command about a selection of jobs.
 type Controlled struct {
-	Errors  []error // for each reference, in order: why nothing was done, or nil
-	Changed uint32  // jobs that are not as before; each element of an array counts
+	Errors  []error  // for each reference, in order: why nothing was done, or nil
+	Changed uint32   // jobs that are not as before; each element of an array counts
+	Notes   []string // of admission rules, about an update
 }
 
 // Hold says whether a job is kept from starting, and who may change that.
@@ -96,6 +97,7 @@ type UpdateJobs struct {
 	JobSelection
 	Changes JobChanges
 	By      string
+	Size    *JobSize // as admission rules amended it; nil: unchanged. Feature level 4.
 }
 
 // JobChanges are the new values of what is not nil. Jobs that run take a new name and

@@ -101,6 +101,11 @@ func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelec
 	if err != nil {
 		return err
 	}
+	return controlSelection(c, jobs, do)
+}
+
+// controlSelection is control for a command whose options are not filters.
+func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
 	client, err := newClient(c)
 	if err != nil {
 		return err
@@ -117,6 +122,7 @@ func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelec
 			return err
 		}
 		done.Errors = append(done.Errors, some.Errors...)
+		warnAll(c.App.ErrWriter, some.Notes)
 		done.Changed += some.Changed
 	}
 	return writeControlled(c, jobs.Refs, done)

@@ -22,13 +22,14 @@ func updateCommand(now clock) *cli.Command {
 		Usage:     "change what jobs ask for",
 		ArgsUsage: "JOB...",
 		Description: manual(`Changes pending jobs; of running ones only the name and the comment can still be changed. Only operators raise a
-priority. --nice sets the priority anew. Jobs are named by number (7), element (7_3) or elements (7_[1-3]).`,
+priority. --nice sets the priority anew. Jobs are named by number (7), element (7_3) or elements (7_[1-3]).
+Admission rules and limits judge the changed job as they judge a submission.`,
 			`rowel update 7 --time=2:00:00 --partition=long
 			rowel update 12 --array-limit=20`, exitEachDone, exitSomeDone, exitUsage, exitUnavailable),
 		Flags: clientFlags(
 			&cli.StringFlag{Name: "time", Aliases: []string{"t"}, Usage: "`LIMIT` time limit, as submit takes it"},
 			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` name"},
-			&cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAME` partition"},
+			&cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` partition, or a comma-separated list"},
 			&cli.StringFlag{Name: "comment", Usage: "`TEXT` remark; empty for none"},
 			&cli.StringFlag{Name: "nice", Usage: "`N` lower the priority by N from the usual"},
 			&cli.StringFlag{Name: "priority", Usage: "`N` place in the queue, higher first"},
@@ -52,7 +53,11 @@ priority. --nice sets the priority anew. Jobs are named by number (7), element (
 			if err != nil {
 				return err
 			}
-			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+			refs, err := parseRefs(c.Args().Slice())
+			if err != nil {
+				return err
+			}
+			return controlSelection(c, core.JobSelection{Refs: refs}, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
 				if c.Bool("first") {
 					priority, err := firstPriority(ctx, client, jobs.Refs)
 					if err != nil {

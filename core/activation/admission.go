@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -35,6 +36,12 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 			asked.done()
 		}
 	}()
+	if len(rules) == 0 {
+		return nil, nil
+	}
+	if err := job.Spec.Validate(); err != nil { // an invalid request has no effective size
+		return nil, err
+	}
 	for _, asked := range rules {
 		note, err := r.ask(ctx, asked, view, user, job)
 		if err != nil {
@@ -80,30 +87,43 @@ func (r *Room) takeRules(ctx context.Context) ([]rule, *state.View) {
 	return rules, view
 }
 
-// ask asks one rule, changes the job as it says, and returns its note.
+// ask has one rule review a job, applies its amendments, and returns its note.
 func (r *Room) ask(ctx context.Context, asked rule, view *state.View, user string, job *core.Submission) (note string, err error) {
-	name := asked.activation.Name
-	ruling := plugin.Ruling{Admitted: asked.onFailure == abi.OnFailureAllow, Message: "the rule does not start"}
-	if asked.guest == nil {
-		ruling.Fault = errNotSeated
-	} else if ruling, err = asked.guest.plugin.Admit(ctx, r.admissionRequest(view, user, job)); err != nil {
-		return "", core.Errorf(core.Unavailable, "ask admission rule %s: %w", name, err)
-	}
-	r.count(asked.activation.PluginRef, ruling)
-	switch {
-	case !ruling.Admitted:
-		return "", core.Errorf(core.Denied, "admission rule %s refuses the job: %s", name, ruling.Message)
-	case ruling.Fault != nil:
-		return "", nil
-	}
-	spec := plugin.Amend(job.Spec, ruling.Set)
-	if ruling.Set != nil {
-		if err := spec.Validate(); err != nil {
-			return "", core.Errorf(core.Denied, "admission rule %s turns the job into one that cannot be: %w", name, err)
+	var outcome plugin.Ruling // counted once, however many calls the review takes
+	reviewed := review{view: view, rule: asked.activation.Name, call: func(spec *core.JobSpec) (plugin.Ruling, error) {
+		if outcome.Fault != nil { // one job costs a failing rule one strike and one timeout
+			return plugin.Ruling{Admitted: outcome.Admitted, Message: outcome.Message}, nil
 		}
+		ruling, err := r.call(ctx, asked, r.admissionRequest(view, user, &core.Submission{Spec: *spec, Payload: job.Payload}))
+		if ruling.Fault != nil || outcome.Set == nil {
+			outcome = ruling
+		}
+		return ruling, err
+	}}
+	spec, err := reviewed.run(job.Spec)
+	if outcome.Admitted = err == nil; err == nil || core.KindOf(err) == core.Denied {
+		r.count(asked.activation.PluginRef, outcome)
+	}
+	if err != nil {
+		return "", err
 	}
 	job.Spec = spec
-	return ruling.Message, nil
+	return strings.Join(reviewed.notes, "; "), nil
+}
+
+// call calls a rule once. If the rule is not loaded, its on_failure decides.
+func (r *Room) call(ctx context.Context, asked rule, request *abi.AdmissionRequest) (plugin.Ruling, error) {
+	switch {
+	case asked.guest == nil && asked.onFailure == abi.OnFailureAllow:
+		return plugin.Ruling{Admitted: true, Fault: errNotSeated}, nil
+	case asked.guest == nil:
+		return plugin.Ruling{Message: "the rule does not start", Fault: errNotSeated}, nil
+	}
+	ruling, err := asked.guest.plugin.Admit(ctx, request)
+	if err != nil {
+		return ruling, core.Errorf(core.Unavailable, "ask admission rule %s: %w", asked.activation.Name, err)
+	}
+	return ruling, nil
 }
 
 var errNotSeated = errors.New("it does not start")

@@ -125,7 +125,7 @@ func (c *Client) control(ctx context.Context, repeatable bool, ask func(context.
 		if err != nil {
 			return err
 		}
-		controlled = core.Controlled{Changed: answer.GetChanged()}
+		controlled = core.Controlled{Changed: answer.GetChanged(), Notes: answer.GetNotes()}
 		for _, outcome := range answer.GetOutcomes() {
 			var refused error
 			if outcome.GetError() != "" {

@@ -97,7 +97,7 @@ func (s jobService) Update(ctx context.Context, request *connect.Request[wire.Up
 			if err != nil {
 				return nil, err
 			}
-			return s.control(ctx, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
+			return s.update(ctx, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
 		})
 }
 
@@ -121,8 +121,12 @@ func (s *Server) control(ctx context.Context, command core.Command) (*wire.Contr
 	if err != nil {
 		return nil, err
 	}
-	controlled := result.(core.Controlled)
-	answer := &wire.ControlResponse{Changed: controlled.Changed}
+	return s.controlResponse(ctx, result.(core.Controlled)), nil
+}
+
+// controlResponse converts the outcome of a command about jobs, and records its denials in the audit log.
+func (s *Server) controlResponse(ctx context.Context, controlled core.Controlled) *wire.ControlResponse {
+	answer := &wire.ControlResponse{Changed: controlled.Changed, Notes: controlled.Notes}
 	for _, refused := range controlled.Errors {
 		outcome := &wire.CancelOutcome{}
 		if refused != nil {
@@ -131,5 +135,5 @@ func (s *Server) control(ctx context.Context, command core.Command) (*wire.Contr
 		}
 		answer.Outcomes = append(answer.Outcomes, outcome)
 	}
-	return answer, nil
+	return answer
 }

@@ -120,6 +120,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 			return command, nil, core.Errorf(core.Denied, "only operators give jobs a priority: use --nice to lower it")
 		}
 		s.config.View().Rules().Assign(&job.Spec)
+		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
+			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
+		}
 		if size := len(job.Payload.Script); size > s.config.MaxScriptBytes {
 			return command, nil, core.Errorf(core.Exhausted, "the script has %d bytes, this cluster takes %d: put data in files", size, s.config.MaxScriptBytes)
 		}
@@ -162,6 +165,9 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 			user = id.User // whatever the job says
 		}
 		said, err := s.config.Plugins.Admit(ctx, user, job)
+		if view := s.config.View(); err == nil {
+			err = view.Rules().CheckAllocation(job.Spec, view.Nodes())
+		}
 		if err != nil && len(command.Jobs) > 1 {
 			return nil, core.Errorf(core.KindOf(err), "job %d of the request: %w", i+1, err)
 		}

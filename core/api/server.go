@@ -120,6 +120,7 @@ type Server struct {
 	accounts  accounts
 	strangers int           // maxStrangers, but in tests
 	installs  chan struct{} // a token for each module that is being taken in
+	updates   chan struct{} // a token for the job update that is being judged and applied
 	restores  chan struct{} // a token for the snapshot that is being taken in
 }
 
@@ -129,7 +130,7 @@ func NewServer(config Config) *Server {
 	return &Server{
 		config: config, self: uint32(os.Getuid()), log: config.Logger,
 		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers,
-		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1),
+		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}
 }
 

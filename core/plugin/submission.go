@@ -31,7 +31,16 @@ func Amend(spec core.JobSpec, set *abi.Amendment) core.JobSpec {
 		return spec
 	}
 	replace(&spec.Name, set.JobName)
-	replace(&spec.Partition, set.Partition)
+	terms := *spec.On()
+	if set.Partition != nil {
+		spec.Partition, terms.Partitions = core.SplitPartitions(*set.Partition)
+	}
+	if set.MemoryMiB != nil || set.MemPerCPU != nil {
+		terms.MemPerGPU = 0 // it would override both
+	}
+	if on := spec.On(); terms.Partitions != on.Partitions || terms.MemPerGPU != on.MemPerGPU {
+		spec.Terms = &terms
+	}
 	replace(&spec.Account, set.Account)
 	replace(&spec.QOS, set.QOS)
 	replace(&spec.Comment, set.Comment)

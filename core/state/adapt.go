@@ -69,6 +69,11 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	case start.TimeLimit > 0 && (shortest == 0 || start.TimeLimit < shortest || asked.TimeLimit != core.Unlimited && start.TimeLimit > asked.TimeLimit):
 		return func() {}, core.Errorf(core.Invalid, "job %s does not ask for a time limit of %v", job.DisplayID(), start.TimeLimit)
 	}
+	if e.level >= levelOfAllocationLimits {
+		if room, v := e.classes.Of(e.rules, &next).RoomFrom(e.classes.Of(e.rules, asked), 1, e.account.used); room == 0 {
+			return func() {}, core.Errorf(core.Conflict, "job %s: %s", job.DisplayID(), v.Message)
+		}
+	}
 	e.respecify(e.editJob(job.ID), &next)
 	return func() {
 		if record := e.job(start.Job); record.State == core.JobPending {

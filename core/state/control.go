@@ -18,11 +18,8 @@ type control struct {
 // that does not exist, or is refused, stops no other. Without references, what would be
 // refused is passed over.
 func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Controlled, error) {
-	if by == "" {
-		return core.Controlled{}, core.Errorf(core.Invalid, "a command about jobs must say who asked for it")
-	}
-	if len(s.Refs) == 0 && s.Filter.Empty() {
-		return core.Controlled{}, core.Errorf(core.Invalid, "no job is named and no filter is set: that would mean every job there is")
+	if err := validateSelection(&s, by); err != nil {
+		return core.Controlled{}, err
 	}
 	controlled := core.Controlled{Errors: make([]error, len(s.Refs))}
 	for i, ref := range s.Refs {
@@ -41,6 +38,16 @@ func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Co
 		}
 	}
 	return controlled, nil
+}
+
+func validateSelection(s *core.JobSelection, by string) error {
+	if by == "" {
+		return core.Errorf(core.Invalid, "a command about jobs must say who asked for it")
+	}
+	if len(s.Refs) == 0 && s.Filter.Empty() {
+		return core.Errorf(core.Invalid, "no job is named and no filter is set: that would mean every job there is")
+	}
+	return nil
 }
 
 // controlRef does it to the jobs that one reference names and the filter lets pass. Of

@@ -5,6 +5,10 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
+// levelOfAllocationLimits is the feature level from which limits apply to a job's allocation, and to every
+// partition in its list.
+const levelOfAllocationLimits = 4
+
 // permits returns why the rules forbid to start a job now on nodes that could hold it, or
 // nil.
 func (e *entry) permits(job *core.Job, nodes []string) error {
@@ -28,6 +32,9 @@ func (e *entry) permits(job *core.Job, nodes []string) error {
 		return err
 	}
 	held := cluster.Held(job.Spec, e.placements(job.Spec, nodes))
+	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
+		return v.Error(core.Conflict)
+	}
 	if limit := e.account.lacks(class.Takes(nil, &held)); limit != nil {
 		return limit.Verdict().Error(core.Conflict)
 	}
@@ -84,7 +91,15 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec) error {
 	}
 	e.rules.Assign(next)
 	moves := cluster.KeyOf(next) != cluster.KeyOf(job.Spec)
-	if !moves && next.TimeLimit == job.Spec.TimeLimit {
+	if e.level >= levelOfAllocationLimits {
+		moves = moves || next.On().Partitions != "" && next.On().Partitions != job.Spec.On().Partitions
+		if next.Account != job.Spec.Account || next.On().Reservation != job.Spec.On().Reservation {
+			if v := e.rules.Reserved(next, e.at); v != (cluster.Verdict{}) {
+				return v.Error(core.Denied)
+			}
+		}
+	}
+	if !moves && next.TimeLimit == job.Spec.TimeLimit && next.Size() == job.Spec.Size() {
 		return nil
 	}
 	if !moves {

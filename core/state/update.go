@@ -5,11 +5,8 @@ import "github.com/rowelhq/rowel/core"
 // updateJobs gives jobs what they ask for anew. Records that shared a spec share the
 // changed one.
 func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
-	if c.Changes.Empty() {
-		return core.Controlled{}, core.Errorf(core.Invalid, "nothing is to be changed")
-	}
-	if p := c.Changes.Priority; p != nil && *p == 0 {
-		return core.Controlled{}, core.Errorf(core.Invalid, "a priority is at least 1: hold a job to keep it from starting")
+	if err := validateChanges(&c.Changes); err != nil {
+		return core.Controlled{}, err
 	}
 	changed := map[*core.JobSpec]*core.JobSpec{}
 	return e.controlJobs(c.JobSelection, c.By, control{
@@ -17,7 +14,7 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 		change: func(job *core.Job) bool {
 			spec := changed[job.Spec]
 			if spec == nil {
-				spec = applied(&c.Changes, job.Spec)
+				spec = updated(&c, job.Spec)
 				_ = e.revise(job, spec) // which was not refused
 				changed[job.Spec] = spec
 			}
@@ -42,20 +39,38 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 	})
 }
 
-func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
+func validateChanges(c *core.JobChanges) error {
+	if c.Empty() {
+		return core.Errorf(core.Invalid, "nothing is to be changed")
+	}
+	if c.Priority != nil && *c.Priority == 0 {
+		return core.Errorf(core.Invalid, "a priority is at least 1: hold a job to keep it from starting")
+	}
+	return nil
+}
+
+// updatable returns why a record's state, or the caller's role, forbids an update.
+func updatable(job *core.Job, c *core.UpdateJobs) error {
 	naming := c.Changes
 	naming.Name, naming.Comment = nil, nil
 	switch {
 	case job.State.Terminal():
 		return core.Errorf(core.Conflict, "job %s is %s: nothing of it can be changed any more", job.DisplayID(), job.State)
-	case job.State != core.JobPending && !naming.Empty():
+	case job.State != core.JobPending && (!naming.Empty() || c.Size != nil):
 		return core.Errorf(core.Conflict, "job %s is %s: only its name and comment can still be changed", job.DisplayID(), job.State)
 	case c.Changes.MaxAtOnce != nil && !job.ArrayMaster():
 		return core.Errorf(core.Conflict, "job %s has no elements that wait, so no limit to how many run at once", job.DisplayID())
 	case c.Changes.Priority != nil && *c.Changes.Priority > job.Priority && c.Owner != nil:
 		return core.Errorf(core.Denied, "job %s has priority %d: only operators may raise it", job.DisplayID(), job.Priority)
 	}
-	next := applied(&c.Changes, job.Spec)
+	return nil
+}
+
+func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
+	if err := updatable(job, c); err != nil {
+		return err
+	}
+	next := updated(c, job.Spec)
 	if err := next.Validate(); err != nil {
 		return err
 	}
@@ -86,6 +101,15 @@ func (e *entry) leadsTo(list []core.Dependency, job *core.Job, seen map[core.Job
 		}
 	}
 	return false
+}
+
+// updated returns a copy of a spec with an update's changes and size.
+func updated(c *core.UpdateJobs, spec *core.JobSpec) *core.JobSpec {
+	next := applied(&c.Changes, spec)
+	if c.Size != nil {
+		next.Resize(*c.Size)
+	}
+	return next
 }
 
 // applied returns a changed copy of a spec.

@@ -991,6 +991,7 @@ type ControlResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Outcomes      []*CancelOutcome       `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"` // one for each reference, in order
 	Changed       uint32                 `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`  // jobs; each element of an array counts
+	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`       // of admission rules, about an update
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1037,6 +1038,13 @@ func (x *ControlResponse) GetChanged() uint32 {
 		return x.Changed
 	}
 	return 0
+}
+
+func (x *ControlResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
 }
 
 type CancelOutcome struct {
@@ -3702,10 +3710,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x11SignalJobsRequest\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12+\n" +
-	"\x05scope\x18\x03 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"`\n" +
+	"\x05scope\x18\x03 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"v\n" +
 	"\x0fControlResponse\x123\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x17.rowel.v1.CancelOutcomeR\boutcomes\x12\x18\n" +
-	"\achanged\x18\x02 \x01(\rR\achanged\"%\n" +
+	"\achanged\x18\x02 \x01(\rR\achanged\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"%\n" +
 	"\rCancelOutcome\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\"Z\n" +
 	"\vWaitRequest\x12\"\n" +

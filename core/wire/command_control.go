@@ -36,7 +36,7 @@ func fromControlCommand(command core.Command) (*Command, error) {
 			return nil, err
 		}
 		changes, err := FromJobChanges(&c.Changes)
-		return &Command{Kind: &Command_UpdateJobs{&UpdateJobs{Jobs: jobs, Changes: changes, By: c.By}}}, err
+		return &Command{Kind: &Command_UpdateJobs{&UpdateJobs{Jobs: jobs, Changes: changes, By: c.By, Size: fromJobSize(c.Size)}}}, err
 	}
 	return nil, nil
 }
@@ -78,7 +78,8 @@ func toControlCommand(message *Command) (core.Command, error) {
 			return nil, err
 		}
 		changes, err := ToJobChanges(kind.UpdateJobs.GetChanges())
-		return core.UpdateJobs{JobSelection: jobs, Changes: changes, By: kind.UpdateJobs.GetBy()}, err
+		size := toJobSize(kind.UpdateJobs.GetSize())
+		return core.UpdateJobs{JobSelection: jobs, Changes: changes, By: kind.UpdateJobs.GetBy(), Size: size}, err
 	}
 	return nil, nil
 }
@@ -190,6 +191,26 @@ func ToJobChanges(m *JobChanges) (core.JobChanges, error) {
 		c.TimeLimit = &limit
 	}
 	return c, nil
+}
+
+func fromJobSize(s *core.JobSize) *JobSize {
+	if s == nil {
+		return nil
+	}
+	return &JobSize{
+		Nodes: s.Nodes, MaxNodes: s.MaxNodes, Tasks: s.Tasks, CpusPerTask: s.CPUsPerTask,
+		MemoryMib: s.MemoryMiB, MemPerCpuMib: s.MemPerCPU, MemPerGpuMib: s.MemPerGPU,
+	}
+}
+
+func toJobSize(m *JobSize) *core.JobSize {
+	if m == nil {
+		return nil
+	}
+	return &core.JobSize{
+		Nodes: m.Nodes, MaxNodes: m.MaxNodes, Tasks: m.Tasks, CPUsPerTask: m.CpusPerTask,
+		MemoryMiB: m.MemoryMib, MemPerCPU: m.MemPerCpuMib, MemPerGPU: m.MemPerGpuMib,
+	}
 }
 
 // fromNano returns a time that is set, the zero time as 0.

@@ -1335,6 +1335,7 @@ type UpdateJobs struct {
 	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
 	Changes       *JobChanges            `protobuf:"bytes,2,opt,name=changes,proto3" json:"changes,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	Size          *JobSize               `protobuf:"bytes,4,opt,name=size,proto3" json:"size,omitempty"` // as admission rules amended it; absent: unchanged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1390,6 +1391,106 @@ func (x *UpdateJobs) GetBy() string {
 	return ""
 }
 
+func (x *UpdateJobs) GetSize() *JobSize {
+	if x != nil {
+		return x.Size
+	}
+	return nil
+}
+
+// The fields of JobSpec and Terms that give a job's size.
+type JobSize struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         uint32                 `protobuf:"varint,1,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	MaxNodes      uint32                 `protobuf:"varint,2,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
+	Tasks         uint32                 `protobuf:"varint,3,opt,name=tasks,proto3" json:"tasks,omitempty"`
+	CpusPerTask   uint32                 `protobuf:"varint,4,opt,name=cpus_per_task,json=cpusPerTask,proto3" json:"cpus_per_task,omitempty"`
+	MemoryMib     uint64                 `protobuf:"varint,5,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
+	MemPerCpuMib  uint64                 `protobuf:"varint,6,opt,name=mem_per_cpu_mib,json=memPerCpuMib,proto3" json:"mem_per_cpu_mib,omitempty"`
+	MemPerGpuMib  uint64                 `protobuf:"varint,7,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobSize) Reset() {
+	*x = JobSize{}
+	mi := &file_core_wire_log_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobSize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobSize) ProtoMessage() {}
+
+func (x *JobSize) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
+func (*JobSize) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *JobSize) GetNodes() uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return 0
+}
+
+func (x *JobSize) GetMaxNodes() uint32 {
+	if x != nil {
+		return x.MaxNodes
+	}
+	return 0
+}
+
+func (x *JobSize) GetTasks() uint32 {
+	if x != nil {
+		return x.Tasks
+	}
+	return 0
+}
+
+func (x *JobSize) GetCpusPerTask() uint32 {
+	if x != nil {
+		return x.CpusPerTask
+	}
+	return 0
+}
+
+func (x *JobSize) GetMemoryMib() uint64 {
+	if x != nil {
+		return x.MemoryMib
+	}
+	return 0
+}
+
+func (x *JobSize) GetMemPerCpuMib() uint64 {
+	if x != nil {
+		return x.MemPerCpuMib
+	}
+	return 0
+}
+
+func (x *JobSize) GetMemPerGpuMib() uint64 {
+	if x != nil {
+		return x.MemPerGpuMib
+	}
+	return 0
+}
+
 type ApplyPlan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Policy        string                 `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
@@ -1405,7 +1506,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1518,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1531,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -1495,7 +1596,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1608,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1621,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -1562,7 +1663,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1574,7 +1675,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,7 +1688,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -1616,7 +1717,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1729,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1742,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -1683,7 +1784,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1796,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +1809,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -1741,7 +1842,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1854,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1867,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -1794,7 +1895,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1806,7 +1907,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1819,7 +1920,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -1901,7 +2002,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2014,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2027,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -1949,7 +2050,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2062,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2075,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2021,7 +2122,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2134,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2147,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -2117,7 +2218,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2230,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2243,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DrainNode) GetName() string {
@@ -2182,7 +2283,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2194,7 +2295,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +2308,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -2228,7 +2329,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2240,7 +2341,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2253,7 +2354,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NodeMark) GetName() string {
@@ -2286,7 +2387,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2399,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2412,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -2334,7 +2435,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2447,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2460,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Judgement) GetNode() string {
@@ -2407,7 +2508,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2419,7 +2520,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2432,7 +2533,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -2459,7 +2560,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2572,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2585,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -2510,7 +2611,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2522,7 +2623,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2535,7 +2636,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -2557,7 +2658,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2670,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2683,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -2625,7 +2726,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2738,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2751,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -2697,7 +2798,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2709,7 +2810,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2722,7 +2823,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -2805,7 +2906,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2918,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2931,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -3129,7 +3230,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3141,7 +3242,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3154,7 +3255,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -3220,7 +3321,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3232,7 +3333,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3245,7 +3346,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -3296,7 +3397,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3308,7 +3409,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3422,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -3364,7 +3465,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3477,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3490,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -3424,7 +3525,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3436,7 +3537,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3449,7 +3550,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -3484,7 +3585,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3597,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3610,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -3621,12 +3722,22 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"ResumeJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"x\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"\x9f\x01\n" +
 	"\n" +
 	"UpdateJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12.\n" +
 	"\achanges\x18\x02 \x01(\v2\x14.rowel.v1.JobChangesR\achanges\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\tR\x02by\"\x80\x02\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\x12%\n" +
+	"\x04size\x18\x04 \x01(\v2\x11.rowel.v1.JobSizeR\x04size\"\xe3\x01\n" +
+	"\aJobSize\x12\x14\n" +
+	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x1b\n" +
+	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12\x14\n" +
+	"\x05tasks\x18\x03 \x01(\rR\x05tasks\x12\"\n" +
+	"\rcpus_per_task\x18\x04 \x01(\rR\vcpusPerTask\x12\x1d\n" +
+	"\n" +
+	"memory_mib\x18\x05 \x01(\x04R\tmemoryMib\x12%\n" +
+	"\x0fmem_per_cpu_mib\x18\x06 \x01(\x04R\fmemPerCpuMib\x12%\n" +
+	"\x0fmem_per_gpu_mib\x18\a \x01(\x04R\fmemPerGpuMib\"\x80\x02\n" +
 	"\tApplyPlan\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x14\n" +
 	"\x05cycle\x18\x02 \x01(\x04R\x05cycle\x12'\n" +
@@ -3803,7 +3914,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -3820,157 +3931,159 @@ var (
 		(*SuspendJobs)(nil),           // 12: rowel.v1.SuspendJobs
 		(*ResumeJobs)(nil),            // 13: rowel.v1.ResumeJobs
 		(*UpdateJobs)(nil),            // 14: rowel.v1.UpdateJobs
-		(*ApplyPlan)(nil),             // 15: rowel.v1.ApplyPlan
-		(*Promise)(nil),               // 16: rowel.v1.Promise
-		(*Preempt)(nil),               // 17: rowel.v1.Preempt
-		(*Start)(nil),                 // 18: rowel.v1.Start
-		(*Wait)(nil),                  // 19: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 20: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 21: rowel.v1.JobReport
-		(*ReportUsage)(nil),           // 22: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 23: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 24: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 25: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 26: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 27: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 28: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 29: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 30: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 31: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 32: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 33: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 34: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 35: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 36: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 37: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 38: rowel.v1.StoredSpec
-		(*StoredBill)(nil),            // 39: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 40: rowel.v1.StoredPayload
-		(*StoredRequest)(nil),         // 41: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 42: rowel.v1.SnapshotEnd
-		nil,                           // 43: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 44: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 45: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 46: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 47: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 48: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 49: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 50: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 51: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 52: rowel.v1.SealSeeds
-		(*AuditEvent)(nil),            // 53: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 54: rowel.v1.Token
-		(*JobSpec)(nil),               // 55: rowel.v1.JobSpec
-		(*Payload)(nil),               // 56: rowel.v1.Payload
-		(*JobRef)(nil),                // 57: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 58: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 59: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 60: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 61: google.protobuf.Timestamp
-		JobState(0),                   // 62: rowel.v1.JobState
-		(*Usage)(nil),                 // 63: rowel.v1.Usage
-		(*Resources)(nil),             // 64: rowel.v1.Resources
-		(*Member)(nil),                // 65: rowel.v1.Member
-		(*Node)(nil),                  // 66: rowel.v1.Node
-		(*Job)(nil),                   // 67: rowel.v1.Job
-		(*Plugin)(nil),                // 68: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 69: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 70: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 71: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 72: rowel.v1.StoredPiece
+		(*JobSize)(nil),               // 15: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 16: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 17: rowel.v1.Promise
+		(*Preempt)(nil),               // 18: rowel.v1.Preempt
+		(*Start)(nil),                 // 19: rowel.v1.Start
+		(*Wait)(nil),                  // 20: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 22: rowel.v1.JobReport
+		(*ReportUsage)(nil),           // 23: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 24: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 26: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 27: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 28: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 29: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 30: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 31: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 32: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 33: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 34: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 35: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 36: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 37: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 38: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 39: rowel.v1.StoredSpec
+		(*StoredBill)(nil),            // 40: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 41: rowel.v1.StoredPayload
+		(*StoredRequest)(nil),         // 42: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 43: rowel.v1.SnapshotEnd
+		nil,                           // 44: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 45: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 46: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 47: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 48: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 49: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 50: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 51: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 52: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 53: rowel.v1.SealSeeds
+		(*AuditEvent)(nil),            // 54: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 55: rowel.v1.Token
+		(*JobSpec)(nil),               // 56: rowel.v1.JobSpec
+		(*Payload)(nil),               // 57: rowel.v1.Payload
+		(*JobRef)(nil),                // 58: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 59: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 60: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 61: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 62: google.protobuf.Timestamp
+		JobState(0),                   // 63: rowel.v1.JobState
+		(*Usage)(nil),                 // 64: rowel.v1.Usage
+		(*Resources)(nil),             // 65: rowel.v1.Resources
+		(*Member)(nil),                // 66: rowel.v1.Member
+		(*Node)(nil),                  // 67: rowel.v1.Node
+		(*Job)(nil),                   // 68: rowel.v1.Job
+		(*Plugin)(nil),                // 69: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 70: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 71: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 72: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 73: rowel.v1.StoredPiece
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
 	7,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	8,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	15, // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	20, // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	24, // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	25, // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	26, // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	31, // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	32, // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	16, // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	21, // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	25, // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	26, // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	27, // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	32, // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	33, // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	9,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	10, // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	11, // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	14, // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	44, // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	45, // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	46, // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	47, // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	48, // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	49, // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	50, // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	51, // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	52, // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	33, // 22: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	34, // 23: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	45, // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	46, // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	47, // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	48, // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	49, // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	50, // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	51, // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	52, // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	53, // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	34, // 22: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	35, // 23: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	12, // 24: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	13, // 25: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	28, // 26: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	30, // 27: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	29, // 26: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	31, // 27: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	2,  // 28: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	3,  // 29: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	4,  // 30: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	5,  // 31: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	22, // 32: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	53, // 33: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	54, // 34: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	53, // 35: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	55, // 36: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	56, // 37: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	23, // 32: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	54, // 33: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	55, // 34: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	54, // 35: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	56, // 36: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	57, // 37: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	6,  // 38: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	57, // 39: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	58, // 40: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	59, // 41: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	59, // 42: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	59, // 43: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	59, // 44: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	59, // 45: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	59, // 46: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	60, // 47: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	18, // 48: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	19, // 49: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	17, // 50: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	16, // 51: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	61, // 52: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	18, // 53: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	21, // 54: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	62, // 55: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	63, // 56: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	23, // 57: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	63, // 58: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	43, // 59: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	64, // 60: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	27, // 61: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	29, // 62: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	61, // 63: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	65, // 64: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	37, // 65: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	65, // 66: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	38, // 67: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	39, // 68: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	66, // 69: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	67, // 70: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	67, // 71: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	40, // 72: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	41, // 73: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	68, // 74: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	69, // 75: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	70, // 76: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	71, // 77: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	72, // 78: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	54, // 79: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	53, // 80: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	16, // 81: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	42, // 82: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	56, // 83: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	84, // [84:84] is the sub-list for method output_type
-	84, // [84:84] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	58, // 39: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	59, // 40: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	60, // 41: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	60, // 42: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	60, // 43: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	60, // 44: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	60, // 45: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	60, // 46: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	61, // 47: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	15, // 48: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	19, // 49: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	20, // 50: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	18, // 51: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	17, // 52: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	62, // 53: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	19, // 54: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	22, // 55: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	63, // 56: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	64, // 57: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	24, // 58: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	64, // 59: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	44, // 60: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	65, // 61: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	28, // 62: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	30, // 63: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	62, // 64: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	66, // 65: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	38, // 66: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	66, // 67: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	39, // 68: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	40, // 69: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	67, // 70: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	68, // 71: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	68, // 72: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	41, // 73: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	42, // 74: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	69, // 75: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	70, // 76: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	71, // 77: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	72, // 78: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	73, // 79: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	55, // 80: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	54, // 81: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	17, // 82: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	43, // 83: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	57, // 84: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -4017,7 +4130,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_ReportUsage)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[8].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[36].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[37].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -4043,7 +4156,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

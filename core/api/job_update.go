@@ -1,0 +1,140 @@
+package api
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// maxUpdateRefs bounds the job references in one update command.
+const maxUpdateRefs = 10_000
+
+// updateBatch is one command for consecutive references that admission rules amended alike.
+type updateBatch struct {
+	command   core.UpdateJobs
+	positions []int // of its references among the previews
+}
+
+// update has admission rules judge each job as the update would leave it, and applies what they accept.
+// Updates run one at a time: two that pass separately, a longer time and another partition, may not pass together.
+func (s *Server) update(ctx context.Context, asked core.UpdateJobs) (*wire.ControlResponse, error) {
+	select {
+	case s.updates <- struct{}{}:
+		defer func() { <-s.updates }()
+	case <-ctx.Done():
+		return nil, core.Errorf(core.Unavailable, "wait for other job updates: %w", ctx.Err())
+	}
+	if err := s.config.Replica.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	view := s.config.View()
+	previews, err := view.PreviewUpdate(asked)
+	if err != nil {
+		return nil, err
+	}
+	done := core.Controlled{Errors: make([]error, len(previews))}
+	notes := make([][]string, len(previews))
+	var batches []updateBatch
+	for i := range previews {
+		var command core.UpdateJobs
+		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, view, asked, &previews[i])
+		if err := done.Errors[i]; err != nil && core.KindOf(err) == core.Unavailable {
+			return nil, err
+		} else if err == nil && len(previews[i].Jobs) > 0 {
+			batches = addToBatch(batches, command, previews[i].Ref, i)
+		}
+	}
+	for _, batch := range batches {
+		// A client that disconnects must not let the next update be judged before this one is applied.
+		result, err := s.config.Replica.Propose(context.WithoutCancel(ctx), batch.command)
+		if err != nil {
+			return nil, err
+		}
+		controlled := result.(core.Controlled)
+		done.Changed += controlled.Changed
+		for n, i := range batch.positions {
+			if done.Errors[i] = controlled.Errors[n]; done.Errors[i] == nil {
+				done.Notes = append(done.Notes, notes[i]...)
+			}
+		}
+	}
+	done.Errors = done.Errors[:len(asked.Refs)] // a filter skips the jobs that are refused
+	done.Notes = slices.Compact(slices.Sorted(slices.Values(done.Notes)))
+	return s.controlResponse(ctx, done), nil
+}
+
+func addToBatch(batches []updateBatch, command core.UpdateJobs, ref core.JobRef, position int) []updateBatch {
+	if n := len(batches); n == 0 || len(batches[n-1].positions) == maxUpdateRefs || !sameChanges(&batches[n-1].command, &command) {
+		command.Refs = nil
+		batches = append(batches, updateBatch{command: command})
+	}
+	last := &batches[len(batches)-1]
+	last.command.Refs, last.positions = append(last.command.Refs, ref), append(last.positions, position)
+	return batches
+}
+
+func sameChanges(a, b *core.UpdateJobs) bool {
+	return reflect.DeepEqual(a.Changes, b.Changes) && reflect.DeepEqual(a.Size, b.Size)
+}
+
+// admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
+func (s *Server) admitUpdate(ctx context.Context, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview) (command core.UpdateJobs, notes []string, err error) {
+	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority}) {
+		return asked, nil, preview.Err // a priority is not part of the request
+	}
+	for i := range preview.Jobs {
+		job := &preview.Jobs[i]
+		submission := core.Submission{Spec: *job.Spec}
+		if payload := view.Payload(job.PayloadID()); payload != nil {
+			submission.Payload = *payload
+		}
+		said, err := s.config.Plugins.Admit(ctx, job.Spec.User, &submission)
+		if err == nil && preview.Pending {
+			err = view.Rules().CheckAllocation(submission.Spec, view.Nodes())
+		}
+		if err != nil {
+			return asked, nil, core.Errorf(core.KindOf(err), "job %s: %w", preview.Ref, err)
+		}
+		amended := amendUpdate(asked, job.Spec, &submission.Spec, preview.Pending)
+		if i > 0 && !sameChanges(&command, &amended) {
+			return asked, nil, core.Errorf(core.Conflict,
+				"job %s: admission rules amend its elements differently: update them by index, as %[1]s_[1-3]", preview.Ref)
+		}
+		command, notes = amended, append(notes, said...)
+	}
+	if command.Size != nil { // refuse this job alone if the cluster's feature level is too low
+		_, err = wire.EncodeCommandFor(core.UpdateJobs{Size: command.Size}, view.Level())
+	}
+	return command, notes, err
+}
+
+// amendUpdate adds to an update the difference between the request that rules were given and their result. The
+// name and the comment are amended only if the update sets them, or a rule that adds a tag would add it again.
+func amendUpdate(c core.UpdateJobs, given, amended *core.JobSpec, pending bool) core.UpdateJobs {
+	if c.Changes.Name != nil {
+		c.Changes.Name = &amended.Name
+	}
+	if c.Changes.Comment != nil {
+		c.Changes.Comment = &amended.Comment
+	}
+	if pending {
+		setIfChanged(&c.Changes.Partition, strings.Join(given.Partitions(), ","), strings.Join(amended.Partitions(), ","))
+		setIfChanged(&c.Changes.Account, given.Account, amended.Account)
+		setIfChanged(&c.Changes.QOS, given.QOS, amended.QOS)
+		setIfChanged(&c.Changes.TimeLimit, given.TimeLimit, amended.TimeLimit)
+		setIfChanged(&c.Changes.Nice, given.Nice, amended.Nice)
+		setIfChanged(&c.Size, given.Size(), amended.Size())
+	}
+	return c
+}
+
+func setIfChanged[T comparable](change **T, before, after T) {
+	if before != after {
+		*change = &after
+	}
+}

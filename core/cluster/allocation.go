@@ -1,0 +1,142 @@
+package cluster
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// An allocation can count for more than its request: an exclusive job holds whole nodes, and a generic
+// resource requested without a type gets the type of its node. This file checks limits against allocations.
+
+// Exceeds returns the per-job limit that an allocation breaks, or the zero Verdict.
+func (c *Class) Exceeds(held *Demand) Verdict {
+	for i := range c.perJob {
+		if amount := c.perJob[i].amount(held); amount > c.perJob[i].Most {
+			return c.perJob[i].exceeded(amount)
+		}
+	}
+	return Verdict{}
+}
+
+// DependsOnNodes reports whether the choice of nodes decides if a job stays within the class's limits.
+func (c *Class) DependsOnNodes(job *core.JobSpec) bool {
+	depends := func(l Limit) bool { return l.dependsOnNodes(job) }
+	return slices.ContainsFunc(c.perJob, depends) || slices.ContainsFunc(c.held, depends)
+}
+
+func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
+	if job.Exclusive {
+		return l.Measure == CPUs || l.Measure == MemoryMiB || l.Measure == GPUs || l.Measure == Gres
+	}
+	return l.item.Type != "" && (job.Gres != "" || job.On().GresPerTask != "" || job.On().GresPerJob != "")
+}
+
+// WithinLimits drops the largest nodes until any count of the rest keep a job within the class's limits, or
+// returns the limit that leaves too few. It needs at least count nodes, each large enough for the job, and
+// reorders them. used returns the current usage of a shared limit.
+func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node, used func(*Count) uint64) ([]*core.Node, Verdict) {
+	need := job.PerNode(count)
+	for _, limit := range slices.Concat(c.perJob, c.held) {
+		if !limit.dependsOnNodes(job) {
+			continue
+		}
+		left := limit.Most
+		if !limit.perJob {
+			left -= min(left, used(&limit.Count))
+		}
+		amounts := limit.amountsByCapacity(need, job.Exclusive, nodes)
+		slices.SortFunc(nodes, func(a, b *core.Node) int { return cmp.Compare(amounts[a.Capacity], amounts[b.Capacity]) })
+		var sum uint64 // of the count largest nodes in nodes[:end]
+		for _, node := range nodes[:count] {
+			sum += amounts[node.Capacity]
+		}
+		switch {
+		case sum > limit.Most:
+			return nil, limit.exceededOnNodes(job, sum)
+		case sum > left:
+			return nil, limit.Verdict()
+		}
+		for end := int(count); end < len(nodes); end++ {
+			if sum += amounts[nodes[end].Capacity] - amounts[nodes[end-int(count)].Capacity]; sum > left {
+				nodes = nodes[:end]
+			}
+		}
+	}
+	return nodes, Verdict{}
+}
+
+// amountsByCapacity returns how much of the limit a job takes on each size of node.
+func (l *Limit) amountsByCapacity(need core.Resources, exclusive bool, nodes []*core.Node) map[core.Resources]uint64 {
+	amounts := map[core.Resources]uint64{}
+	for _, node := range nodes {
+		share := node.Capacity
+		if _, known := amounts[share]; known {
+			continue
+		}
+		if !exclusive {
+			share = need.From(share)
+		}
+		amounts[node.Capacity] = l.amount(&Demand{CPUs: uint64(share.CPUs), MemoryMiB: share.MemoryMiB, Gres: share.Gres})
+	}
+	return amounts
+}
+
+func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
+	v := l.exceeded(amount)
+	if job.Exclusive {
+		v.Message += ": --exclusive counts whole nodes"
+	}
+	return v
+}
+
+// CheckAllocation returns a Denied error if a job would exceed a limit by itself on any of the registered
+// nodes that could hold it, in each of its partitions. Every other check is left to Class.Admit.
+func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) error {
+	if !job.Exclusive && job.Gres == "" && job.On().GresPerTask == "" && job.On().GresPerJob == "" || job.Validate() != nil {
+		return nil
+	}
+	var refusal Verdict
+	for _, job.Partition = range job.Partitions() {
+		r.Assign(&job)
+		class := r.Class(KeyOf(&job))
+		if !class.DependsOnNodes(&job) {
+			return nil
+		}
+		smallest := job.PerNode(job.MostNodes())
+		var able []*core.Node
+		for node := range r.Candidates(&job, nodes) {
+			if smallest.FitsIn(node.Capacity) {
+				able = append(able, node)
+			}
+		}
+		if len(able) < int(job.Nodes) {
+			return nil
+		}
+		_, v := class.WithinLimits(&job, job.Nodes, able, func(*Count) uint64 { return 0 })
+		if v == (Verdict{}) {
+			return nil
+		}
+		refusal = cmp.Or(refusal, v)
+	}
+	return refusal.Error(core.Denied)
+}
+
+// RoomFrom returns how many jobs, count at most, can move from another class into this one under its
+// submitted limits, and the limit that allows none. A job moves when it starts in another of its partitions.
+func (c *Class) RoomFrom(from *Class, count uint32, used func(*Count) uint64) (uint32, Verdict) {
+	for i := range c.queued {
+		limit := &c.queued[i]
+		if slices.ContainsFunc(from.queued, func(l Limit) bool { return l.Count == limit.Count }) {
+			continue
+		}
+		left := limit.Most - min(limit.Most, used(&limit.Count))
+		if left == 0 {
+			return 0, limit.Verdict()
+		}
+		count = uint32(min(uint64(count), left))
+	}
+	return count, Verdict{}
+}

@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Candidates yields the nodes that a valid job's partition, reservation and node selection options allow,
+// whatever their size and state. It may yield more nodes than the scheduler would use, never fewer.
+func (r *Rules) Candidates(job *core.JobSpec, nodes iter.Seq[*core.Node]) iter.Seq[*core.Node] {
+	return func(yield func(*core.Node) bool) {
+		partition, where := r.partitions[job.Partition], job.On().Where()
+		if partition == nil {
+			return
+		}
+		reserved := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == job.On().Reservation })
+		only := hostSet(job.On().NodeList)
+		if len(only) < int(job.MostNodes()) {
+			only = nil
+		}
+		for node := range nodes {
+			if _, listed := only[node.Name]; only != nil && !listed || reserved >= 0 && !r.reservations[reserved].has(node.Name) {
+				continue
+			}
+			if r.Has(partition, node) && r.selects(where, node) && !yield(node) {
+				return
+			}
+		}
+	}
+}
+
+func (r *Rules) selects(where *core.Where, node *core.Node) bool {
+	if where == nil {
+		return true
+	}
+	features := r.Features(node)
+	matches := func(option core.FeatureTest) bool { return option.Match(features) }
+	return !where.Excludes(node.Name) && !where.Lacks(features) &&
+		(len(where.Options()) == 0 || slices.ContainsFunc(where.Options(), matches))
+}

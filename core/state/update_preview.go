@@ -1,0 +1,71 @@
+package state
+
+import (
+	"cmp"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// UpdatePreview is the effect of an update on one job reference, before admission rules and limits.
+type UpdatePreview struct {
+	Ref core.JobRef
+	Err error // why no job of the reference can be updated
+
+	// Jobs are copies of the unfinished records with the changes applied, one for each distinct request.
+	// Running array elements are included: they may be requeued before the update is applied.
+	Jobs    []core.Job
+	Pending bool // at least one record is pending
+}
+
+// PreviewUpdate returns a preview for each reference of an update, in order. Without references it returns one
+// for each job or array that the filter selects. An error means that the command as a whole is invalid.
+func (v *View) PreviewUpdate(c core.UpdateJobs) ([]UpdatePreview, error) {
+	if err := cmp.Or(validateChanges(&c.Changes), validateSelection(&c.JobSelection, c.By)); err != nil {
+		return nil, err
+	}
+	refs := c.Refs
+	if len(refs) == 0 {
+		seen := map[core.JobID]bool{}
+		for _, phase := range []phase{phaseWaiting, phaseAllocated} {
+			for job := range v.tables.jobs.in(phase) {
+				if id := job.PayloadID(); !seen[id] && passes(&c.Filter, job) && v.owned(&c.JobSelection, c.By, job) == nil {
+					seen[id], refs = true, append(refs, core.JobRef{ID: id})
+				}
+			}
+		}
+	}
+	previews := make([]UpdatePreview, len(refs))
+	for i, ref := range refs {
+		previews[i] = v.previewRef(&c, ref)
+	}
+	return previews, nil
+}
+
+func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef) UpdatePreview {
+	jobs, err := v.Resolve(ref)
+	if err == nil {
+		err = v.owned(&c.JobSelection, c.By, jobs[0])
+	}
+	if err != nil {
+		return UpdatePreview{Ref: ref, Err: err}
+	}
+	preview, possible, seen := UpdatePreview{Ref: ref}, false, map[*core.JobSpec]bool{}
+	for _, job := range jobs {
+		if passes(&c.Filter, job) {
+			refused := updatable(job, c)
+			err, possible = cmp.Or(err, refused), possible || refused == nil
+		}
+		preview.Pending = preview.Pending || job.State == core.JobPending
+		if !job.State.Terminal() && !seen[job.Spec] {
+			seen[job.Spec] = true
+			changed := *job
+			changed.Spec = updated(c, job.Spec)
+			v.rules.Assign(changed.Spec)
+			preview.Jobs = append(preview.Jobs, changed)
+		}
+	}
+	if !possible {
+		return UpdatePreview{Ref: ref, Err: err}
+	}
+	return preview
+}
