@@ -26,7 +26,7 @@ func (m *Member) greet(targetAddress string) hello {
 		Cluster: id.Cluster, ClusterName: m.cfg.Cluster,
 		SenderID: id.serverID(), SenderAddress: m.cfg.Advertise, TargetAddress: targetAddress,
 		Nonce: m.identity.nonce, APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level,
-		Members: m.members(), RecoveredFrom: id.RecoveredFrom,
+		Members: m.members(), RecoveredFrom: id.RecoveredFrom, Probes: true,
 	}
 }
 
@@ -37,7 +37,7 @@ func (m *Member) describe() answer {
 		ServerID: id.serverID(), Address: m.cfg.Advertise, Nonce: m.identity.nonce,
 		Cluster: id.Cluster, ClusterName: m.cfg.Cluster, Peers: m.cfg.Peers,
 		APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level, Members: m.members(), RecoveredFrom: id.RecoveredFrom,
-		Short: m.cfg.Short(),
+		Short: m.cfg.Short(), Probes: true,
 	}
 	a.Ready, _ = m.Ready()
 	if id.Pending != nil {

@@ -37,7 +37,7 @@ const maxCheckpoints = 8
 type checkpoints struct {
 	mu      sync.Mutex
 	recent  []checkpoint // guarded by mu; by index
-	pending int          // guarded by mu; entries applied since the last one
+	pending int          // guarded by mu; entries with commands applied since the last comparison
 }
 
 // applied notes an entry that may have changed the state.
@@ -51,11 +51,17 @@ func (c *checkpoints) applied() {
 func (c *checkpoints) note(made checkpoint) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pending = 0
 	if len(c.recent) == maxCheckpoints {
 		c.recent = slices.Delete(c.recent, 0, 1)
 	}
 	c.recent = append(c.recent, made)
+}
+
+// compared subtracts the changes that a comparison covers. Other checkpoints, such as commit probes, are not compared.
+func (c *checkpoints) compared(changes int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending = max(0, c.pending-changes)
 }
 
 // restored forgets all: they are of another state than the one a snapshot brought.
@@ -86,7 +92,7 @@ func (c *checkpoints) last() uint64 {
 	return c.recent[len(c.recent)-1].Index
 }
 
-// changes returns how many entries were applied since the newest checkpoint.
+// changes returns how many entries were applied with commands since the last comparison.
 func (c *checkpoints) changes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,3 +33,10 @@ func (c *clock) atLeast(at time.Time) {
 		c.last = at
 	}
 }
+
+// latest returns the newest time that was stamped or applied, zero for none.
+func (c *clock) latest() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last
+}

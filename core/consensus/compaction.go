@@ -14,7 +14,7 @@ import (
 // snapshot is taken when any of three is true: the log has grown by SnapshotThreshold
 // entries and the last snapshot is SnapshotInterval old; it has grown by SnapshotSize
 // bytes; or the state has changed since the last snapshot, and for ten times
-// SnapshotInterval nothing has been appended.
+// SnapshotInterval nothing but commit probes has been appended.
 type Compaction struct {
 	SnapshotThreshold uint64        // entries; default 8192
 	SnapshotInterval  time.Duration // jittered up to twice, so that replicas take turns; default 30 s
@@ -43,7 +43,8 @@ type compactor struct {
 
 	taken    time.Time     // when the last snapshot was begun, or the member started
 	patience time.Duration // how long ago that must be for the number of entries to matter
-	grown    time.Time     // when an entry was last found to be new
+	grown    time.Time     // when changed last moved
+	changed  uint64        // the last entry that is not a probe
 	base     snapshotMark  // the newest snapshot
 	last     uint64        // the last entry that is counted in size
 	size     int64         // bytes of the log after base
@@ -107,10 +108,12 @@ func (c *compactor) measure(last uint64, now time.Time) error {
 	if base := c.member.snapshots.get(); base.index != c.base.index || last < c.last {
 		c.base, c.last, c.size = base, base.index, 0 // anew
 	}
+	if changed := c.member.progress.changed.Load(); changed != c.changed {
+		c.changed, c.grown = changed, now
+	}
 	if last <= c.last {
 		return nil
 	}
-	c.grown = now
 	if c.log == nil {
 		c.last = last
 		return nil
@@ -130,11 +133,13 @@ func (c *compactor) due(now time.Time) string {
 	switch {
 	case c.member.progress.machine() <= c.base.index: // nothing that a snapshot would add
 		return ""
+	case c.member.parts.keeper.isTruncated():
+		return "the newest snapshot is corrupt"
 	case c.size >= max(limits.SnapshotSize, c.base.bytes):
 		return "size"
 	case c.last-c.base.index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience:
 		return "entries"
-	case now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.patience:
+	case c.changed > c.base.index && now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.patience:
 		return "idle"
 	}
 	return ""

@@ -75,13 +75,14 @@ func TestQuietLogIsCompactedOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		last := n.Status().LastIndex
 		time.Sleep(time.Minute)
 		if index := n.Status().SnapshotIndex; index != 0 {
 			t.Errorf("a snapshot after a minute, at %d", index)
 		}
 		time.Sleep(5 * time.Minute)
 		index := n.Status().SnapshotIndex
-		if last := n.Status().LastIndex; index != last {
+		if index < last {
 			t.Errorf("after six quiet minutes the snapshot is at %d, the log at %d", index, last)
 		}
 		taken := n.snapshots.get()

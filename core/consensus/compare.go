@@ -28,7 +28,7 @@ const (
 type comparison struct {
 	member *Member
 	since  time.Time // of the last look at the replicas, or of this leadership; only run
-	open   uint64    // the checkpoint about which not everybody was heard, 0 for none; only run
+	open   bool      // the last comparison lacks an answer or found a difference; only run
 	logged string    // the last disagreement without a majority; only run
 }
 
@@ -38,7 +38,7 @@ func (c *comparison) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause(ctx, compareEvery)
 		if _, err := c.member.leading(); err != nil {
-			c.since, c.open = time.Now(), 0
+			c.since, c.open = time.Now(), false
 			continue
 		}
 		if index := c.due(); index != 0 {
@@ -48,8 +48,8 @@ func (c *comparison) run(ctx context.Context) {
 	}
 }
 
-// due returns the checkpoint to ask the replicas about, 0 for none: a new one if there is
-// anything new to compare, else the last one while somebody has not been heard about it.
+// due returns a new checkpoint to ask the replicas about if the state has changed or the last
+// comparison is still open, else 0.
 func (c *comparison) due() uint64 {
 	m := c.member
 	if len(m.muster.get().Servers) < 2 {
@@ -57,10 +57,12 @@ func (c *comparison) due() uint64 {
 	}
 	changes, waited := m.checkpoints.changes(), time.Since(c.since) >= checkpointTime
 	switch {
-	case changes >= checkpointSize, changes > 0 && waited:
-		return c.mark()
-	case waited:
-		return c.open
+	case changes >= checkpointSize, waited && (changes > 0 || c.open):
+		index := c.mark()
+		if index != 0 {
+			m.checkpoints.compared(changes)
+		}
+		return index
 	}
 	return 0
 }
@@ -81,7 +83,7 @@ func (c *comparison) mark() uint64 {
 // compare acts on what the servers say of their states at a checkpoint.
 func (c *comparison) compare(ctx context.Context, index uint64) {
 	m := c.member
-	c.open = 0
+	c.open = false
 	own, found := m.checkpoints.at(index)
 	if !found { // a snapshot was restored meanwhile
 		return
@@ -91,9 +93,7 @@ func (c *comparison) compare(ctx context.Context, index uint64) {
 	said[m.ServerID()] = own
 	v := weigh(now.voters(), said)
 	m.dissenters.Store(int64(len(v.dissenters)))
-	if len(said) < len(now.Servers) || len(v.dissenters) > 0 {
-		c.open = index
-	}
+	c.open = len(said) < len(now.Servers) || len(v.dissenters) > 0
 	if len(v.holders) == 0 {
 		c.complain(v)
 		return

@@ -162,6 +162,10 @@ func (t Timing) withDefaults() Timing {
 // notice is the length of a stall that makes the member unready.
 func (t Timing) notice() time.Duration { return min(750*time.Millisecond, t.Stall/2) }
 
+// commitGrace is how long a leader whose commits are stalled by its own fault stays alive. It covers the longest
+// time for which a failing leadership transfer blocks proposals.
+func (t Timing) commitGrace() time.Duration { return max(t.Stall, 2*t.Election+t.Transport) }
+
 func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {

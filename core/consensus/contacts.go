@@ -14,6 +14,11 @@ type contact struct {
 	Since time.Time // since when no answer was late
 	Match uint64    // the last entry that it is known to have on disk
 	term  uint64    // of the leader that Match was told to
+
+	Sending        int       // replication requests in flight, heartbeats excluded
+	Sent           time.Time // when the last one ended
+	Replicated     time.Time // when the newest one that it accepted was sent
+	TransferFailed time.Time // when a leadership transfer to it last failed
 }
 
 // contacts keeps the contact with every server. The transport feeds it: every answer
@@ -45,6 +50,15 @@ func (c *contacts) answered(id string, asked time.Time, term, match uint64) {
 	if asked.After(known.Asked) {
 		known.Asked = asked
 	}
+	c.of[id] = known
+}
+
+// update changes the contact with a server.
+func (c *contacts) update(id string, change func(*contact)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	known := c.of[id]
+	change(&known)
 	c.of[id] = known
 }
 

@@ -141,7 +141,7 @@ func (s *durableSink) Close() error {
 	}
 	s.done = true
 	if err := syncDir(s.dir); err != nil {
-		return err
+		return errors.Join(err, s.Cancel())
 	}
 	return s.SnapshotSink.Close()
 }

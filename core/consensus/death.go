@@ -23,6 +23,7 @@ const (
 	DeathStalledStore        = "stalled-store"         // a read or write does not return
 	DeathStalledStateMachine = "stalled-state-machine" // applying an entry does not return
 	DeathStalledMainLoop     = "stalled-main-loop"     // Raft's main loop does not answer
+	DeathStalledCommit       = "stalled-commit"        // this leader commits nothing, and no other voter is the cause
 	DeathRaftStopped         = "raft-stopped"          // Raft shut down by itself
 	DeathTransport           = "transport"             // the listener failed
 	DeathStart               = "start"                 // Raft could not start after the cluster had formed

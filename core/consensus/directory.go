@@ -17,6 +17,7 @@ type directory struct {
 type profile struct {
 	APIAddress, Version string
 	Level               uint32
+	Probes              bool
 }
 
 func newDirectory() *directory {
@@ -25,12 +26,12 @@ func newDirectory() *directory {
 
 // introduced notes what a server says that called.
 func (d *directory) introduced(h hello) {
-	d.describe(h.SenderID, profile{APIAddress: h.APIAddress, Version: h.Version, Level: h.Level})
+	d.describe(h.SenderID, profile{APIAddress: h.APIAddress, Version: h.Version, Level: h.Level, Probes: h.Probes})
 }
 
 // answered notes what a server says that was called.
 func (d *directory) answered(a answer) {
-	d.describe(a.ServerID, profile{APIAddress: a.APIAddress, Version: a.Version, Level: a.Level})
+	d.describe(a.ServerID, profile{APIAddress: a.APIAddress, Version: a.Version, Level: a.Level, Probes: a.Probes})
 }
 
 func (d *directory) describe(id string, p profile) {

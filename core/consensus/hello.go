@@ -54,6 +54,7 @@ type hello struct {
 	Version       string    `json:"version,omitempty"`
 	Level         uint32    `json:"feature_level,omitempty"`
 	Members       *members  `json:"members,omitempty"`
+	Probes        bool      `json:"commit_probes,omitempty"` // the sender commits probes while it leads
 	Errand        string    `json:"errand,omitempty"`
 	RecoveredFrom []string  `json:"recovered_from,omitempty"` // clusters that the sender's took the place of
 
@@ -83,7 +84,8 @@ type answer struct {
 	LastIndex     uint64   `json:"last_index,omitempty"`
 	AppliedIndex  uint64   `json:"applied_index,omitempty"`
 	Members       *members `json:"members,omitempty"`
-	Short         bool     `json:"short,omitempty"` // see Config.Short
+	Short         bool     `json:"short,omitempty"`         // see Config.Short
+	Probes        bool     `json:"commit_probes,omitempty"` // see hello
 
 	Checkpoint *checkpoint `json:"checkpoint,omitempty"` // what was asked for, nil if this server has not, or no longer, got it
 }

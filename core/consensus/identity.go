@@ -33,6 +33,8 @@ type identity struct {
 	RecoveredFrom []string `json:"recovered_from,omitempty"` // IDs of the clusters that this one took the place of, see recover.go
 
 	Since uint64 `json:"since,omitempty"` // index of the configuration with which this server was invited; 0: it founded the cluster
+
+	SnapshotIndex uint64 `json:"snapshot_index,omitempty"` // last entry of the newest snapshot; 0: none, or not recorded
 }
 
 // proposed is a cluster about to be formed.

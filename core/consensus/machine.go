@@ -77,6 +77,7 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	if entry.Type != raft.LogCommand {
 		if entry.Type == raft.LogConfiguration {
 			f.muster.note(entry.Index, raft.DecodeConfiguration(entry.Data))
+			f.progress.changed.Store(entry.Index)
 		}
 		f.progress.deliver(entry.Index)
 		return nil
@@ -128,6 +129,9 @@ func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
 	}
 	if len(results) != len(e.GetCommands()) {
 		return nil, fmt.Errorf("%d results for %d commands", len(results), len(e.GetCommands()))
+	}
+	if len(results) > 0 || e.GetFeatureLevel() > 0 {
+		f.progress.changed.Store(index)
 	}
 	if len(results) == 0 {
 		f.checkpoints.note(newCheckpoint(index, f.machine.Digest()))

@@ -27,6 +27,7 @@ type Member struct {
 	proposer *proposer
 	reads    *reads
 	monitor  *monitor
+	commits  *commitWatchdog
 	muster   *muster
 	contacts *contacts
 	removal  *removal
@@ -107,6 +108,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m.proposer = newProposer(m, clock)
 	m.reads = newReads(m)
 	m.monitor = newMonitor(m)
+	m.commits = newCommitWatchdog(m)
 	return m
 }
 
@@ -119,6 +121,7 @@ func (m *Member) begin() error {
 	}
 	m.wg.Go(m.monitor.run)
 	m.wg.Go(m.proposer.run)
+	m.wg.Go(func() { m.probeCommits(m.ctx) })
 	m.wg.Go(func() { (&tenure{member: m}).run(m.ctx) })
 	m.wg.Go(func() { newCompactor(m).run(m.ctx) })
 	m.wg.Go(func() { (&succession{member: m}).run(m.ctx) })
@@ -199,8 +202,16 @@ func (m *Member) newRaft(id raft.ServerID, transport raft.Transport) (r *raft.Ra
 		&watchedLog{LogStore: m.parts.log, watch: m.watch, progress: m.progress, started: started},
 		&watchedStable{StableStore: m.parts.stable, watch: m.watch, started: started},
 		&watchedSnapshots{
-			SnapshotStore: m.parts.snapshots, watch: m.watch, muster: m.muster, newest: m.snapshots, stopping: m.stopping.Load,
+			SnapshotStore: m.parts.snapshots, watch: m.watch, muster: m.muster, newest: m.snapshots,
+			started: started, stopping: m.stopping.Load, record: m.recordSnapshot,
 		}, transport)
+}
+
+// transport returns raft's transport, nil until raft runs.
+func (m *Member) transport() *guardedTransport {
+	m.startMu.Lock()
+	defer m.startMu.Unlock()
+	return m.wire
 }
 
 // address is where the others reach this member.

@@ -1,7 +1,9 @@
 package consensus
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"sync/atomic"
 	"time"
 
@@ -54,6 +56,9 @@ func (mon *monitor) attach(r *raft.Raft) {
 	if mon.member.parts.replaced != nil {
 		mon.member.wg.Go(mon.watchFile)
 	}
+	if mon.member.parts.keeper != nil {
+		mon.member.wg.Go(mon.watchSnapshot)
+	}
 }
 
 // run looks at everything on each tick and whenever Raft changes, until the member
@@ -84,6 +89,7 @@ func (mon *monitor) look() {
 	mon.checkDeath(r)
 	if r != nil {
 		m.lookForRemoval(r)
+		m.commits.check(r)
 	}
 	l := m.look(r)
 	if mon.board.publish(l) {
@@ -175,6 +181,17 @@ func (mon *monitor) watchFile() {
 		if err := m.parts.replaced(); err != nil {
 			m.life.die(DeathStoreGone, fmt.Errorf("log store: %w", err), time.Now())
 			return
+		}
+		pause(m.ctx, fileEvery)
+	}
+}
+
+// watchSnapshot has deleted snapshot files written back. A repair whose own files are deleted is repeated.
+func (mon *monitor) watchSnapshot() {
+	m := mon.member
+	for m.ctx.Err() == nil && !m.life.isDead() {
+		if err := m.parts.keeper.repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			m.life.die(DeathSnapshotStore, err, time.Now())
 		}
 		pause(m.ctx, fileEvery)
 	}

@@ -14,6 +14,7 @@ type parts struct {
 	log       raft.LogStore
 	stable    raft.StableStore
 	snapshots raft.SnapshotStore
+	keeper    *snapshotKeeper // nil without a disk
 	identity  identityStore
 	empty     func() (bool, error) // never part of a cluster
 	replaced  func() error         // an error once the store's file is gone
@@ -77,8 +78,15 @@ func openParts(cfg Config) (*parts, error) {
 	if err != nil {
 		return nil, errors.Join(err, p.close())
 	}
-	p.snapshots = snapshots
 	if err := checkSnapshots(cfg.DataDir, cfg.Logger); err != nil {
+		return nil, errors.Join(err, p.close())
+	}
+	if p.keeper, err = keepSnapshots(snapshots, s.replaced, cfg.Logger); err != nil {
+		return nil, errors.Join(err, p.close())
+	}
+	closeStore := p.close
+	p.snapshots, p.close = p.keeper, func() error { return errors.Join(p.keeper.release(), closeStore()) }
+	if err := checkContinuity(cfg, p); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	if cfg.inject.wrap != nil {

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -11,6 +12,8 @@ import (
 // machine is never shown no-ops and barriers, so its own last index can trail a commit
 // index for ever. progress keeps both: what was delivered, and which indexes never are.
 type progress struct {
+	changed atomic.Uint64 // the last applied entry that is not a mere checkpoint or probe
+
 	mu        sync.Mutex
 	delivered uint64            // guarded by mu; the last entry the machine has applied
 	silent    map[uint64]uint64 // guarded by mu; index -> term of stored entries above delivered that are not delivered

@@ -72,6 +72,9 @@ func (m *Member) pack(ctx context.Context, command core.Command) ([]byte, error)
 	if m.raftState() != raft.Leader {
 		return nil, m.notLeader()
 	}
+	if m.commits.refusing.Load() {
+		return nil, core.Errorf(core.Unavailable, "command was not replicated: %s", m.commits.stall())
+	}
 	data, err := m.encode(ctx, command)
 	if err == nil && len(data) > maxCommandBytes {
 		err = core.Errorf(core.Exhausted, "%T has %d bytes, the limit is %d", command, len(data), maxCommandBytes)

@@ -155,7 +155,11 @@ func (p *proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
 	if err := p.awaitEstablished(m.ctx, r); err != nil {
 		return nil, err
 	}
-	entry.TimeUnixNano = p.clock.stamp().UnixNano()
+	at := p.clock.latest() // a probe must not carry a briefly wrong clock into an idle cluster's time
+	if len(entry.Commands) > 0 || at.IsZero() {
+		at = p.clock.stamp()
+	}
+	entry.TimeUnixNano = at.UnixNano()
 	data, err := proto.Marshal(entry)
 	if err != nil {
 		return nil, core.Errorf(core.Internal, "encode entry: %w", err)

@@ -15,7 +15,7 @@ const (
 	ReadyJoining    = "joining"     // the store belongs to no cluster yet, or has not got the entry that makes it a member
 	ReadyRemoved    = "removed"     // the cluster's configuration does not have this server any more
 	ReadyRestoring  = "restoring"   // the state machine takes on a snapshot
-	ReadyStalled    = "stalled"     // the store, the state machine or Raft's main loop hangs
+	ReadyStalled    = "stalled"     // the store, the state machine or Raft's main loop hangs, or no entry commits
 	ReadyNoLeader   = "no-leader"   // none is known, or a leader has not confirmed itself
 	ReadyCatchingUp = "catching-up" // entries committed before the start are not applied yet
 )
@@ -56,6 +56,8 @@ func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 		return ReadyNoLeader
 	case !mon.hasCaughtUp(r, l):
 		return ReadyCatchingUp
+	case m.commits.stall() != "":
+		return ReadyStalled
 	}
 	return ReadyOK
 }

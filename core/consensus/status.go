@@ -17,6 +17,8 @@ type Status struct {
 	Ready     string // the word of Ready
 	WaitsFor  string // what the forming or joining of the cluster waits for, "" for nothing
 
+	Warnings []string // problems that an operator should correct, each with its remedy
+
 	Term          uint64
 	LastIndex     uint64 // of the log
 	CommitIndex   uint64
@@ -56,7 +58,7 @@ type Server struct {
 // The words for a server's health.
 const (
 	HealthOK          = "ok"
-	HealthCatchingUp  = "catching-up" // it lacks more than 250 entries
+	HealthCatchingUp  = "catching-up" // it lacks more than 250 entries, or answers heartbeats but receives no entries
 	HealthUnreachable = "unreachable" // it does not answer
 	HealthUnstable    = "unstable"    // it answers again, but not for long
 	HealthUnknown     = "unknown"     // this member does not lead
@@ -75,6 +77,7 @@ func (m *Member) Status() Status {
 	if r == nil {
 		return s
 	}
+	s.Warnings = m.warnings(r)
 	s.State = r.State().String()
 	s.Term = r.CurrentTerm()
 	s.CheckpointIndex = m.checkpoints.last()
@@ -104,6 +107,21 @@ func (m *Member) Status() Status {
 	return s
 }
 
+// warnings lists the problems of a running member.
+func (m *Member) warnings(r *raft.Raft) []string {
+	var warnings []string
+	if stall := m.commits.stall(); stall != "" {
+		warnings = append(warnings, stall)
+	}
+	for _, s := range configured(r).Servers {
+		id := string(s.ID)
+		if m.contacts.isAnswering(id) && !m.contacts.isReplicating(id) && time.Since(m.contacts.get(id).Since) > commitTimeout {
+			warnings = append(warnings, "controller "+nameOf(id)+" answers heartbeats but receives no log entries: check its log and the leader's")
+		}
+	}
+	return warnings
+}
+
 // portray says what this member knows of a server.
 func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	_, leader := r.LeaderWithID()
@@ -131,7 +149,7 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	switch {
 	case !m.contacts.isAnswering(s.ID):
 		s.Health = HealthUnreachable
-	case s.Lag > maxLag:
+	case s.Lag > maxLag, s.Lag > 0 && !m.contacts.isReplicating(s.ID):
 		s.Health = HealthCatchingUp
 	case !m.isStable(s.ID):
 		s.Health = HealthUnstable

@@ -88,9 +88,10 @@ func (s *succession) isRefusing(ctx context.Context, leader led) bool {
 // other followers vote although they have not missed the leader yet. A vote still goes
 // only to who holds every committed entry.
 func (m *Member) campaign(ctx context.Context) {
-	m.startMu.Lock()
-	transport := m.wire
-	m.startMu.Unlock()
-	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
-	transport.deliver(ctx, raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)})
+	m.transport().deliver(ctx, raft.RPC{Command: campaignRequest(), RespChan: make(chan raft.RPCResponse, 1)})
+}
+
+// campaignRequest makes its recipient start an election at once.
+func campaignRequest() *raft.TimeoutNowRequest {
+	return &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 }

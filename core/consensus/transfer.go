@@ -22,8 +22,17 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 	if err != nil {
 		return err
 	}
+	if err := m.awaitReplication(ctx, r, string(target.ID)); err != nil {
+		return err
+	}
 	done := make(chan error, 1)
-	go func() { done <- r.LeadershipTransferToServer(target.ID, target.Address).Error() }() // ends with raft at the latest
+	go func() { // ends with raft at the latest
+		err := r.LeadershipTransferToServer(target.ID, target.Address).Error()
+		if err != nil {
+			m.contacts.update(string(target.ID), func(c *contact) { c.TransferFailed = time.Now() })
+		}
+		done <- err
+	}()
 	select {
 	case err := <-done:
 		if err != nil {
@@ -33,6 +42,24 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 	case <-ctx.Done():
 		return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", nameOf(string(target.ID)), ctx.Err())
 	}
+}
+
+// awaitReplication waits briefly for proof that replication to a server works, newer than the last failed transfer
+// to it. A transfer that times out leaves a request in a channel of one slot. If the replication goroutine does not
+// take it out, a second transfer blocks there and the leader refuses every proposal for good (hashicorp/raft#696).
+func (m *Member) awaitReplication(ctx context.Context, r *raft.Raft, id string) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*m.cfg.Timing.Election)
+	defer cancel()
+	for ; ctx.Err() == nil; pause(ctx, establishPoll) {
+		if r.State() != raft.Leader {
+			return m.notLeader()
+		}
+		if c := m.contacts.get(id); c.Replicated.After(c.TransferFailed) && time.Since(c.Replicated) <= m.contacts.gap {
+			return nil
+		}
+	}
+	return core.Errorf(core.Conflict, "%s is not caught up: it is not receiving log entries; retry when \"rowel member list\" shows no lag",
+		nameOf(id))
 }
 
 // successor finds the voter that is to lead.

@@ -53,7 +53,8 @@ type guardedTransport struct {
 	contacts *contacts
 	life     *mortality
 	release  func(rpc raft.RPC, heard time.Time) raft.RPC
-	heard    time.Time // when a leader last sent something; only forward
+	await    func(id raft.ServerID, term uint64) // see Member.awaitReachable
+	heard    time.Time                           // when a leader last sent something; only forward
 	rpcs     chan raft.RPC
 	closed   chan struct{}
 	once     sync.Once
@@ -63,7 +64,7 @@ type guardedTransport struct {
 
 func guardTransport(inner raft.Transport, m *Member) *guardedTransport {
 	t := &guardedTransport{
-		Transport: inner, progress: m.progress, contacts: m.contacts, life: m.life, release: m.release,
+		Transport: inner, progress: m.progress, contacts: m.contacts, life: m.life, release: m.release, await: m.awaitReachable,
 		rpcs: make(chan raft.RPC), closed: make(chan struct{}), receiving: new(atomic.Bool),
 	}
 	if m.stream != nil {
@@ -85,6 +86,19 @@ func (t *guardedTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddre
 
 // AppendEntries sends entries or a heartbeat and notes the answer.
 func (t *guardedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if isHeartbeat(args) {
+		return t.send(id, target, args, resp)
+	}
+	end := t.contacts.replicating(string(id))
+	err := t.send(id, target, args, resp)
+	if err != nil {
+		t.await(id, args.Term)
+	}
+	end(err == nil && resp.Success)
+	return err
+}
+
+func (t *guardedTransport) send(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	asked := t.contacts.now()
 	err := t.Transport.AppendEntries(id, plain(target), args, resp)
 	if err == nil && resp.Term <= args.Term {
@@ -96,8 +110,12 @@ func (t *guardedTransport) AppendEntries(id raft.ServerID, target raft.ServerAdd
 // InstallSnapshot sends a snapshot and notes the answer.
 func (t *guardedTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	asked := t.contacts.now()
+	end := t.contacts.replicating(string(id))
+	defer end(false)
 	err := t.Transport.InstallSnapshot(id, plain(target), args, resp, data)
-	if err == nil && resp.Success {
+	if err != nil {
+		t.await(id, args.Term)
+	} else if resp.Success {
 		t.contacts.answered(string(id), asked, args.Term, args.LastLogIndex)
 	}
 	return err

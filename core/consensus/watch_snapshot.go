@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,7 +17,9 @@ type watchedSnapshots struct {
 	watch    *watch
 	muster   *muster
 	newest   *newestSnapshot
+	started  func() bool
 	stopping func() bool
+	record   func(index uint64) error // see Member.recordSnapshot
 }
 
 func (s *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
@@ -50,9 +53,14 @@ func (s *watchedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, e
 	return meta, &watchedReader{ReadCloser: reader, id: id, store: s}, nil
 }
 
+// check makes an error fatal, except for files deleted under a running member: raft retries, and exiting would
+// lose the copy that the snapshotKeeper holds.
 func (s *watchedSnapshots) check(doing string, err error) error {
-	if err != nil {
-		err = fmt.Errorf("%s: %w", doing, err)
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("%s: %w", doing, err)
+	if !errors.Is(err, fs.ErrNotExist) || !s.started() {
 		s.watch.life.die(DeathSnapshotStore, err, s.watch.now())
 	}
 	return err
@@ -87,6 +95,9 @@ func (s *watchedSink) Write(b []byte) (int, error) {
 
 func (s *watchedSink) Close() error {
 	if err := s.store.check("finish snapshot "+s.ID(), s.SnapshotSink.Close()); err != nil {
+		return err
+	}
+	if err := s.store.check("record snapshot "+s.ID(), s.store.record(s.index)); err != nil {
 		return err
 	}
 	s.store.watch.took(OperationSnapshot, s.since)

@@ -43,6 +43,7 @@ func (c *Controller) status() *wire.StatusResponse {
 		Leader:        leadership.LeaderName,
 		StartedAt:     timestamppb.New(c.startedAt),
 		Members:       c.portray(raft.Servers),
+		Warnings:      raft.Warnings,
 	}
 	if raft.WaitsFor != "" {
 		status.Warnings = append(status.Warnings, raft.WaitsFor)

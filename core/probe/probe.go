@@ -19,7 +19,7 @@ const (
 	Joining    Word = "joining"     // not a member of the cluster yet
 	CatchingUp Word = "catching-up" // the state machine lags behind the commit index
 	Restoring  Word = "restoring"   // a snapshot is being installed
-	Stalled    Word = "stalled"     // a disk or a loop does not answer
+	Stalled    Word = "stalled"     // a disk or a loop does not answer, or no entry commits
 	Removed    Word = "removed"     // no longer a member of the cluster
 	Stopping   Word = "stopping"    // asked to stop
 )
