@@ -14,6 +14,9 @@ func (m *Member) hello(targetID, targetAddress string) (hello, error) {
 	if id.Cluster == "" {
 		return hello{}, fmt.Errorf("%s belongs to no cluster", id.serverID())
 	}
+	if err := m.Fenced(); err != nil {
+		return hello{}, err
+	}
 	h := m.greet(targetAddress)
 	h.TargetID = targetID
 	return h, nil
@@ -22,11 +25,13 @@ func (m *Member) hello(targetID, targetAddress string) (hello, error) {
 // greet is what this member says of itself.
 func (m *Member) greet(targetAddress string) hello {
 	id := m.identity.get()
+	_, ready := m.Ready()
 	return hello{
 		Cluster: id.Cluster, ClusterName: m.cfg.Cluster,
 		SenderID: id.serverID(), SenderAddress: m.cfg.Advertise, TargetAddress: targetAddress,
 		Nonce: m.identity.nonce, APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level,
 		Members: m.members(), RecoveredFrom: id.RecoveredFrom, Probes: true,
+		Serving: ready, FoundsAlone: m.cfg.single(), Created: id.Created,
 	}
 }
 
@@ -37,7 +42,7 @@ func (m *Member) describe() answer {
 		ServerID: id.serverID(), Address: m.cfg.Advertise, Nonce: m.identity.nonce,
 		Cluster: id.Cluster, ClusterName: m.cfg.Cluster, Peers: m.cfg.Peers,
 		APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level, Members: m.members(), RecoveredFrom: id.RecoveredFrom,
-		Short: m.cfg.Short(), Probes: true,
+		Short: m.cfg.Short(), Probes: true, FoundsAlone: m.cfg.single(), Created: id.Created,
 	}
 	a.Ready, _ = m.Ready()
 	if id.Pending != nil {
@@ -87,6 +92,10 @@ func (m *Member) serve(p purpose, h hello) error {
 	}
 	if m.stream != nil {
 		m.stream.directory.introduced(h)
+	}
+	m.noteCaller(p, h)
+	if err := m.Fenced(); err != nil && p != purposeIdentity {
+		return err
 	}
 	switch p {
 	case purposeIdentity:

@@ -31,6 +31,13 @@ type Config struct {
 	BootstrapExpect int                                                         // servers that form the cluster; default: Peers and this one
 	JoinOnly        bool                                                        // never forms a cluster: waits to join one, through Peers or by invitation
 
+	// FoundingDelay is how long an empty server without peers listens for an existing cluster of its name before
+	// it forms a new one. Members call a missing one every Timing.Poll. 0: it does not wait.
+	FoundingDelay time.Duration
+	// PeersFile is where a server without peers records the other members, to rejoin them after losing DataDir.
+	// It belongs outside DataDir. "": nowhere.
+	PeersFile string
+
 	APIAddress string // announced to the other servers
 	Version    string // announced to the other servers
 

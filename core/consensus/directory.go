@@ -18,6 +18,7 @@ type profile struct {
 	APIAddress, Version string
 	Level               uint32
 	Probes              bool
+	FoundsAlone         bool
 }
 
 func newDirectory() *directory {
@@ -26,12 +27,12 @@ func newDirectory() *directory {
 
 // introduced notes what a server says that called.
 func (d *directory) introduced(h hello) {
-	d.describe(h.SenderID, profile{APIAddress: h.APIAddress, Version: h.Version, Level: h.Level, Probes: h.Probes})
+	d.describe(h.SenderID, profile{APIAddress: h.APIAddress, Version: h.Version, Level: h.Level, Probes: h.Probes, FoundsAlone: h.FoundsAlone})
 }
 
 // answered notes what a server says that was called.
 func (d *directory) answered(a answer) {
-	d.describe(a.ServerID, profile{APIAddress: a.APIAddress, Version: a.Version, Level: a.Level, Probes: a.Probes})
+	d.describe(a.ServerID, profile{APIAddress: a.APIAddress, Version: a.Version, Level: a.Level, Probes: a.Probes, FoundsAlone: a.FoundsAlone})
 }
 
 func (d *directory) describe(id string, p profile) {

@@ -61,11 +61,14 @@ func (f *formation) wait(reason string) {
 func (f *formation) attempt() error {
 	m := f.member
 	found := m.survey(m.cfg.Peers)
-	if any := slices.IndexFunc(found, func(s sighting) bool { return s.err == nil && s.Cluster != "" }); any >= 0 {
+	if slices.ContainsFunc(found, sighting.isMember) {
 		return m.requestJoin(found)
 	}
 	if m.cfg.JoinOnly {
 		return fmt.Errorf("this server forms no cluster (raft.join_only), and no server of one answers%s", missing(found))
+	}
+	if expected, err := m.rejoin(); expected || m.cfg.single() {
+		return err
 	}
 	servers, err := f.founders(found)
 	if err != nil {
@@ -137,6 +140,8 @@ func (m *Member) agrees(address string, peer answer) error {
 	switch {
 	case peer.ServerID == self:
 		return fmt.Errorf("%s has a copy of this server's store (%s): empty one of the two data directories", address, self)
+	case peer.Ready == ReadySplitBrain:
+		return fmt.Errorf("%s (%s) has left service after a split brain: add a member of the real cluster to raft.peers", peer.ServerID, address)
 	case peer.ClusterName != m.cfg.Cluster:
 		return fmt.Errorf("%s (%s) is configured for cluster %q, this server for %q", peer.ServerID, address, peer.ClusterName, m.cfg.Cluster)
 	case !slices.Equal(peer.Peers, m.cfg.Peers) && !slices.Equal(including(peer.Peers, peer.Address), including(m.cfg.Peers, m.cfg.Advertise)):

@@ -58,6 +58,11 @@ type hello struct {
 	Errand        string    `json:"errand,omitempty"`
 	RecoveredFrom []string  `json:"recovered_from,omitempty"` // clusters that the sender's took the place of
 
+	Expects     bool  `json:"expects,omitempty"`      // TargetAddress is in the sender's peers or Raft configuration
+	Serving     bool  `json:"serving,omitempty"`      // the sender is ready
+	FoundsAlone bool  `json:"founds_alone,omitempty"` // with an empty store, the sender would form a cluster by itself
+	Created     int64 `json:"created,omitempty"`      // see identity
+
 	Checkpoint *checkpoint `json:"checkpoint,omitempty"`
 	Holders    []string    `json:"holders,omitempty"` // IDs of the servers that hold it
 }
@@ -86,6 +91,8 @@ type answer struct {
 	Members       *members `json:"members,omitempty"`
 	Short         bool     `json:"short,omitempty"`         // see Config.Short
 	Probes        bool     `json:"commit_probes,omitempty"` // see hello
+	FoundsAlone   bool     `json:"founds_alone,omitempty"`  // likewise
+	Created       int64    `json:"created,omitempty"`       // likewise
 
 	Checkpoint *checkpoint `json:"checkpoint,omitempty"` // what was asked for, nil if this server has not, or no longer, got it
 }

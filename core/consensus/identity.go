@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -24,7 +25,8 @@ const (
 type identity struct {
 	Format      int    `json:"format"`
 	Name        string `json:"name"`
-	Incarnation string `json:"incarnation"` // random, made with the store
+	Incarnation string `json:"incarnation"`       // random, made with the store
+	Created     int64  `json:"created,omitempty"` // Unix milliseconds; 0 in stores of earlier versions
 
 	Cluster    string      `json:"cluster,omitempty"`    // random, made at bootstrap; empty: belongs to none
 	Pending    *proposed   `json:"pending,omitempty"`    // a cluster that was prepared here and not joined yet
@@ -51,7 +53,7 @@ type server struct {
 }
 
 func newIdentity(name string) identity {
-	return identity{Format: formatWithoutWAL, Name: name, Incarnation: randomID()}
+	return identity{Format: formatWithoutWAL, Name: name, Incarnation: randomID(), Created: time.Now().UnixMilli()}
 }
 
 // serverID names a store, not a machine: a wiped disk is a new server.

@@ -26,7 +26,7 @@ func (m *Member) requestJoin(found []sighting) error {
 	var seen []string
 	for _, s := range found {
 		switch {
-		case s.err != nil || s.Cluster == "" || m.isSelf(s.answer):
+		case !s.isMember() || m.isSelf(s.answer):
 			continue
 		case s.ServerID == m.ServerID():
 			return fmt.Errorf("%s has a copy of this server's store (%s): empty one of the two data directories", s.address, s.ServerID)

@@ -54,7 +54,7 @@ func (m *Member) leads(r *raft.Raft) bool {
 
 // look reads the leadership off raft.
 func (m *Member) look(r *raft.Raft) Leadership {
-	if r == nil || m.stopping.Load() || m.life.isDead() {
+	if r == nil || m.stopping.Load() || m.life.isDead() || m.Fenced() != nil {
 		return Leadership{}
 	}
 	address, id := r.LeaderWithID()

@@ -33,6 +33,9 @@ type Member struct {
 	removal  *removal
 	level    *level
 
+	neighbors *neighbors
+	fenced    atomic.Pointer[error] // see Fenced
+
 	checkpoints *checkpoints
 	agreed      atomic.Uint64 // the last checkpoint that a majority of the voters shared, while this member led
 	dissenters  atomic.Int64  // servers with another state at the last one; likewise
@@ -54,7 +57,8 @@ type Member struct {
 // place in its cluster. With a store that belongs to a cluster it returns when Raft
 // runs; the error then has ErrLocked, ErrCorrupt or ErrQuarantined in its chain where that is
 // the cause.
-// With an empty one it forms a cluster at once if this server is alone. Else it looks at
+// With an empty one it forms a cluster if this server has no peers and no cluster expects it
+// (see Config.FoundingDelay). Else it looks at
 // its peers in the background: it joins the cluster that it finds, or forms one when every
 // peer is reachable and empty; Ready and the log say for whom it waits. The machine must be empty; Open restores it from the last snapshot.
 func Open(cfg Config, machine Machine) (*Member, error) {
@@ -86,7 +90,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, parts: parts, progress: newProgress(),
-		identity: newCredentials(parts.identity), ctx: ctx, cancel: cancel,
+		identity: newCredentials(parts.identity), ctx: ctx, cancel: cancel, neighbors: newNeighbors(),
 		level: newLevel(cfg.Level), muster: &muster{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &newestSnapshot{}, changing: make(chan struct{}, 1),
 	}
 	m.contacts = newContacts(time.Now, 2*cfg.Timing.Election)
@@ -116,6 +120,9 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 func (m *Member) begin() error {
 	id := m.identity.get()
 	m.logger.Info("opened store", "server", id.serverID(), "cluster_id", id.Cluster)
+	if err := m.restoreFence(); err != nil {
+		return err
+	}
 	if m.stream != nil {
 		m.stream.start()
 	}
@@ -127,6 +134,7 @@ func (m *Member) begin() error {
 	m.wg.Go(func() { (&succession{member: m}).run(m.ctx) })
 	if m.stream != nil {
 		m.wg.Go(func() { (&scout{member: m}).run(m.ctx) })
+		m.wg.Go(func() { m.callNeighbors(m.ctx) })
 	}
 	if m.stream != nil || m.cfg.inject.ask != nil {
 		m.wg.Go(func() { (&comparison{member: m}).run(m.ctx) })
@@ -139,7 +147,13 @@ func (m *Member) begin() error {
 		if !empty {
 			return fmt.Errorf("%s: %w: it has a log but belongs to no cluster", m.cfg.DataDir, ErrCorrupt)
 		}
-		if !m.cfg.single() {
+		joins := !m.cfg.single()
+		if !joins {
+			if joins, err = m.expectedElsewhere(); err != nil {
+				return err
+			}
+		}
+		if joins {
 			m.wg.Go(func() { newFormation(m).run(m.ctx) })
 			return nil
 		}

@@ -87,7 +87,7 @@ func (mon *monitor) look() {
 	m := mon.member
 	r := m.raft.Load()
 	mon.checkDeath(r)
-	if r != nil {
+	if r != nil && m.Fenced() == nil {
 		m.lookForRemoval(r)
 		m.commits.check(r)
 	}

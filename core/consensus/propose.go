@@ -123,7 +123,7 @@ func (m *Member) usable() error {
 	if m.stopping.Load() {
 		return core.Errorf(core.Unavailable, "this server is stopping")
 	}
-	return nil
+	return m.Fenced()
 }
 
 // gone is usable for a member that is known not to be.

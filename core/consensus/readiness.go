@@ -18,6 +18,7 @@ const (
 	ReadyStalled    = "stalled"     // the store, the state machine or Raft's main loop hangs, or no entry commits
 	ReadyNoLeader   = "no-leader"   // none is known, or a leader has not confirmed itself
 	ReadyCatchingUp = "catching-up" // entries committed before the start are not applied yet
+	ReadySplitBrain = "split-brain" // see Fenced
 )
 
 // Ready reports whether this member can serve requests, itself or through the leader,
@@ -28,6 +29,8 @@ func (m *Member) Ready() (word string, ok bool) {
 		word = ReadyDead
 	case m.stopping.Load():
 		word = ReadyStopping
+	case m.Fenced() != nil:
+		word = ReadySplitBrain
 	default:
 		word = *m.monitor.word.Load()
 	}
@@ -40,6 +43,8 @@ func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 	switch {
 	case m.life.isDead():
 		return ReadyDead
+	case m.Fenced() != nil:
+		return ReadySplitBrain
 	case m.watch.isRestoring():
 		return ReadyRestoring
 	case r == nil:

@@ -109,7 +109,10 @@ func (m *Member) Status() Status {
 
 // warnings lists the problems of a running member.
 func (m *Member) warnings(r *raft.Raft) []string {
-	var warnings []string
+	if err := m.Fenced(); err != nil {
+		return []string{err.Error()}
+	}
+	warnings := append(m.neighbors.warnings(), m.foundingWarnings(configured(r))...)
 	if stall := m.commits.stall(); stall != "" {
 		warnings = append(warnings, stall)
 	}

@@ -309,6 +309,13 @@ func (s *stream) cutOff() {
 	_ = s.listener.Close()
 	s.mu.Lock()
 	s.isCut = true
+	s.mu.Unlock()
+	s.disconnect()
+}
+
+// disconnect ends every open connection, so that each peer has to pass the gate again.
+func (s *stream) disconnect() {
+	s.mu.Lock()
 	open := make([]net.Conn, 0, len(s.conns))
 	for conn := range s.conns {
 		open = append(open, conn)

@@ -13,6 +13,11 @@ type sighting struct {
 	err error
 }
 
+// isMember reports whether the answer came from a cluster that can be joined.
+func (s sighting) isMember() bool {
+	return s.err == nil && s.Cluster != "" && s.Ready != ReadySplitBrain
+}
+
 // survey asks every address but this server's own, all at once, and returns the answers
 // in the order of the addresses. It takes as long as the slowest, at most a handshake.
 func (m *Member) survey(addresses []string) []sighting {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -144,6 +145,8 @@ func (c *Controller) openMember(context.Context) (err error) {
 		Peers:           raft.Peers,
 		BootstrapExpect: raft.BootstrapExpect,
 		JoinOnly:        raft.JoinOnly,
+		FoundingDelay:   foundingDelay(raft),
+		PeersFile:       filepath.Join(c.config.DataDir, "known-peers"),
 
 		APIAddress: advertised(c.config.AdvertiseAPI(), c.listeners.API),
 		Version:    c.version,
@@ -177,6 +180,14 @@ func (c *Controller) openMember(context.Context) (err error) {
 		return cannotOpen(err)
 	}
 	return nil
+}
+
+// foundingDelay covers three calls of a cluster that misses this controller. No cluster expects a random port.
+func foundingDelay(raft config.Raft) time.Duration {
+	if strings.HasSuffix(raft.Listen, ":0") {
+		return 0
+	}
+	return 1500 * time.Millisecond
 }
 
 // openSocket comes after the data directory is locked: a socket found there is then

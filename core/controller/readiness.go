@@ -121,8 +121,11 @@ func (c *Controller) refuse(call string) error {
 	if err := c.refusal.Load(); err != nil {
 		return *err
 	}
-	if c.isRemoved() && call != wireconnect.ClusterServiceStatusProcedure {
+	if call == wireconnect.ClusterServiceStatusProcedure {
+		return nil
+	}
+	if c.isRemoved() {
 		return core.Errorf(core.Unavailable, "controller %s was removed from the cluster: ask another one", c.config.Name)
 	}
-	return nil
+	return c.member.Fenced()
 }

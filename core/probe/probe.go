@@ -22,11 +22,12 @@ const (
 	Stalled    Word = "stalled"     // a disk or a loop does not answer, or no entry commits
 	Removed    Word = "removed"     // no longer a member of the cluster
 	Stopping   Word = "stopping"    // asked to stop
+	SplitBrain Word = "split-brain" // out of service: it formed a second cluster by accident
 )
 
 // Words returns every word, OK first.
 func Words() []Word {
-	return []Word{OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping}
+	return []Word{OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain}
 }
 
 // Endpoint is one of the two questions.

@@ -1,0 +1,149 @@
+package consensus
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	maxNeighbors = 64 // bounds what callers can make a member remember
+	memberPolls  = 10 // Timing.Poll intervals between two calls of an address that answers as a member
+	foreignPolls = 30 // Timing.Poll intervals for which a second cluster is reported after its last sign
+)
+
+// neighbors records what handshakes reveal about the controllers around this one.
+type neighbors struct {
+	mu       sync.Mutex
+	learned  []string             // guarded by mu; addresses of the cluster that expects this empty server
+	verified map[string]time.Time // guarded by mu; address -> when it last answered as a member of this cluster
+	foreign  map[string]notice    // guarded by mu; by the ID of a second cluster
+}
+
+// notice is the warning about a second cluster.
+type notice struct {
+	text    string
+	expires time.Time
+}
+
+func newNeighbors() *neighbors {
+	return &neighbors{verified: make(map[string]time.Time), foreign: make(map[string]notice)}
+}
+
+func (n *neighbors) addSeed(address string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.learned) < maxNeighbors && !slices.Contains(n.learned, address) {
+		n.learned = append(n.learned, address)
+	}
+}
+
+func (n *neighbors) seeds() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Clone(n.learned)
+}
+
+// noteForeign records a second cluster and reports whether it is new.
+func (n *neighbors) noteForeign(cluster string, warning notice) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	maps.DeleteFunc(n.foreign, func(_ string, known notice) bool { return time.Now().After(known.expires) })
+	_, known := n.foreign[cluster]
+	if !known && len(n.foreign) >= maxNeighbors {
+		return false
+	}
+	n.foreign[cluster] = warning
+	return !known
+}
+
+// warnings describes each second cluster that was seen recently.
+func (n *neighbors) warnings() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var warnings []string
+	for _, known := range n.foreign {
+		if time.Now().Before(known.expires) {
+			warnings = append(warnings, known.text)
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
+func (n *neighbors) verify(address string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.verified[address] = time.Now()
+}
+
+// unverified removes the addresses that answered as members within the period.
+func (n *neighbors) unverified(addresses []string, period time.Duration) []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	maps.DeleteFunc(n.verified, func(_ string, at time.Time) bool { return time.Since(at) > period })
+	return slices.DeleteFunc(addresses, func(address string) bool { return !n.verified[address].IsZero() })
+}
+
+// callNeighbors calls the addresses of raft.peers and of the Raft configuration until ctx is done. Through these
+// calls an empty server learns that this cluster expects it, and both sides learn of a second cluster.
+func (m *Member) callNeighbors(ctx context.Context) {
+	var logged bool
+	for ; ctx.Err() == nil; pause(ctx, m.cfg.Timing.Poll) {
+		r := m.raft.Load()
+		if r == nil || m.usable() != nil || m.isRemoved() {
+			continue
+		}
+		addresses := slices.Clone(m.cfg.Peers)
+		for _, s := range configured(r).Servers {
+			addresses = including(addresses, addressOf(s))
+		}
+		if _, ready := m.Ready(); ready {
+			addresses = m.neighbors.unverified(addresses, memberPolls*m.cfg.Timing.Poll)
+			if err := m.rememberPeers(); err != nil && !logged {
+				logged = true
+				m.logger.Warn("cannot record the addresses of the other controllers: set raft.peers", "error", err)
+			}
+		}
+		for _, address := range addresses {
+			if address != m.cfg.Advertise {
+				m.wg.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
+			}
+		}
+	}
+}
+
+func (m *Member) callNeighbor(address string) {
+	h := m.greet(address)
+	h.Expects = true
+	a, err := m.stream.ask(address, purposeIdentity, h)
+	switch {
+	case err != nil:
+	case a.Cluster == h.Cluster:
+		m.neighbors.verify(address)
+	default:
+		m.meetCluster(foreignCluster{
+			id: a.Cluster, name: a.ClusterName, server: a.ServerID, address: address, members: a.Members,
+			recoveredFrom: a.RecoveredFrom, created: a.Created, serving: a.Ready == ReadyOK, fenced: a.Ready == ReadySplitBrain,
+			hasPeers: len(including(a.Peers, a.Address)) > 1,
+		})
+	}
+}
+
+// noteCaller takes note of a controller whose cluster expects a member at this address.
+func (m *Member) noteCaller(p purpose, h hello) {
+	if h.Cluster == "" || h.ClusterName != m.cfg.Cluster || (p != purposeRaft && p != purposeInvite && !h.Expects) {
+		return
+	}
+	if m.ClusterID() == "" {
+		m.neighbors.addSeed(h.SenderAddress)
+		return
+	}
+	m.meetCluster(foreignCluster{
+		id: h.Cluster, name: h.ClusterName, server: h.SenderID, address: h.SenderAddress, members: h.Members,
+		recoveredFrom: h.RecoveredFrom, created: h.Created, serving: h.Serving,
+		hasPeers: true, claimsUs: p == purposeRaft && nameOf(h.TargetID) == m.cfg.Name,
+	})
+}

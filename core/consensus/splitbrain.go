@@ -1,0 +1,116 @@
+package consensus
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// fenceFile, in the data directory, keeps the founder of an accidental cluster out of service across restarts.
+const fenceFile = "split-brain"
+
+// foreignCluster is what a handshake says about a cluster with another ID.
+type foreignCluster struct {
+	id, name        string
+	server, address string // of the controller that spoke
+	created         int64  // see identity.Created; of that controller
+	members         *members
+	recoveredFrom   []string
+
+	serving  bool // that controller is ready, so its cluster has a quorum
+	fenced   bool // it has left service
+	hasPeers bool // it looks for other controllers too
+	claimsUs bool // its Raft configuration has this controller's name at this address
+}
+
+// meetCluster reports a second cluster with this cluster's name, and leaves service if this one is the accident.
+func (m *Member) meetCluster(other foreignCluster) {
+	id := m.identity.get()
+	if other.id == "" || other.id == id.Cluster || other.name != m.cfg.Cluster || m.Fenced() != nil ||
+		slices.Contains(id.RecoveredFrom, other.id) || slices.Contains(other.recoveredFrom, id.Cluster) { // see replaced.go
+		return
+	}
+	peer := fmt.Sprintf("controller %s at %s", nameOf(other.server), other.address)
+	if isAccidental(id, m.muster.get(), other) {
+		m.fence(fmt.Sprintf("it formed a second cluster named %q (ID %s) beside that of %s (ID %s)",
+			other.name, id.Cluster, peer, other.id))
+		return
+	}
+	remedy := "stop the controllers of the unwanted cluster and move their data directories away, or correct raft.peers"
+	if other.fenced {
+		remedy = "it has left service; stop it, move its data directory away, set its raft.peers and start it again"
+	}
+	text := fmt.Sprintf("split brain: %s belongs to a second cluster named %q (ID %s, this one is %s): %s",
+		peer, other.name, other.id, id.Cluster, remedy)
+	if m.neighbors.noteForeign(other.id, notice{text, time.Now().Add(foreignPolls * m.cfg.Timing.Poll)}) {
+		m.logger.Error("split brain: found a second cluster with this cluster's name", "reason", text)
+	}
+}
+
+// isAccidental decides whether this server's cluster must yield to the other. It errs towards no: only a founder
+// yields, and only to a cluster that serves. See docs/decisions/0014-split-brain.md.
+func isAccidental(id identity, own roster, other foreignCluster) bool {
+	if !other.serving || other.members == nil || own.Index == 0 || id.Since != 0 || len(id.RecoveredFrom) > 0 {
+		return false
+	}
+	if other.claimsUs { // with more voters the cluster would go on without its founder
+		return len(own.voters()) <= 2 && len(own.voters()) < len(other.members.Servers)
+	}
+	neverGrew := own.Index == 1 && len(own.Servers) == 1
+	return neverGrew && id.Created >= other.created && (len(other.members.Servers) > 1 || !other.hasPeers)
+}
+
+// Fenced returns why this member has left service as the founder of an accidental second cluster, or nil. A fenced
+// member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
+func (m *Member) Fenced() error {
+	if err := m.fenced.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// fence takes this member out of service until an operator intervenes.
+func (m *Member) fence(reason string) {
+	if !m.leaveService(reason) {
+		return
+	}
+	if m.stream != nil {
+		m.stream.disconnect()
+	}
+	if err := renameio.WriteFile(filepath.Join(m.cfg.DataDir, fenceFile), []byte(reason+"\n"), 0o644); err != nil {
+		m.logger.Error("cannot record the split brain: do not restart this controller on its data", "error", err)
+	}
+}
+
+// restoreFence keeps a member out of service that was fenced before its restart.
+func (m *Member) restoreFence() error {
+	if m.cfg.DataDir == "" || m.ClusterID() == "" {
+		return nil
+	}
+	reason, err := os.ReadFile(filepath.Join(m.cfg.DataDir, fenceFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		m.leaveService(strings.TrimSpace(string(reason)))
+	}
+	return err
+}
+
+func (m *Member) leaveService(reason string) (first bool) {
+	err := core.Errorf(core.Unavailable, "split brain: controller %s has left service because %s; stop it, move its data "+
+		"directory away, set raft.peers and start it again (docs/high-availability.md)", m.cfg.Name, reason)
+	if first = m.fenced.CompareAndSwap(nil, &err); first {
+		m.logger.Error("split brain: this controller is out of service", "error", err)
+	}
+	return first
+}

@@ -1,0 +1,147 @@
+package consensus
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// grownCluster returns a founder without peers and the two voters that joined it.
+func grownCluster(t *testing.T) (*node, []*node) {
+	cfg := config(t, "a")
+	cfg.PeersFile = filepath.Join(t.TempDir(), "known-peers")
+	founder := open(t, cfg)
+	founder.awaitReady(ReadyOK)
+	founder.propose("kept")
+	var others []*node
+	for _, name := range []string{"b", "c"} {
+		joining := config(t, name)
+		joining.Peers = []string{founder.cfg.Advertise}
+		others = append(others, open(t, joining))
+	}
+	eventually(t, "three voters", func() bool {
+		known, _ := os.ReadFile(cfg.PeersFile)
+		return len(others[0].muster.get().voters()) == 3 && len(others[1].muster.get().voters()) == 3 && len(strings.Fields(string(known))) == 2
+	})
+	return founder, others
+}
+
+func TestFounderWithoutPeersIsWarnedOfUntilCorrected(t *testing.T) {
+	founder, others := grownCluster(t)
+	all := append(others, founder)
+	for _, n := range all {
+		mustWarn(t, n.Member, "controller a has no raft.peers")
+	}
+	founder.cfg.Peers = []string{others[0].cfg.Advertise}
+	founder.restart()
+	for _, n := range all {
+		eventually(t, "the warning to end", func() bool { return !warns(n.Member, "split brain") })
+	}
+}
+
+func TestWipedFounderRejoinsTheClusterThatCallsIt(t *testing.T) {
+	founder, others := grownCluster(t)
+	founder.cfg.DataDir, founder.cfg.PeersFile, founder.cfg.FoundingDelay = t.TempDir(), "", 10*time.Second
+	founder.restart()
+	founder.awaitReady(ReadyOK)
+	if founder.ClusterID() != others[0].ClusterID() || len(founder.journal.commands()) != 1 {
+		t.Errorf("the founder is in cluster %s with %q", founder.ClusterID(), founder.journal.commands())
+	}
+}
+
+func TestFounderWithoutItsStoreWaitsForStoppedPeers(t *testing.T) {
+	founder, others := grownCluster(t)
+	others[0].close()
+	others[1].close()
+	founder.cfg.DataDir = t.TempDir()
+	founder.restart()
+	eventually(t, "the founder to name the way out", func() bool { return strings.Contains(founder.Status().WaitsFor, founder.cfg.PeersFile) })
+	others[0].restart()
+	others[1].restart()
+	founder.awaitReady(ReadyOK)
+	if founder.ClusterID() != others[0].ClusterID() {
+		t.Error("the founder formed a second cluster")
+	}
+}
+
+func TestAccidentalClusterLeavesServiceOnceTheRealOneHasAQuorum(t *testing.T) {
+	founder, others := grownCluster(t)
+	others[0].close()
+	others[1].close()
+	founder.cfg.DataDir, founder.cfg.PeersFile = t.TempDir(), ""
+	founder.restart()
+	founder.awaitReady(ReadyOK)
+
+	others[0].restart()
+	mustWarn(t, founder.Member, others[0].ClusterID())
+	mustWarn(t, others[0].Member, founder.ClusterID())
+	founder.propose("a minority stops no cluster")
+
+	others[1].restart()
+	founder.awaitReady(ReadySplitBrain)
+	for _, n := range others {
+		mustWarn(t, n.Member, "it has left service")
+		n.awaitReady(ReadyOK)
+	}
+	others[0].close()
+	others[1].close()
+	founder.restart()
+	if _, err := founder.Propose(t.Context(), say("lost")); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "split brain") {
+		t.Errorf("after a restart a proposal ends with %v", err)
+	}
+	founder.damage(fenceFile, os.Remove)
+	founder.restart()
+	founder.awaitReady(ReadyOK)
+	if got := founder.journal.commands(); len(got) != 1 {
+		t.Errorf("the fenced store holds %q", got)
+	}
+}
+
+func TestLoneControllerYieldsOnlyToPeersOfItsOwnClusterName(t *testing.T) {
+	nodes := trio(t)
+	lone := open(t, config(t, "d"))
+	lone.cfg.Cluster, lone.cfg.Peers = "another", nodes[0].cfg.Peers
+	lone.restart()
+	lone.awaitReady(ReadyOK)
+	lone.cfg.Cluster = "test"
+	lone.restart()
+	lone.awaitReady(ReadySplitBrain)
+	mustWarn(t, nodes[0].Member, lone.ClusterID())
+	nodes[0].awaitReady(ReadyOK)
+}
+
+func TestWhichClusterIsTheAccident(t *testing.T) {
+	of := func(index uint64, voters int) roster {
+		return roster{Index: index, Servers: make([]raft.Server, voters)}
+	}
+	one, three := &members{Servers: make([]string, 1)}, &members{Servers: make([]string, 3)}
+	claims := foreignCluster{members: three, serving: true, hasPeers: true, claimsUs: true}
+	listed := foreignCluster{members: three, serving: true, hasPeers: true, created: 5}
+	for name, c := range map[string]struct {
+		id    identity
+		own   roster
+		other foreignCluster
+		want  bool
+	}{
+		"wiped founder":                {identity{}, of(1, 1), claims, true},
+		"wiped founder and one joiner": {identity{}, of(9, 2), claims, true},
+		"three voters":                 {identity{}, of(1, 3), claims, false},
+		"machine that moved here":      {identity{Since: 7}, of(9, 2), claims, false},
+		"recovered cluster":            {identity{RecoveredFrom: []string{"x"}}, of(9, 1), claims, false},
+		"newer lone controller":        {identity{Created: 6}, of(1, 1), listed, true},
+		"older lone controller":        {identity{Created: 4}, of(1, 1), listed, false},
+		"scaled down, stale peers":     {identity{Created: 6}, of(9, 1), listed, false},
+		"meant to join a founder":      {identity{}, of(1, 1), foreignCluster{members: one, serving: true}, true},
+		"two that list each other":     {identity{}, of(1, 1), foreignCluster{members: one, serving: true, hasPeers: true}, false},
+	} {
+		if got := isAccidental(c.id, c.own, c.other); got != c.want {
+			t.Errorf("%s: accidental is %v", name, got)
+		}
+	}
+}
