@@ -77,7 +77,8 @@ else
 endif
 	go -C kubernetes test -timeout $(TESTLIMIT) $(TESTFLAGS) ./...
 
-torture: plugins ## power cuts, partitions and kills for up to an hour, as root
+torture: plugins ## power cuts, partitions and kills for up to two hours, as root
+	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
 
 lint: plugins ## gofumpt, go vet, staticcheck, and a clean tree afterwards

@@ -28,13 +28,19 @@ type wired struct {
 // are any.
 func newWired(t testing.TB, n int, disks ...*disk) *wired {
 	t.Helper()
+	return newWiredOn(t, network.New(t, n), n, disks...)
+}
+
+// newWiredOn is newWired on the first n hosts of a network.
+func newWiredOn(t testing.TB, net *network.Network, n int, disks ...*disk) *wired {
+	t.Helper()
 	dir, err := os.MkdirTemp("", "rowel-") // short: a socket's path has a limit
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	w := &wired{cluster: &cluster{t: t, dir: dir}, net: network.New(t, n), settle: time.Second}
-	for i, h := range w.net.Hosts {
+	w := &wired{cluster: &cluster{t: t, dir: dir}, net: net, settle: time.Second}
+	for i, h := range w.net.Hosts[:n] {
 		r := &replica{name: fmt.Sprintf("ctl-%d", i+1), raft: h.At(6821), probes: h.At(6823)}
 		r.data = filepath.Join(dir, r.name)
 		if i < len(disks) {

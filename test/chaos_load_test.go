@@ -1,0 +1,188 @@
+package test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// readinessBound is how long a controller may be ready without committing a submission.
+const readinessBound = 10 * time.Second
+
+// chaosLoad submits jobs through each controller and checks the cluster's guarantees.
+type chaosLoad struct {
+	*chaos
+	marks string // a file for each job, with a line for each start of its script
+	stop  func()
+
+	committed [chaosControllers]atomic.Int64 // submissions acknowledged by each controller
+	jobs      [chaosControllers][]chaosJob   // each written by its submitter only, until stop
+}
+
+// chaosJob is an acknowledged job.
+type chaosJob struct {
+	id        core.JobID
+	name      string
+	exitCode  int32
+	cancelled bool // a cancel request was sent
+}
+
+func (c *chaos) startLoad(seed uint64) *chaosLoad {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var group sync.WaitGroup
+	l := &chaosLoad{chaos: c, marks: marksDir(c.t.(*testing.T), c.cluster), stop: func() { cancel(); group.Wait() }}
+	for i := range chaosControllers {
+		client := c.clientOf(i)
+		group.Go(func() { l.submitThrough(ctx, i, client, rand.New(rand.NewPCG(seed, uint64(i+1)))) })
+		group.Go(func() { l.watch(ctx, i, client) })
+	}
+	return l
+}
+
+// submitThrough submits one job after another, and retries each with its idempotency key until it is acknowledged.
+func (l *chaosLoad) submitThrough(ctx context.Context, i int, client *api.Client, random *rand.Rand) {
+	try := func(request func(context.Context) error) error {
+		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		return request(ctx)
+	}
+	for n := 0; waitFor(ctx, time.Duration(random.IntN(1500))*time.Millisecond); n++ {
+		job := chaosJob{name: fmt.Sprintf("job-%d-%d", i, n), exitCode: random.Int32N(3), cancelled: random.IntN(10) == 0}
+		submission := l.script(job.name, fmt.Sprintf("echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; sleep %.2f; exit %d",
+			l.marks, job.name, 2*random.Float64(), job.exitCode))
+		submission.Spec.MemoryMiB, submission.Spec.Requeue = 64, random.IntN(2) == 0
+		if random.IntN(5) == 0 {
+			submission.Spec.Nodes, submission.Spec.Tasks = 2, 2
+		}
+		key := api.NewRequestKey()
+		submit := func(ctx context.Context) error {
+			submitted, err := client.Submit(ctx, key, []core.Submission{submission})
+			if err == nil {
+				job.id = submitted.Jobs[0]
+			}
+			return err
+		}
+		for err := try(submit); err != nil; err = try(submit) {
+			if kind := core.KindOf(err); kind != core.Unavailable && kind != core.Unknown {
+				l.t.Errorf("submit %s: %v (%v), which a client would not retry", job.name, err, kind)
+			}
+			if !waitFor(ctx, 100*time.Millisecond) {
+				return
+			}
+		}
+		l.committed[i].Add(1)
+		l.jobs[i] = append(l.jobs[i], job)
+		if job.cancelled {
+			_ = try(func(ctx context.Context) error {
+				_, err := client.Cancel(ctx, core.JobSelection{Refs: []core.JobRef{{ID: job.id}}})
+				return err
+			})
+		}
+	}
+}
+
+// watch checks that a ready controller commits, and that it never belongs to another cluster.
+func (l *chaosLoad) watch(ctx context.Context, i int, client *api.Client) {
+	name, since, committed := l.replicas[i].name, time.Now(), int64(0)
+	for waitFor(ctx, 400*time.Millisecond) {
+		if ready, now := l.readyz(i) == "ok", l.committed[i].Load(); !ready || now > committed {
+			since, committed = time.Now(), now
+		} else if time.Since(since) > readinessBound {
+			l.t.Errorf("%s has been ready since %s without committing a submission", name, since.Format(time.TimeOnly))
+			return
+		}
+		ask, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+		status, _ := client.Status(ask)
+		cancel()
+		if id := status.GetClusterId(); id != "" && id != l.clusterID {
+			l.t.Errorf("split brain: %s is in cluster %s, not %s", name, id, l.clusterID)
+			return
+		}
+	}
+}
+
+// check waits for the queue to empty, then checks every acknowledged job, the history and the nodes.
+func (l *chaosLoad) check() {
+	jobs := slices.Concat(l.jobs[:]...)
+	if len(jobs) == 0 {
+		l.t.Fatal("no submission was acknowledged")
+	}
+	l.awaitEmptyQueue()
+	for _, job := range jobs {
+		l.checkJob(job, l.finish(job.id, chaosRecovery))
+	}
+	eventually(l.t, chaosRecovery, "the history has every acknowledged job", func() bool {
+		recorded := make(map[core.JobID]bool)
+		for _, job := range l.history() {
+			recorded[job.ID] = true
+		}
+		return !slices.ContainsFunc(jobs, func(job chaosJob) bool { return !recorded[job.id] })
+	})
+	l.checkNeverOversubscribed()
+	nodes, err := l.client.Nodes(l.t.Context(), false)
+	if err != nil || slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.Allocated != (core.Resources{}) }) {
+		l.t.Errorf("resources are still allocated (%v)", err)
+	}
+	l.logf("%d acknowledged jobs ended", len(jobs))
+}
+
+func (l *chaosLoad) awaitEmptyQueue() {
+	for deadline := time.Now().Add(chaosRecovery); ; waitFor(l.t.Context(), 300*time.Millisecond) {
+		active, err := l.client.Jobs(l.t.Context(), api.JobFilter{})
+		if err == nil && len(active) == 0 {
+			return
+		}
+		if time.Now().After(deadline) {
+			for _, job := range active {
+				l.t.Errorf("job %d is %s (%s) in attempt %d on %v since %s", job.ID, job.State, job.Reason, job.Attempt, job.Placements, job.StartedAt)
+			}
+			l.t.Fatalf("the queue did not empty (%v)", err)
+		}
+	}
+}
+
+func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
+	text, _ := os.ReadFile(filepath.Join(l.marks, want.name)) // missing if it never ran
+	starts := strings.Fields(string(text))
+	slices.Sort(starts)
+	var problem string
+	switch {
+	case job.Spec.Name != want.name:
+		problem = "its ID went to " + job.Spec.Name
+	case slices.ContainsFunc(starts, func(start string) bool { return !strings.HasPrefix(start, fmt.Sprint(job.ID, "/")) }):
+		problem = "it ran under a second ID"
+	case len(slices.Compact(slices.Clone(starts))) != len(starts):
+		problem = "an attempt ran twice"
+	case len(starts) > 1 && !job.Spec.Requeue:
+		problem = "it ran again without --requeue"
+	case job.State == core.JobCancelled && want.cancelled, job.State == core.JobNodeFail && l.lostItsNode(job):
+	case job.State != core.JobCompleted && job.State != core.JobFailed, job.ExitCode != want.exitCode, job.Signal != 0:
+		problem = fmt.Sprint("want exit code ", want.exitCode)
+	case !slices.Contains(starts, fmt.Sprint(job.ID, "/", job.Attempt-1)):
+		problem = "its last attempt did not run"
+	}
+	if problem != "" {
+		l.t.Errorf("job %d (%s): %s; it is %s with %d (%s: %s) on %v from %s to %s, starts %v", job.ID, want.name, problem,
+			job.State, job.ExitCode, job.Reason, job.Message, job.Placements, job.StartedAt, job.EndedAt, starts)
+	}
+}
+
+// lostItsNode reports whether the job was placed on a node before its agent was back from an outage.
+func (l *chaosLoad) lostItsNode(job *core.Job) bool {
+	const reconnect = 10 * time.Second
+	return slices.ContainsFunc(l.machines, func(m *chaosMachine) bool {
+		return slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name }) &&
+			slices.ContainsFunc(m.outages, func(end time.Time) bool { return job.StartedAt.Before(end.Add(reconnect)) })
+	})
+}
