@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -48,6 +49,9 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 			left -= min(left, used(&limit.Count))
 		}
 		amounts := limit.amountsByCapacity(need, job.Exclusive, nodes)
+		if largest := slices.Max(slices.Collect(maps.Values(amounts))); largest*uint64(count) <= left {
+			continue
+		}
 		slices.SortFunc(nodes, func(a, b *core.Node) int { return cmp.Compare(amounts[a.Capacity], amounts[b.Capacity]) })
 		var sum uint64 // of the count largest nodes in nodes[:end]
 		for _, node := range nodes[:count] {
@@ -71,8 +75,11 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 // amountsByCapacity returns how much of the limit a job takes on each size of node.
 func (l *Limit) amountsByCapacity(need core.Resources, exclusive bool, nodes []*core.Node) map[core.Resources]uint64 {
 	amounts := map[core.Resources]uint64{}
-	for _, node := range nodes {
+	for i, node := range nodes {
 		share := node.Capacity
+		if i > 0 && share == nodes[i-1].Capacity {
+			continue
+		}
 		if _, known := amounts[share]; known {
 			continue
 		}

@@ -140,7 +140,7 @@ func (p *picture) prepare(of scene, now time.Time) {
 
 // assessAs returns a candidate without a job for one variant of a request, or why no nodes can hold it.
 // The candidate's count is 0 in that case, and at a limit.
-func (p *picture) assessAs(spec *core.JobSpec) (c candidate, barred verdict) {
+func (p *picture) assessAs(submitted, spec *core.JobSpec) (c candidate, barred verdict) {
 	region, barred := p.place(spec)
 	if barred != (verdict{}) {
 		return c, barred
@@ -149,7 +149,7 @@ func (p *picture) assessAs(spec *core.JobSpec) (c candidate, barred verdict) {
 	if form.size < form.nodes {
 		return c, p.reasons.unfit(request{form.need, region}, form.nodes)
 	}
-	return p.candidate(spec, form, region), verdict{}
+	return p.limitedCandidate(submitted, spec, form, region)
 }
 
 // candidate returns a request as a policy sees it. An exclusive one needs all CPUs of the smallest node.
@@ -193,7 +193,7 @@ func (p *picture) shape(spec *core.JobSpec, region uint32) (form shape) {
 		fits(min(least+1+uint32(more), most))
 	}
 	if spec.On().Spread && form.size >= form.nodes {
-		if most = min(most, p.roomy(form, spec.Exclusive)); most > form.nodes {
+		if most = p.widestAllowed(spec, form.nodes, min(most, p.roomy(form, spec.Exclusive))); most > form.nodes {
 			fits(most)
 		}
 	}

@@ -113,7 +113,7 @@ func (p *picture) promised(chosen *candidate, specs []*core.JobSpec, told *core.
 		}
 		rows = append(rows, int(row))
 	}
-	c = p.candidate(spec, shape{nodes: nodes, need: need, set: p.shapes.addRows(rows), size: nodes}, region)
+	c, _ = p.limitedCandidate(chosen.job.Spec, spec, shape{nodes: nodes, need: need, set: p.shapes.addRows(rows), size: nodes}, region)
 	c.job = chosen.job
 	return c, c.count > 0
 }

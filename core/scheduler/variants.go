@@ -76,12 +76,12 @@ func (p *picture) assess(job *core.Job, again *requeuedElements) (candidate, ver
 func (p *picture) assessRequest(request *core.JobSpec) (best candidate, barred verdict) {
 	specs := p.variantsOf(request)
 	if len(specs) == 1 {
-		return p.assessAs(specs[0])
+		return p.assessAs(request, specs[0])
 	}
 	p.passing = true
 	earliest := int64(math.MaxInt64)
 	for _, spec := range specs {
-		c, why := p.assessAs(spec)
+		c, why := p.assessAs(request, spec)
 		if c.count > 0 {
 			if at := p.roomFor(&c); best.count == 0 || at < earliest {
 				best, barred, earliest = c, verdict{}, at
