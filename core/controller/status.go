@@ -53,6 +53,9 @@ func (c *Controller) status() *wire.StatusResponse {
 			status.Warnings = append(status.Warnings, warning)
 		}
 	}
+	if err := c.history.Err(); err != nil {
+		status.Warnings = append(status.Warnings, err.Error())
+	}
 	if c.space.low() {
 		status.Warnings = append(status.Warnings, c.space.warning())
 	}

@@ -16,14 +16,12 @@ package history
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	bolt "go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -53,7 +51,7 @@ var (
 // History is one replica's job history. Its methods may be called at any time from any
 // goroutine until Close; only one Run may be active.
 type History struct {
-	db     *bolt.DB
+	db     *file
 	logger hclog.Logger
 	index  atomic.Uint64 // written by Run's goroutine
 	hole   hole
@@ -72,21 +70,10 @@ func (h *History) Keeps(retention time.Duration) { h.patience = retention / 2 }
 // Open opens the history file, or makes it. It waits up to a second for another process
 // that has it open and then returns a Conflict error. Close must be called.
 func Open(path string, logger hclog.Logger) (*History, error) {
-	// bbolt looks at all pages in a goroutine of its own: if one is damaged the process crashes, and this is its last word.
 	logger.Info("opening job history", "path", path)
-	db, err := bolt.Open(path, 0o600, &bolt.Options{
-		Timeout:        lockTimeout,
-		NoFreelistSync: true,
-		FreelistType:   bolt.FreelistMapType,
-	})
-	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, core.Errorf(core.Conflict, "open job history %q: another process has it open", path)
-	}
-	if errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) || errors.Is(err, bolterrors.ErrVersionMismatch) {
-		return nil, fmt.Errorf("open job history %q: it is damaged (%w): move it away, a new one gets what the other controllers have", path, err)
-	}
+	db, err := openFile(path, logger)
 	if err != nil {
-		return nil, fmt.Errorf("open job history %q: %w", path, err)
+		return nil, err
 	}
 	h := &History{db: db, logger: logger, patience: keptAtLeast, hole: hole{found: make(chan struct{}, 1)}}
 	if err := db.Update(h.prepare); err != nil {
@@ -99,6 +86,10 @@ func Open(path string, logger hclog.Logger) (*History, error) {
 // Close releases the file. Run must have returned.
 func (h *History) Close() error { return h.db.Close() }
 
+// Err returns an error that names the file and the remedy once the file was found corrupt. Nothing is
+// read or written from then on, and Index stops before the next finished job.
+func (h *History) Err() error { return h.db.check() }
+
 // Index returns the Raft index up to which the history is complete: every job that the
 // state had as ended at that index is on disk. The leader forgets only what is below.
 // It goes back when the state does: after a restore from a backup, and while the log is
@@ -109,7 +100,7 @@ func (h *History) Index() uint64 { return h.index.Load() }
 func (h *History) prepare(tx *bolt.Tx) error {
 	for _, name := range [][]byte{bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
-			return err
+			return h.db.fail(err)
 		}
 	}
 	meta := tx.Bucket(bucketMeta)

@@ -80,11 +80,22 @@ type CorruptError struct {
 	Attempt uint32
 	Count   int
 	Cause   error // of the first
+
+	path string
 }
 
 // Error returns the sentence for the operator.
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("job history: %d records cannot be read, the first is that of job %d, attempt %d: %v", e.Count, e.Job, e.Attempt, e.Cause)
+	text := fmt.Sprintf("job history: %d records cannot be read, the first is that of job %d, attempt %d: %v", e.Count, e.Job, e.Attempt, e.Cause)
+	if e.path != "" {
+		text += fmt.Sprintf("; the file %q is corrupt: %s", e.path, remedy)
+	}
+	return text
+}
+
+func (h *History) withRemedy(e *CorruptError) error {
+	e.path = h.db.handle.Name()
+	return e
 }
 
 // Unwrap returns what is wrong with the first record.
@@ -112,7 +123,7 @@ func (h *History) Query(filter Filter) (jobs []*core.Job, truncated bool, err er
 		return nil, false, fmt.Errorf("query job history: %w", err)
 	}
 	if q.corrupt != nil {
-		return q.found, q.truncated, q.corrupt
+		return q.found, q.truncated, h.withRemedy(q.corrupt)
 	}
 	return q.found, q.truncated, nil
 }
@@ -120,7 +131,10 @@ func (h *History) Query(filter Filter) (jobs []*core.Job, truncated bool, err er
 // Each gives every record that the filter wants to each, the newest end first. It reads the
 // disk as of one moment, which is kept until it returns. Its Limit and IDs do not count.
 func (h *History) Each(filter Filter, each func(*core.Job)) error {
-	q := query{filter: filter, each: each}
+	q := query{filter: filter, each: func(job *core.Job) {
+		defer markCallerPanic()
+		each(job)
+	}}
 	q.filter.Limit = 0
 	err := h.db.View(func(tx *bolt.Tx) error {
 		q.jobs = tx.Bucket(bucketJobs)
@@ -131,7 +145,7 @@ func (h *History) Each(filter Filter, each func(*core.Job)) error {
 		return fmt.Errorf("read job history: %w", err)
 	}
 	if q.corrupt != nil {
-		return q.corrupt
+		return h.withRemedy(q.corrupt)
 	}
 	return nil
 }

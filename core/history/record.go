@@ -55,13 +55,18 @@ func idPrefix(id core.JobID) []byte { return binary.BigEndian.AppendUint64(nil, 
 // endedKey sorts by end, then by ID and attempt.
 func endedKey(end time.Time, record []byte) []byte { return append(endedPrefix(end), record...) }
 
-// endedPrefix sorts as time does; what ended before 1970 counts as then.
+// endedPrefix sorts as time does.
 func endedPrefix(end time.Time) []byte {
-	nanoseconds := int64(0)
-	if end.Year() >= 1970 {
-		nanoseconds = max(0, end.UnixNano())
+	return binary.BigEndian.AppendUint64(nil, uint64(clamp(end).UnixNano()))
+}
+
+// clamp limits a time to the years 1970 to 2242, in which Unix nanoseconds and durations do not overflow.
+func clamp(t time.Time) time.Time {
+	const last = 1 << 33
+	if seconds := t.Unix(); seconds < 0 || seconds > last {
+		return time.Unix(min(max(seconds, 0), last), 0).UTC()
 	}
-	return binary.BigEndian.AppendUint64(nil, uint64(nanoseconds))
+	return t
 }
 
 // encodeRecord returns a checksum over the key and the job, then the job: a record that

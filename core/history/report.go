@@ -41,8 +41,9 @@ type Sum struct {
 	LongestWait float64
 }
 
-// NewReport returns an empty report of a span, which must not be empty.
+// NewReport returns an empty report of a span, which must not be empty. It begins no earlier than 1970.
 func NewReport(since, until time.Time) *Report {
+	since, until = clamp(since), clamp(until)
 	return &Report{
 		Since: since, Until: until, Step: until.Sub(since)/reportSteps + 1,
 		Busy: make([]float64, reportSteps), Waiting: make([]float64, reportSteps),

@@ -12,7 +12,7 @@ import (
 // year this one, without a zone in now's.
 func ParsePoint(text string, now time.Time) (time.Time, error) {
 	point, _, err := parsePoint(text, now)
-	return point, err
+	return notBeforeEpoch(point, err)
 }
 
 // ParseNext reads a point in time as sbatch --begin does: what ParsePoint would put in the
@@ -26,6 +26,14 @@ func ParseNext(text string, now time.Time) (time.Time, error) {
 		case aDayOfTheYear:
 			point = point.AddDate(1, 0, 0)
 		}
+	}
+	return notBeforeEpoch(point, err)
+}
+
+// notBeforeEpoch moves earlier times to 1970. The year 1 would read as "not set", and the year 0 cannot be sent.
+func notBeforeEpoch(point time.Time, err error) (time.Time, error) {
+	if err == nil && point.Unix() < 0 {
+		point = time.Unix(0, 0).In(point.Location())
 	}
 	return point, err
 }
