@@ -4,14 +4,17 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
+
+// maxSpecFileBytes leaves room for indentation and comments around the 4 MiB that a cluster stores.
+const maxSpecFileBytes = 16 << 20
 
 // applyOutput is what apply prints with --json.
 type applyOutput struct {
@@ -97,9 +100,9 @@ func readSpec(c *cli.Context) (*core.ClusterSpec, error) {
 	var err error
 	if path == "-" {
 		path = "standard input"
-		src, err = io.ReadAll(c.App.Reader)
+		src, err = io.ReadAll(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes))
 	} else {
-		src, err = os.ReadFile(path)
+		src, err = inputfile.Read(path, maxSpecFileBytes)
 	}
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the specification: %w", bareError(err))

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,7 +20,14 @@ func feeds(c *cli.Context, input batch.Input, spec *core.JobSpec) bool {
 		return false
 	}
 	info, err := stdin.Stat()
-	return err == nil && (c.IsSet("input") || info.Mode()&os.ModeCharDevice == 0)
+	return err == nil && (c.IsSet("input") || !isTerminal(stdin) && !isNullDevice(info))
+}
+
+// isNullDevice compares device numbers: a container's /dev/null is another file than its host's.
+func isNullDevice(info os.FileInfo) bool {
+	var null syscall.Stat_t
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && info.Mode()&os.ModeCharDevice != 0 && syscall.Stat(os.DevNull, &null) == nil && stat.Rdev == null.Rdev
 }
 
 // checkReader refuses a task that there will not be.

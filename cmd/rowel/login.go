@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -115,7 +116,7 @@ func (l *login) ask(c *cli.Context) (err error) {
 			return usageErrorf("login: a certificate takes --ca, --cert and --key, an ID token --ca alone")
 		}
 	}
-	authority, err := os.ReadFile(c.String("ca"))
+	authority, err := inputfile.ReadSmall(c.String("ca"))
 	if err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}
@@ -160,7 +161,7 @@ func (l *login) save() error {
 // savedLogin returns what login remembered, nil if nobody is logged in.
 func savedLogin() (*login, error) {
 	path := loginPath()
-	contents, err := os.ReadFile(path)
+	contents, err := inputfile.ReadJSON(path)
 	if path == "" || errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -188,7 +189,7 @@ func (l *login) options() ([]api.Option, error) {
 	if l.Token != "" {
 		return []api.Option{api.WithTLS(trust.Client(nil)), api.WithToken(l.Token)}, nil
 	}
-	own, err := tls.LoadX509KeyPair(l.Cert, l.Key)
+	own, err := inputfile.ReadKeyPair(l.Cert, l.Key)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read certificate %s and key %s: %s", l.Cert, l.Key, strings.TrimPrefix(err.Error(), "tls: "))
 	}

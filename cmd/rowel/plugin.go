@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 const exitModule = "65 the file is no plugin that this cluster takes"
@@ -103,17 +103,9 @@ func pluginInstall(c *cli.Context) error {
 
 // readModule reads a plugin's file, of which the cluster takes only so much.
 func readModule(path string) ([]byte, error) {
-	file, err := os.Open(path)
+	module, err := inputfile.Read(path, core.MaxPluginBytes)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the plugin: %w", err)
-	}
-	defer file.Close()
-	module, err := io.ReadAll(io.LimitReader(file, core.MaxPluginBytes+1))
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the plugin: %w", err)
-	}
-	if len(module) > core.MaxPluginBytes {
-		return nil, core.Errorf(core.Invalid, "%s has more than %d MiB, the most that a plugin may have", path, core.MaxPluginBytes>>20)
 	}
 	return module, nil
 }
@@ -121,7 +113,7 @@ func readModule(path string) ([]byte, error) {
 // readSignature reads the signature of a plugin, or the one that lies beside it. Empty:
 // there is none.
 func readSignature(path, module string) (string, error) {
-	text, err := os.ReadFile(cmp.Or(path, module+".minisig"))
+	text, err := inputfile.ReadSmall(cmp.Or(path, module+".minisig"))
 	if path == "" && errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"os"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // pluginActivateOutput is what plugin activate prints with --json.
@@ -94,7 +94,7 @@ func pluginActivate(c *cli.Context) error {
 
 // readPluginConfig reads a plugin's configuration and makes it compact.
 func readPluginConfig(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	text, err := inputfile.ReadJSON(path)
 	if err != nil {
 		return "", core.Errorf(core.Invalid, "read the configuration: %w", err)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/trial"
 )
@@ -104,7 +104,7 @@ func openTrial(c *cli.Context) (module []byte, with trial.Config, err error) {
 		Grant:  c.Bool("grant"), Nodes: c.Int("nodes"), Jobs: c.Int("jobs"),
 	}
 	if name := c.String("config"); name != "" {
-		if with.Config, err = os.ReadFile(name); err != nil {
+		if with.Config, err = inputfile.ReadJSON(name); err != nil {
 			return nil, with, core.Errorf(core.Invalid, "read the configuration: %w", err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/simulation"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -135,6 +136,12 @@ func parseNodes(text string) ([]simulation.Nodes, error) {
 	return nodes, nil
 }
 
+// Limits of a trace file.
+const (
+	maxTraceBytes = 2 << 30
+	maxTraceNodes = 1 << 20
+)
+
 // read takes the trace from a file, and the nodes too if they are not given.
 func (s *workload) read(path string) error {
 	file, err := os.Open(path)
@@ -148,7 +155,7 @@ func (s *workload) read(path string) error {
 			return core.Errorf(core.Invalid, "%s: %w", path, err)
 		}
 	}
-	if s.trace, err = simulation.ReadSWF(plain); err != nil {
+	if s.trace, err = simulation.ReadSWF(inputfile.Limit(plain, "uncompressed", maxTraceBytes)); err != nil {
 		return core.Errorf(core.Invalid, "%s: %w", path, err)
 	}
 	s.title = path
@@ -161,6 +168,9 @@ func (s *workload) read(path string) error {
 	}
 	if nodes = max(nodes, 1); nodes > cpus {
 		nodes = cpus
+	}
+	if nodes > maxTraceNodes {
+		return core.Errorf(core.Invalid, "%s: MaxNodes is %d, the limit is %d: correct it or give --nodes", path, nodes, maxTraceNodes)
 	}
 	s.nodes = []simulation.Nodes{{Count: int(nodes), Capacity: core.Resources{CPUs: cpus / nodes, MemoryMiB: core.MaxMemoryMiB}}}
 	return nil

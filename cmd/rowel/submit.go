@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // maxScriptBytes bounds a batch script.
@@ -216,6 +218,9 @@ func readScript(from io.Reader, name string) ([]byte, error) {
 	case len(script) > maxScriptBytes:
 		return nil, core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in files of its own", name, maxScriptBytes>>20)
 	}
+	if problem := cmp.Or(inputfile.CheckEncoding(script), inputfile.CheckCharacter(script, 0)); problem != nil {
+		return nil, core.Errorf(core.Invalid, "%s: %w", name, problem)
+	}
 	return script, nil
 }
 
@@ -236,14 +241,4 @@ func invalid(err error) error {
 		return err
 	}
 	return core.Errorf(core.Invalid, "%w", err)
-}
-
-// isTerminal reports whether somebody types what is read, or sees what is written.
-func isTerminal(stream any) bool {
-	file, ok := stream.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0 && info.Name() != "null"
 }

@@ -11,6 +11,12 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// isTerminal reports whether a stream is a terminal. Other character devices, such as /dev/null, are not.
+func isTerminal(stream any) bool {
+	file, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}
+
 // lendTerminal gives a step this process's terminal: every key goes to its task, and what that
 // prints comes here. Without a terminal the task still has one of its own, of the usual size.
 func lendTerminal(call *step.Call) (giveBack func()) {

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -198,10 +199,10 @@ certificates again when they change, and at SIGHUP; no connection is dropped.`,
 }
 
 func readAuthority(dir string) (*pki.Authority, error) {
-	cert, err := os.ReadFile(filepath.Join(dir, authorityFile))
+	cert, err := inputfile.ReadSmall(filepath.Join(dir, authorityFile))
 	if err == nil {
 		var key []byte
-		if key, err = os.ReadFile(filepath.Join(dir, authorityKeyFile)); err == nil {
+		if key, err = inputfile.ReadSmall(filepath.Join(dir, authorityKeyFile)); err == nil {
 			return pki.ReadAuthority(cert, key)
 		}
 	}

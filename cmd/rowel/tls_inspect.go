@@ -2,13 +2,13 @@ package main
 
 import (
 	"crypto/x509"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -66,7 +66,7 @@ func tlsInspectCommand(now clock) *cli.Command {
 }
 
 func readCertificates(file string) ([]*x509.Certificate, error) {
-	text, err := os.ReadFile(file)
+	text, err := inputfile.ReadSmall(file)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "%w", err)
 	}

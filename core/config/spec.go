@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // ParseSpec decodes and checks the text of a file with a cluster's specification: JSON if
@@ -24,18 +24,21 @@ func ParseSpec(filename string, src []byte) (*core.ClusterSpec, error) {
 	var problems Problems
 	at := source{file: filename, keys: map[string]hcl.Range{}}
 	if filepath.Ext(filename) == ".json" {
+		src = inputfile.TrimBOM(src)
+		if problem := inputfile.CheckJSON(src); problem != nil {
+			return nil, textProblem(filename, problem)
+		}
 		if err := decodeJSON(src, spec); err != nil {
 			problems.add(jsonRange(filename, src, err), "", "%v", err)
 			return nil, problems.err()
 		}
 	} else {
-		file, diagnostics := hclsyntax.ParseConfig(src, filename, hcl.InitialPos)
-		if diagnostics.HasErrors() {
-			problems.addDiagnostics(filename, "", diagnostics)
-			return nil, problems.err()
+		body, err := parseHCL(filename, src)
+		if err != nil {
+			return nil, err
 		}
 		d := decoder{file: reflect.TypeOf(*spec), source: at, problems: &problems}
-		d.block(file.Body.(*hclsyntax.Body), reflect.ValueOf(spec).Elem(), "")
+		d.block(body, reflect.ValueOf(spec).Elem(), "")
 	}
 	spec.Normalize()
 	told := slices.Clone(problems)

@@ -11,10 +11,10 @@ import (
 	"encoding/pem"
 	"net"
 	"net/url"
-	"os"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // backdated is how long before its making a certificate is valid: clocks differ.
@@ -72,11 +72,11 @@ func ReadAuthority(cert, key []byte) (*Authority, error) {
 
 // OpenAuthority reads an authority from its files.
 func OpenAuthority(certFile, keyFile string) (*Authority, error) {
-	cert, err := os.ReadFile(certFile)
+	cert, err := inputfile.ReadSmall(certFile)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the authority: %w", err)
 	}
-	key, err := os.ReadFile(keyFile)
+	key, err := inputfile.ReadSmall(keyFile)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the authority's key: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // Files are where a process finds its credentials, as PEM.
@@ -141,14 +142,14 @@ func (c *Credentials) Reload() (changed bool, err error) {
 
 func (c *Credentials) read() (*material, Holder, error) {
 	m := &material{seen: stamp(c.files)}
-	authorities, err := os.ReadFile(c.files.CA)
+	authorities, err := inputfile.ReadSmall(c.files.CA)
 	if err != nil {
 		return nil, Holder{}, core.Errorf(core.Invalid, "read the authorities: %w", err)
 	}
 	if m.trust, err = ReadTrust(c.cluster, authorities); err != nil {
 		return nil, Holder{}, core.Errorf(core.Invalid, "%s: %w", c.files.CA, err)
 	}
-	if m.own, err = tls.LoadX509KeyPair(c.files.Cert, c.files.Key); err != nil {
+	if m.own, err = inputfile.ReadKeyPair(c.files.Cert, c.files.Key); err != nil {
 		return nil, Holder{}, core.Errorf(core.Invalid, "read certificate %s and key %s: %w", c.files.Cert, c.files.Key, err)
 	}
 	holder, err := m.complete()

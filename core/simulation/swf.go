@@ -2,7 +2,9 @@ package simulation
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"strconv"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // The fields of a line of the Standard Workload Format, from 0. -1 stands for what is not known.
@@ -28,6 +31,7 @@ const (
 	swfLeastFields  = swfUser + 1 // some archives leave the last ones out
 	swfCancelled    = 5
 	maxSWFLine      = 64 << 10
+	maxSWFJobs      = 20_000_000
 	maxTraceSeconds = 1 << 32
 )
 
@@ -37,20 +41,25 @@ func ReadSWF(from io.Reader) (*Trace, error) {
 	t := &Trace{}
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, maxSWFLine)
-	for number := 1; lines.Scan(); number++ {
-		line := strings.TrimSpace(lines.Text())
+	lines.Split(scanSWFLine)
+	number := 1
+	for ; lines.Scan(); number++ {
+		line := strings.TrimSpace(string(inputfile.TrimBOM(lines.Bytes())))
 		switch {
 		case line == "":
 		case line[0] == ';':
 			t.readHeader(line)
+		case len(t.Jobs) == maxSWFJobs:
+			return nil, core.Errorf(core.Invalid, "line %d: trace too large: the limit is %d jobs", number, maxSWFJobs)
 		default:
 			if err := t.readJob(line); err != nil {
+				err = cmp.Or(lines.Err(), err) // a read error cuts the last line short
 				return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
 			}
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return nil, core.Errorf(core.Invalid, "read the trace: %w", err)
+		return nil, core.Errorf(core.Invalid, "read the trace: line %d: %w", number, err)
 	}
 	if len(t.Jobs) == 0 {
 		return nil, core.Errorf(core.Invalid, "the trace has no job that could run")
@@ -59,8 +68,21 @@ func ReadSWF(from io.Reader) (*Trace, error) {
 	return t, nil
 }
 
+// scanSWFLine is bufio.ScanLines with errors that name the cause of an unreadable line.
+func scanSWFLine(data []byte, atEOF bool) (advance int, line []byte, err error) {
+	advance, line, _ = bufio.ScanLines(data, atEOF)
+	if advance == 0 && len(data) >= maxSWFLine {
+		line, err = data, fmt.Errorf("line too long: the limit is %d KiB", maxSWFLine>>10)
+	}
+	if problem := inputfile.CheckLines(line); problem != nil {
+		err = errors.New(problem.Text)
+	}
+	return advance, line, err
+}
+
 // readHeader takes the size of the machine from a line such as "; MaxNodes: 128".
 func (t *Trace) readHeader(line string) {
+	line = strings.Join(strings.Fields(line), " ")
 	name, value, _ := strings.Cut(strings.TrimLeft(line, "; \t"), ":")
 	digits, _, _ := strings.Cut(strings.TrimSpace(value), " ")
 	n, err := strconv.ParseUint(digits, 10, 32)

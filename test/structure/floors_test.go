@@ -22,7 +22,7 @@ const (
 // own, or in its own tree: core/wire and core/wire/wireconnect are one tree, and so is
 // all of sdk.
 var floors = [][]string{
-	{"core", "core/lobby", "core/lobby/lobbytest", "sdk/abi"},
+	{"core", "core/inputfile", "core/lobby", "core/lobby/lobbytest", "sdk/abi"},
 	{"core/cluster", "core/config", "core/oidc", "core/oidc/oidctest", "core/pki", "core/probe", "core/supervisor", "core/wire", "core/wire/manual", "core/wire/wireconnect", "sdk", "sdk/backfill", "sdk/cycle", "sdk/json", "sdk/sdktest"},
 	{"core/state", "core/plugin", "core/plugin/meter", "core/scaffold"},
 	{"core/activation", "core/consensus", "core/scheduler", "core/health", "core/history", "core/history/postgres", "core/history/postgres/postgrestest", "core/agent", "core/agent/cgroup", "core/agent/checkup", "core/agent/container", "core/agent/facts", "core/agent/hook", "core/agent/shim", "core/agent/spool", "core/agent/step", "core/dispatch", "core/mail", "core/recording", "core/shadow"},
@@ -45,8 +45,8 @@ var narrow = map[string]string{
 	"sdk":                  "sdk",
 }
 
-// selfish packages are on a floor above core and use nothing of ours but core and
-// core/lobby.
+// selfish packages are on a floor above core and use nothing of ours but core,
+// core/inputfile and core/lobby.
 var selfish = []string{"core/cluster", "core/config", "core/oidc", "core/pki", "core/probe", "core/supervisor"}
 
 func TestPackagesImportOnlyFloorsBelow(t *testing.T) {
@@ -111,7 +111,7 @@ func refuse(from, to string) string {
 		return ""
 	case tree(from) == tree(to):
 		return ""
-	case slices.Contains(selfish, from) && to != "core" && tree(to) != "core/lobby":
+	case slices.Contains(selfish, from) && to != "core" && to != "core/inputfile" && tree(to) != "core/lobby":
 		return from + " stands alone on core"
 	case floorOf(to) < 0:
 		return to + " is on no floor"

@@ -1,13 +1,14 @@
 package batch
 
 import (
+	"cmp"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // nodeOptions say on which nodes a job may run.
@@ -108,9 +109,13 @@ func setChoice(to *bool, text, no, yes string) error {
 // setHosts reads a host list, from a file if it is the name of one.
 func setHosts(to *string, text string, inFile bool) error {
 	if inFile {
-		content, err := os.ReadFile(text)
+		content, err := inputfile.ReadSmall(text)
 		if err != nil {
 			return err
+		}
+		content = inputfile.TrimBOM(content)
+		if problem := cmp.Or(inputfile.CheckEncoding(content), inputfile.CheckCharacters(content)); problem != nil {
+			return fmt.Errorf("%s: %w", text, problem)
 		}
 		text = strings.Join(strings.FieldsFunc(string(content), func(c rune) bool { return c == ',' || c <= ' ' }), ",")
 	}

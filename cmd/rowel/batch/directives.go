@@ -2,11 +2,13 @@ package batch
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // sbatchMagic starts a line of options in a script.
@@ -26,6 +28,10 @@ func Directives(script []byte) ([]Setting, error) {
 		if strings.HasSuffix(text, "\r") {
 			return nil, core.Errorf(core.Invalid, "line %d ends in a carriage return: save the script with Unix line ends (dos2unix does it)", number)
 		}
+		if problem := checkHeaderLine(line, number); problem != nil {
+			problem.Line = number
+			return nil, core.Errorf(core.Invalid, "%w", problem)
+		}
 		directive, ok := strings.CutPrefix(text, sbatchMagic)
 		if !ok {
 			if isCommand(text) {
@@ -44,6 +50,17 @@ func Directives(script []byte) ([]Setting, error) {
 		settings = append(settings, found...)
 	}
 	return settings, nil
+}
+
+// checkHeaderLine finds characters that would hide the interpreter or the options of a script.
+func checkHeaderLine(line []byte, number int) *inputfile.TextError {
+	switch {
+	case number == 1 && bytes.HasPrefix(line, []byte("#!")):
+		return cmp.Or(inputfile.CheckLines(line), inputfile.CheckCharacters(line))
+	case !isCommand(string(line)):
+		return inputfile.CheckLines(line)
+	}
+	return nil
 }
 
 // isCommand reports whether a line of a script is neither blank nor a comment.

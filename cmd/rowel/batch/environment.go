@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // loginVariables are what a login would set: a job has them even if nothing else is
@@ -166,12 +169,15 @@ func readExportFile(name string) (map[string]string, error) {
 		return nil, fmt.Errorf("--export-file: %w", err)
 	}
 	defer file.Close()
-	content, err := io.ReadAll(file)
+	content, err := io.ReadAll(inputfile.Limit(file, name, core.MaxPayloadBytes))
 	if err != nil {
 		return nil, fmt.Errorf("--export-file: %w", err)
 	}
+	if problem := inputfile.CheckEncoding(content); problem != nil {
+		return nil, fmt.Errorf("--export-file: %s: %w", name, problem)
+	}
 	var entries []string
-	for entry := range bytes.SplitSeq(content, []byte{0}) {
+	for entry := range bytes.FieldsFuncSeq(inputfile.TrimBOM(content), func(r rune) bool { return r == 0 }) {
 		entries = append(entries, string(entry))
 	}
 	return variableMap(entries), nil

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func TestEndlessInputIsRefused(t *testing.T) {
+	api := newFakeAPI(t)
+	module := writeFile(t, filepath.Join(t.TempDir(), "p.wasm"), "\x00asm")
+	for _, line := range []string{
+		"apply --yes /dev/zero",
+		"config check /dev/zero",
+		"submit --export-file /dev/zero --wrap true",
+		"submit --nodefile /dev/zero --wrap true",
+		"plugin install /dev/zero",
+		"plugin install --signature /dev/zero " + module,
+		"plugin activate p@1.0.0 --config /dev/zero",
+		"plugin check --config /dev/zero " + module,
+		"simulate --trace /dev/zero",
+		"tls inspect /dev/zero",
+		"login --ca /dev/zero unix:" + module + ".sock",
+	} {
+		run := api.run
+		if strings.Contains(line, " check ") || strings.HasPrefix(line, "tls") || strings.HasPrefix(line, "login") {
+			run = rowel // these take no --address
+		}
+		r := run(t, strings.Fields(line)...)
+		if r.code == 0 || !strings.Contains(r.stderr, "/dev/zero") || !strings.Contains(r.stderr, "the limit") {
+			t.Errorf("%s: %+v", line, r)
+		}
+	}
+}
+
+func TestInvisibleCharactersAreNamed(t *testing.T) {
+	api := newFakeAPI(t)
+	for _, c := range [][3]string{
+		{"submit", "#!/bin/sh\r#SBATCH -N2\rtrue", "carriage return"},
+		{"submit", "#!/usr/bin/env\u00a0bash\ntrue\n", "no-break space"},
+		{"submit", "\ufeff#!/bin/sh\n#SBATCH -N2\ntrue\n", "byte order mark"},
+		{"submit --wrap true --nodefile", "n1\u00a0n2", "no-break space"},
+		{"simulate --trace", "; MaxProcs: 4\r1 0 0 10 4 0 0 4 300 0 1 3\r", "carriage return"},
+		{"plugin activate p@1.0.0 --config", "{\u00a0}", "no-break space"},
+	} {
+		path := writeFile(t, filepath.Join(t.TempDir(), "input"), c[1])
+		if r := api.run(t, append(strings.Fields(c[0]), path)...); r.code == 0 || !strings.Contains(r.stderr, c[2]) {
+			t.Errorf("%q: %+v", c, r)
+		}
+	}
+}
+
+func TestApplyTakesNoOtherDeviceForATerminal(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "stdin") // as for an inherited descriptor, its name is not "null"
+	if err := os.Symlink(os.DevNull, link); err != nil {
+		t.Fatal(err)
+	}
+	null, err := os.OpenFile(link, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer null.Close()
+	var stderr strings.Builder
+	if code := runAt(time.Now, []string{"rowel", "apply", "missing.hcl"}, null, null, &stderr); code != core.ExitUsage {
+		t.Errorf("exit %d: %s", code, &stderr)
+	}
+}

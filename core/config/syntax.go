@@ -1,0 +1,138 @@
+package config
+
+import (
+	"bytes"
+	"cmp"
+	"unicode"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+// The HCL library has no limits: it keeps all tokens in memory, and recurses for every bracket and operator.
+const (
+	maxTokens         = 2_000_000
+	maxOperators      = 256 // in one expression
+	maxNumberBytes    = 100
+	maxExponentDigits = 3
+)
+
+// parseHCL parses a file within the limits. The error is Problems.
+func parseHCL(filename string, src []byte) (*hclsyntax.Body, error) {
+	src = inputfile.TrimBOM(src)
+	problem := cmp.Or(inputfile.CheckLines(src), checkTokenCount(src))
+	if problem == nil {
+		problem = checkTokens(src)
+	}
+	if problem != nil {
+		return nil, textProblem(filename, problem)
+	}
+	var problems Problems
+	file, diagnostics := hclsyntax.ParseConfig(src, filename, hcl.InitialPos)
+	body := file.Body.(*hclsyntax.Body)
+	if diagnostics.HasErrors() {
+		problems.addDiagnostics(filename, "", diagnostics)
+	} else if at, exceeded := overexpands(body); exceeded {
+		problems.add(at, "", "for expressions too large: they could produce more than %d values; write the values out", maxExpansion)
+	}
+	return body, problems.err()
+}
+
+func textProblem(filename string, e *inputfile.TextError) error {
+	return Problems{{File: filename, Line: e.Line, Column: e.Column, Text: e.Text}}
+}
+
+// checkTokenCount estimates the tokens without lexing: each word, symbol and line end is one.
+func checkTokenCount(src []byte) *inputfile.TextError {
+	count, inWord := 0, false
+	for i, r := range string(src) {
+		word := r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r)
+		if r != ' ' && r != '\t' && !(word && inWord) {
+			count++
+		}
+		inWord = word
+		switch {
+		case r == 0:
+			return inputfile.ErrorAt(src, i, "NUL byte: this is not a text file")
+		case count > maxTokens:
+			return inputfile.ErrorAt(src, i, "file too large: the limit is %d words and symbols", maxTokens)
+		}
+	}
+	return nil
+}
+
+func checkTokens(src []byte) *inputfile.TextError {
+	tokens, _ := hclsyntax.LexConfig(src, "", hcl.InitialPos) // the parser reports its errors
+	open := nesting{{lines: true}}
+	for i, token := range tokens {
+		at := token.Range.Start.Byte
+		switch token.Type {
+		case hclsyntax.TokenInvalid, hclsyntax.TokenBadUTF8:
+			if problem := inputfile.CheckCharacter(src, at); problem != nil {
+				return problem
+			}
+		case hclsyntax.TokenNumberLit:
+			_, exponent, _ := bytes.Cut(bytes.ToLower(token.Bytes), []byte("e"))
+			if len(token.Bytes) > maxNumberBytes || len(bytes.TrimLeft(exponent, "+-0")) > maxExponentDigits {
+				return inputfile.ErrorAt(src, at, "number out of range: the limit is %d digits, and %d in the exponent", maxNumberBytes, maxExponentDigits)
+			}
+		}
+		switch open = open.next(token, tokens[i+1:]); {
+		case len(open)-1 > inputfile.MaxDepth:
+			return inputfile.TooDeep(src, at)
+		case open[len(open)-1].operators > maxOperators:
+			return inputfile.ErrorAt(src, at, "nesting too deep: the limit is %d operators in one expression", maxOperators)
+		}
+	}
+	return nil
+}
+
+// nesting is the file and the brackets, quotes and templates that are open in it.
+type nesting []bracket
+
+type bracket struct {
+	closer    hclsyntax.TokenType
+	lines     bool // a line end separates expressions
+	operators int  // of the current expression
+}
+
+var closers = map[hclsyntax.TokenType]hclsyntax.TokenType{
+	hclsyntax.TokenOBrace: hclsyntax.TokenCBrace, hclsyntax.TokenOBrack: hclsyntax.TokenCBrack,
+	hclsyntax.TokenOParen: hclsyntax.TokenCParen, hclsyntax.TokenOQuote: hclsyntax.TokenCQuote,
+	hclsyntax.TokenOHeredoc:        hclsyntax.TokenCHeredoc,
+	hclsyntax.TokenTemplateInterp:  hclsyntax.TokenTemplateSeqEnd,
+	hclsyntax.TokenTemplateControl: hclsyntax.TokenTemplateSeqEnd,
+}
+
+func (n nesting) next(token hclsyntax.Token, rest hclsyntax.Tokens) nesting {
+	top := &n[len(n)-1]
+	switch token.Type {
+	case top.closer:
+		return n[:max(len(n)-1, 1)]
+	case hclsyntax.TokenComma:
+		top.operators = 0
+	case hclsyntax.TokenNewline, hclsyntax.TokenComment:
+		if top.lines && bytes.HasSuffix(token.Bytes, []byte("\n")) {
+			top.operators = 0
+		}
+	case hclsyntax.TokenIdent, hclsyntax.TokenNumberLit, hclsyntax.TokenQuotedLit, hclsyntax.TokenStringLit,
+		hclsyntax.TokenOQuote, hclsyntax.TokenTemplateInterp, hclsyntax.TokenEqual, hclsyntax.TokenInvalid:
+	default:
+		top.operators++
+	}
+	if closer, opens := closers[token.Type]; opens {
+		return append(n, bracket{closer: closer, lines: token.Type == hclsyntax.TokenOBrace && !beginsWithFor(rest)})
+	}
+	return n
+}
+
+func beginsWithFor(tokens hclsyntax.Tokens) bool {
+	for _, token := range tokens {
+		if token.Type != hclsyntax.TokenNewline && token.Type != hclsyntax.TokenComment {
+			return string(token.Bytes) == "for"
+		}
+	}
+	return false
+}
