@@ -4,6 +4,9 @@ package core
 // controller has it in memory until it is restored.
 const MaxSnapshotBytes = 512 << 20
 
+// MaxNextJob bounds RestoreState.NextJob, so that job IDs stay exact as JSON numbers.
+const MaxNextJob = 1 << 52
+
 // RestoreState replaces the state by a saved one that was uploaded: jobs, plugins and
 // request keys are those of the saved state. Of the state before stay who the controllers
 // and what the nodes are, and the IDs that were given out: none is given twice. A job
@@ -20,6 +23,9 @@ type RestoreState struct {
 type Restored struct {
 	Jobs    uint64 // as Counts counts them
 	NextJob JobID
+	Stopped uint64 // running jobs that the restore ended
+
+	TokensDropped uint64 // unexpired tokens of the snapshot that this cluster does not have
 }
 
 func (RestoreState) command() {}

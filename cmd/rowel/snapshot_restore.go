@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 func snapshotRestoreCommand() *cli.Command {
@@ -18,16 +18,18 @@ func snapshotRestoreCommand() *cli.Command {
 		Name:      "restore",
 		Usage:     "replace the state of the running cluster by a saved one",
 		ArgsUsage: "FILE",
-		Description: manual(`The queue becomes the one that was saved: what was submitted since is gone, and what waited then waits again, also
-what has run since. Jobs that run now and ran then go on; others that run now are ended. No job's number is given twice.
-Nodes and controllers stay what they are. Every controller takes the state from the log, or none does. The file is read whole
-before anything changes. A snapshot of another cluster needs --foreign. docs/backup.md says more.`,
+		Description: manual(`Replaces the queue with the saved one. Jobs that were pending then are pending again, even if they have run since.
+Jobs that ran then and still run continue. All other jobs are ended and recorded in the history. Nodes, controllers and
+current tokens are kept; the snapshot's tokens are dropped. The file is verified before anything changes.
+A snapshot of another cluster needs --foreign; add --skip-jobs or --next-job to avoid reusing the job IDs that cluster
+assigned after the save. See docs/backup.md.`,
 			`rowel snapshot save /backup/before.snap
 			rowel snapshot restore /backup/rowel-2026-12-01.snap`,
 			exitDone, "1 refused: it is of another cluster, or the sender may not", exitUsage, exitBadSnapshot, exitUnavailable),
 		Flags: clientFlags(
 			&cli.BoolFlag{Name: "foreign", Usage: "take a snapshot of another cluster too, as after the loss of all controllers"},
 			&cli.Uint64Flag{Name: "next-job", Usage: "`N` give the next job this number or a higher one, if you know that others were given out"},
+			&cli.Uint64Flag{Name: "skip-jobs", Usage: "`N` leave this many job IDs unused after the last one in the snapshot"},
 			jsonFlag(),
 		),
 		Action: snapshotRestore,
@@ -39,6 +41,9 @@ type snapshotRestoreOutput struct {
 	File    string `json:"file"`
 	Jobs    uint64 `json:"jobs"` // in the state now
 	NextJob uint64 `json:"next_job"`
+	Stopped uint64 `json:"stopped"` // running jobs that the restore ended
+
+	TokensDropped uint64 `json:"tokens_dropped"`
 }
 
 func snapshotRestore(c *cli.Context) error {
@@ -46,7 +51,7 @@ func snapshotRestore(c *cli.Context) error {
 		return err
 	}
 	path := c.Args().First()
-	snapshot, err := readSnapshotFile(path)
+	snapshot, savedNext, err := readSnapshotFile(path)
 	if err != nil {
 		return err
 	}
@@ -57,6 +62,9 @@ func snapshotRestore(c *cli.Context) error {
 	defer client.Close()
 	bar := newProgress(c.App.ErrWriter, len(snapshot))
 	options := api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job"))}
+	if skip := c.Uint64("skip-jobs"); skip > 0 {
+		options.NextJob = max(options.NextJob, savedNext+core.JobID(min(skip, core.MaxNextJob)))
+	}
 	restored, err := client.RestoreSnapshot(c.Context, snapshot, options, bar.update)
 	bar.finish()
 	if core.KindOf(err) == core.Unknown {
@@ -65,29 +73,46 @@ func snapshotRestore(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	warnAll(c.App.ErrWriter, restoreNotes(options, restored))
 	if c.Bool("json") {
-		return writeJSON(c.App.Writer, snapshotRestoreOutput{File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob)})
+		return writeJSON(c.App.Writer, snapshotRestoreOutput{
+			File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
+		})
 	}
 	_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next is %d\n", path, restored.Jobs, restored.NextJob)
+	if err == nil && (options.Foreign || restored.TokensDropped > 0) {
+		_, err = fmt.Fprintln(c.App.Writer, `The snapshot's tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"`)
+	}
 	return err
 }
 
-// readSnapshotFile reads a snapshot and refuses one that is not whole.
-func readSnapshotFile(path string) ([]byte, error) {
-	file, err := os.Open(path)
+// restoreNotes lists the side effects of a restore.
+func restoreNotes(options api.RestoreOptions, restored core.Restored) []string {
+	var notes []string
+	if restored.Stopped > 0 {
+		notes = append(notes, fmt.Sprintf(`running jobs ended by the restore: %d; "rowel history --duplicates" lists them`, restored.Stopped))
+	}
+	if options.Foreign && options.NextJob == 0 {
+		notes = append(notes, fmt.Sprintf("the other cluster may have assigned job IDs from %d on after the save: "+
+			"to avoid reusing them, restore with --skip-jobs or --next-job", restored.NextJob))
+	}
+	return notes
+}
+
+// readSnapshotFile reads and verifies a snapshot, and returns it with its next job ID.
+func readSnapshotFile(path string) ([]byte, core.JobID, error) {
+	file, err := inputfile.Open(path, core.MaxSnapshotBytes)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the snapshot: %w", bareError(err))
+		return nil, 0, core.Errorf(core.Invalid, "read the snapshot: %w", bareError(err))
 	}
 	defer file.Close()
-	snapshot, err := io.ReadAll(io.LimitReader(file, core.MaxSnapshotBytes+1))
+	var snapshot bytes.Buffer // verified while it is read, so that a wrong file is refused at its header
+	contents, err := controller.InspectSnapshot(io.TeeReader(file, &snapshot))
+	if err == nil {
+		_, err = io.Copy(&snapshot, file)
+	}
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the snapshot: %w", err)
+		return nil, 0, core.Errorf(core.Invalid, "%s: %w; nothing was changed", path, err)
 	}
-	if len(snapshot) > core.MaxSnapshotBytes {
-		return nil, core.Errorf(core.Invalid, "%s has more than %d MiB, the most that can be restored", path, core.MaxSnapshotBytes>>20)
-	}
-	if _, err := controller.InspectSnapshot(bytes.NewReader(snapshot)); err != nil {
-		return nil, core.Errorf(core.Invalid, "%s: %w; nothing was changed", path, err)
-	}
-	return snapshot, nil
+	return snapshot.Bytes(), contents.NextJob, nil
 }

@@ -74,7 +74,9 @@ func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o Restore
 		if err != nil {
 			return err
 		}
-		restored = core.Restored{Jobs: answer.GetJobs(), NextJob: core.JobID(answer.GetNextJob())}
+		restored = core.Restored{
+			Jobs: answer.GetJobs(), NextJob: core.JobID(answer.GetNextJob()), Stopped: answer.GetStopped(), TokensDropped: answer.GetTokensDropped(),
+		}
 		return nil
 	})
 	return restored, err

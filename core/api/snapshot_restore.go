@@ -95,6 +95,9 @@ func sendRestore(stream restoreSender, header *wire.RestoreSnapshotHeader, snaps
 // restore checks a snapshot, sends its state through the log and has it applied. Until
 // the last step nothing has changed.
 func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreSnapshotHeader, snapshot []byte) (*wire.RestoreSnapshotResponse, error) {
+	if next := header.GetNextJob(); next > core.MaxNextJob {
+		return nil, core.Errorf(core.Invalid, "next job ID out of range: %d is above %d; nothing was changed", next, uint64(core.MaxNextJob))
+	}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
@@ -120,8 +123,10 @@ func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreS
 		return nil, err
 	}
 	restored := result.(core.Restored)
-	s.log.Warn("the state was restored", "user", id.User, "jobs", restored.Jobs, "next_job", restored.NextJob)
-	return &wire.RestoreSnapshotResponse{Jobs: restored.Jobs, NextJob: uint64(restored.NextJob)}, nil
+	s.log.Warn("the state was restored", "user", id.User, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)
+	return &wire.RestoreSnapshotResponse{
+		Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
+	}, nil
 }
 
 // nothingRestored makes sure of what an upload that came to nothing means: the state is

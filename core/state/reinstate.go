@@ -54,10 +54,23 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	}
 	next := newEntry(saved, e.index, e.at, e.hasher)
 	next.nextJob = max(next.nextJob, c.NextJob)
+	recorded, stopped := e.level >= levelOfRestoreRecords, uint64(0)
+	if recorded {
+		next.level = e.level
+	}
 	next.reinstate(e, c.Foreign)
+	if recorded {
+		stopped = next.recordReplaced(e, c.By)
+	}
+	dropped := uint64(0)
+	for token := range all[core.Token](saved, tableTokens, indexID, nil) {
+		if e.token(token.ID) == nil && token.ExpiresAt.After(e.at) {
+			dropped++
+		}
+	}
 	e.txn.Abort()
 	*e = *next
-	return core.Restored{Jobs: e.counts.Total(), NextJob: e.nextJob}, nil
+	return core.Restored{Jobs: e.counts.Total(), NextJob: e.nextJob, Stopped: stopped, TokensDropped: dropped}, nil
 }
 
 // uploaded reads the pieces of an upload one after another.

@@ -217,6 +217,9 @@ func (b *restoration) addAttempt(m *wire.Job) error {
 	if !job.State.Terminal() {
 		return fmt.Errorf("attempt %d of job %d is %s, which is no end", job.Attempt, job.ID, job.State)
 	}
+	if b.renew > 0 && b.tables.attempts.get(attemptKey(job)) != nil {
+		return nil // a job that an earlier restore cancelled while it waited after this attempt
+	}
 	ended := &attempt{*job}
 	b.tables.attempts.set(attemptKey(job), ended)
 	return b.take(attemptRecord, triple{m.GetModifyIndex(), m.GetId(), uint64(m.GetAttempt())}.bytes(), ended)

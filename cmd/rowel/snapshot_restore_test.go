@@ -1,0 +1,26 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func TestSnapshotRestoreRecordsJobsSkipsIDsAndMentionsTokens(t *testing.T) {
+	address, _ := runningController(t)
+	on := func(words ...string) result { return rowel(t, append([]string{"--address", address}, words...)...) }
+	path := filepath.Join(t.TempDir(), "state.snap")
+	on("snapshot", "save", path).ok(t)
+	on("submit", "--wrap", "true").ok(t)
+	on("snapshot", "restore", path, "--skip-jobs", "18446744073709551615").fails(t, core.ExitBadInput, "out of range")
+	r := on("snapshot", "restore", path, "--skip-jobs", "100", "--foreign")
+	if !strings.Contains(r.stdout, "the next is 101") || !strings.Contains(r.stdout, "tokens were dropped") {
+		t.Errorf("got %+v", r)
+	}
+	if out := on("history", "-S", "0001-01-01").ok(t); !strings.Contains(out, "CANCELLED") {
+		t.Errorf("the history is\n%s", out)
+	}
+	on("report", "-S", "0001-01-01").ok(t)
+}

@@ -1,0 +1,81 @@
+package state
+
+import (
+	"cmp"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// levelOfRestoreRecords is the feature level from which a restore records the jobs that it ends.
+const levelOfRestoreRecords = 4
+
+// recordReplaced gives the history a record of every job and attempt of now that the restored state e lacks.
+// It returns how many of them were running.
+func (e *entry) recordReplaced(now *entry, by string) (stopped uint64) {
+	for ended := range records(now.tables.attempts) {
+		e.keepRecord(ended.Job) // a controller may not have written it yet
+	}
+	for job := range records(now.tables.jobs.ids) {
+		restored := e.sameJob(job.ID, job)
+		switch {
+		case job.State.Terminal():
+			e.keepRecord(*job)
+		case job.State == core.JobPending && e.requeues(job):
+		case job.State.Allocated() && restored != nil && restored.Attempt == job.Attempt && restored.State != core.JobPending:
+		default:
+			ended := e.endedByRestore(*job, by)
+			if e.job(job.ID) != nil && restored == nil {
+				// Another cluster's job has this ID. The history tells them apart by an attempt that no job reaches.
+				ended.Attempt = e.restores*attemptsBetweenRestores - 1
+			}
+			e.keepRecord(ended)
+			if job.State.Allocated() {
+				stopped++
+			}
+		}
+	}
+	return stopped
+}
+
+// sameJob returns the record with an ID if it comes from the same submission as job.
+func (e *entry) sameJob(id core.JobID, job *core.Job) *core.Job {
+	if found := e.job(id); found != nil && found.SubmittedAt.Equal(job.SubmittedAt) && found.Spec.User == job.Spec.User {
+		return found
+	}
+	return nil
+}
+
+// requeues reports whether the restored state has the job pending, by itself or as part of its array.
+func (e *entry) requeues(job *core.Job) bool {
+	if own := e.sameJob(job.ID, job); own != nil {
+		return own.State == core.JobPending
+	}
+	array := e.sameJob(job.ArrayID, job)
+	return array != nil && array.State == core.JobPending && array.ArrayPending.Contains(job.ArrayIndex)
+}
+
+func (e *entry) endedByRestore(job core.Job, by string) core.Job {
+	by = cmp.Or(shorten(by, core.MaxNameBytes), "controller")
+	if e.requeues(&job) {
+		job.State, job.CancelledBy, job.RequeuedBy = core.JobRequeued, "", by
+	} else {
+		job.State, job.CancelledBy, job.RequeuedBy = core.JobCancelled, cmp.Or(job.CancelledBy, by), ""
+	}
+	job.Reason, job.Message = core.ReasonNone, "ended by a snapshot restore"
+	job.EndedAt, job.ModifyIndex = e.at, e.index
+	job.Held, job.Awaits, job.ArrayRunning = core.NotHeld, nil, 0
+	return job
+}
+
+// keepRecord holds a finished record for the history, unless the restored state has that attempt.
+func (e *entry) keepRecord(job core.Job) {
+	own := e.job(job.ID)
+	if own != nil && own.Attempt == job.Attempt && own.StartedAt.IsZero() == job.StartedAt.IsZero() {
+		return
+	}
+	if e.tables.attempts.get(triple{e.index, uint64(job.ID), uint64(job.Attempt)}) != nil {
+		return
+	}
+	ended := &attempt{job}
+	e.wrote(record(e.tables.attempts.set(attemptKey(&job), ended)), ended)
+}
