@@ -33,6 +33,7 @@ type agentStream struct{ *clientStream }
 // Send sends one message. io.EOF says that the controller has ended the stream, and that Receive
 // tells why.
 func (s *agentStream) Send(message *wire.AgentMessage) error {
+	wire.RepairText(message) // it quotes file names, programs and the kernel
 	err := s.clientStream.Send(message)
 	if errors.Is(err, io.EOF) {
 		return io.EOF

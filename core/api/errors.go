@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -39,7 +40,7 @@ func toWire(err error) error {
 		// The server ends every request when it stops, wherever that has got to.
 		kind = core.Unknown
 	}
-	status := connect.NewError(codes[kind], errors.New(err.Error()))
+	status := connect.NewError(codes[kind], errors.New(strings.ToValidUTF8(err.Error(), "\uFFFD")))
 	status.Meta().Set(kindHeader, kind.String())
 	return status
 }

@@ -139,6 +139,7 @@ func (s *Server) Handler() http.Handler {
 	options := []connect.HandlerOption{
 		connect.WithReadMaxBytes(MaxMessageBytes),
 		connect.WithSendMaxBytes(MaxMessageBytes),
+		connect.WithCodec(textCodec{}),
 		connect.WithCompressMinBytes(compressFrom),
 		connect.WithInterceptors(&guard{server: s}),
 	}

@@ -69,8 +69,8 @@ func ToToken(m *Token) (core.Token, error) {
 // FromAuditEvent returns the event's message.
 func FromAuditEvent(e *core.AuditEvent) *AuditEvent {
 	return &AuditEvent{
-		Number: e.Number, At: FromTime(e.At), User: e.User, From: e.From, Call: e.Call, Target: e.Target, Refused: e.Refused,
-		Denied: e.Denied, Times: e.Times,
+		Number: e.Number, At: FromTime(e.At), User: ValidText(e.User), From: ValidText(e.From), Call: ValidText(e.Call),
+		Target: ValidText(e.Target), Refused: ValidText(e.Refused), Denied: e.Denied, Times: e.Times,
 	}
 }
 

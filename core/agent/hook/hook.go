@@ -31,7 +31,7 @@ func Verdict(status unix.WaitStatus, output string) error {
 	lines := strings.Split(strings.TrimSpace(output), "\n")
 	last := lines[len(lines)-1]
 	if last != "" {
-		last = ": " + last
+		last = fmt.Sprintf(": %.1024s", strings.ToValidUTF8(last, "\uFFFD"))
 	}
 	switch {
 	case status.Signaled():

@@ -2,6 +2,7 @@ package shim
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
@@ -134,8 +136,12 @@ func (s *server) converse(conn *net.UnixConn) (busy bool) {
 // tell sends to the agent if there is one; the caller holds mu. Who is gone finds all
 // that matters in the spool.
 func (s *server) tell(news *wire.ShimNews) {
-	if s.conn != nil {
-		_, _ = protodelim.MarshalTo(s.conn, news)
+	if s.conn == nil {
+		return
+	}
+	if _, err := protodelim.MarshalTo(s.conn, news); errors.Is(err, proto.Error) {
+		s.logger.Error("message to the agent not encoded", "error", err)
+		_ = s.conn.Close() // the agent then reads the spool
 	}
 }
 

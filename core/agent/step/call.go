@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
+	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
@@ -147,6 +149,11 @@ func (c *Call) start(order *wire.StartTasks) error {
 			c.add(node, m)
 		}
 		return err
+	}
+	for _, text := range slices.Concat(order.GetArgv(), order.GetEnvironment(), []string{order.GetDirectory()}) {
+		if !utf8.ValidString(text) {
+			return core.Errorf(core.Invalid, "invalid UTF-8 in %.80q: it cannot be sent to node %s", text, node)
+		}
 	}
 	l := newLink(c.Way, &wire.StepMessage{Job: uint64(c.Job), Attempt: c.Attempt, Node: node, Caller: c.Name})
 	m.link, m.say = l, func(in *wire.TaskInput) { l.say(&wire.StepBody{Kind: &wire.StepBody_Input{Input: in}}) }

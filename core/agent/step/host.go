@@ -170,7 +170,7 @@ func (g *guest) start(order *wire.StartTasks) {
 	order.Environment = placedHere(order.GetEnvironment(), os.Environ())
 	var err error
 	if g.crew, err = startCrew(order, g.tell); err != nil {
-		go g.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: &wire.TaskEnd{Rank: order.GetFirst(), Problem: err.Error()}}})
+		go g.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: &wire.TaskEnd{Rank: order.GetFirst(), Problem: wire.ValidText(err.Error())}}})
 		return
 	}
 	g.left = order.GetCount()
