@@ -72,6 +72,14 @@ type JobReport struct {
 	// happened several times, unless it was submitted with --no-requeue.
 	Unstarted bool
 	Drain     string // why the node that reports must take no more jobs; empty: it may
+
+	// FaultyNode names the node whose own fault ended the attempt. The job is not held for it.
+	FaultyNode string
+	// UnknownUser says that the node cannot find the job's user. The leader decides whose fault that is.
+	UnknownUser bool
+
+	EndedAt time.Time     // from an agent by its clock, in a command by the leader's; zero: now
+	Ran     time.Duration // from launch to end, by a monotonic clock; 0: not measured
 }
 
 // Reported answers ReportJobs.
@@ -119,9 +127,10 @@ type MarkNodes struct{ Marks []NodeMark }
 
 // NodeMark is one node's new standing.
 type NodeMark struct {
-	Name   string
-	Down   bool
-	Reason string
+	Name    string
+	Down    bool
+	Reason  string
+	HeardAt time.Time // the last heartbeat, at which its jobs end; zero: they end now
 }
 
 // Forget drops terminal jobs that ended before EndedBefore and were last changed at or

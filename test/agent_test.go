@@ -78,9 +78,11 @@ func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
 	if ended.State != core.JobFailed || !strings.Contains(ended.Message, "is full") {
 		t.Errorf("the job that filled the disk ended %s: %q", ended.State, ended.Message)
 	}
-	if ended = run("true"); ended.State != core.JobCompleted && !strings.Contains(ended.Message, "no space left") {
-		t.Errorf("a job that writes nothing ended %s: %q", ended.State, ended.Message)
-	}
+	next := c.submit(c.script("next", "true"))[0]
+	eventually(t, 20*time.Second, "the next job has run, or the node is drained", func() bool {
+		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: next}, false)
+		return err == nil && jobs[0].State == core.JobCompleted || strings.Contains(c.node("n1").DrainReason, "no space left")
+	})
 	written, err := filepath.Glob(filepath.Join(d.path, "spool", "output", "*"))
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +92,8 @@ func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if ended = run("true"); ended.State != core.JobCompleted || !alive(agent.cmd.Process.Pid) {
+	c.rowel("node", "resume", "n1")
+	if ended = c.finish(next, time.Minute); ended.State != core.JobCompleted || !alive(agent.cmd.Process.Pid) {
 		t.Errorf("with room again a job ended %s: %q", ended.State, ended.Message)
 	}
 }

@@ -121,6 +121,8 @@ func newAgent(c *config.Config, controllers []string, endJobs bool, logger hclog
 		Limits:      controller.LimitsOf(c.Plugins),
 		Trusted:     trusted,
 		FetchModule: fetchModule(controllers, options),
+
+		UnkillableTimeout: c.Agent.UnkillableTimeout,
 	}, api.AgentDialer(options...), logger.Named("agent"))
 }
 

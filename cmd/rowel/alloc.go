@@ -114,15 +114,11 @@ func withNodes(c *cli.Context, r *batch.Request, name string, use func(ctx conte
 		return err
 	}
 	defer client.Close()
-	job, err := awaitNodes(c, client, asked)
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
-	hold, err := takeHold(ctx, c, job)
+	job, hold, err := awaitNodes(ctx, c, client, asked)
 	if err != nil {
-		return errors.Join(err, cancelJob(client, job.ID))
+		return err
 	}
 	watching, unwatch := context.WithCancel(ctx)
 	defer unwatch()
@@ -168,18 +164,43 @@ func takeHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, e
 	return h, nil
 }
 
-// awaitNodes submits a job and returns it once it runs. An interrupt before that cancels it.
-func awaitNodes(c *cli.Context, client *api.Client, asked *core.Submission) (*core.Job, error) {
+// awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
+// holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job.
+func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, asked *core.Submission) (*core.Job, *step.Hold, error) {
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 	job := *asked
 	job.Payload.Environment = nil // that is for what uses the nodes
 	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	warnAll(c.App.ErrWriter, submitted.Notes)
 	ref := core.JobRef{ID: submitted.Jobs[0]}
+	var refused error // by a node of the attempt that was tried last
+	var hold *step.Hold
+	for tried := uint32(0); ; {
+		running, err := awaitRunning(ctx, c, client, ref)
+		if err != nil {
+			return nil, nil, err
+		}
+		if running.Attempt == tried { // it was not requeued
+			if !hold.End(core.ExitFailure, 5*time.Second) {
+				refused = errors.Join(refused, cancelJob(client, ref.ID))
+			}
+			return nil, nil, errors.Join(exitWith(core.ExitFailure), refused)
+		}
+		if hold, err = takeHold(holding, c, running); err != nil {
+			return nil, nil, errors.Join(err, cancelJob(client, ref.ID))
+		}
+		if tried, refused = running.Attempt, hold.Ready(ctx); refused == nil {
+			return running, hold, nil
+		}
+	}
+}
+
+// awaitRunning returns a job once it runs, and cancels it if ctx is done first.
+func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef) (*core.Job, error) {
 	a := &attachment{stderr: c.App.ErrWriter, quiet: time.Second}
 	explaining, explained := context.WithCancel(ctx)
 	defer explained()

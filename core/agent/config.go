@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -37,6 +38,9 @@ type Config struct {
 	Host        []string      // what runs a job's tasks for callers on other nodes, as the job's user
 	Container   []string      // what runs a program in the image that its job asks for
 	Version     string        // of this program, for status
+
+	// UnkillableTimeout is how long processes may survive SIGKILL before the node is drained; 0: a minute.
+	UnkillableTimeout time.Duration
 
 	Limits  plugin.Limits // of the checks that are asked here
 	Trusted plugin.Trust  // whose plugins are run
@@ -84,6 +88,11 @@ func (c *Config) validate() error {
 	}
 	if c.TmpDir != "" && !filepath.IsAbs(c.TmpDir) {
 		return core.Errorf(core.Invalid, "directory for temporary files %q is not an absolute path", c.TmpDir)
+	}
+	for _, path := range []string{c.SpoolDir, c.TmpDir, c.Hooks.Prolog, c.Hooks.Epilog, c.Hooks.TaskProlog, c.Hooks.TaskEpilog} {
+		if !utf8.ValidString(path) {
+			return core.Errorf(core.Invalid, "invalid UTF-8 in path %q: rename it", path)
+		}
 	}
 	if len(c.Shim) == 0 {
 		return core.Errorf(core.Invalid, "nothing says how a shim is started")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"sync"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -85,17 +86,17 @@ func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here core.Re
 	return &wire.RunJob{
 		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.shares.take(attempt, here),
 		TmpDir: a.tmpDir, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),
-		MaxOutput: a.cfg.MaxOutput, Container: a.cfg.Container,
+		MaxOutput: a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
 	}
 }
 
 // run has a shim carry out an order, and another if the first was dead already. It returns how
 // that ended, unless the next agent will tell, or the end had to be found out and is told.
 func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over bool) {
-	for {
+	for range spareShims + 2 { // every spare one may be dead
 		c, err := a.shims.take()
 		if err != nil {
-			return launchFailure(err), true
+			return shim.NodeFault(a.cfg.NodeName, err), true
 		}
 		if !j.handTo(c, order) {
 			a.shims.put(c)
@@ -107,6 +108,9 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 		a.logger.Debug("job handed to a shim", "job", j.attempt.Job, "attempt", j.attempt.Number)
 		report, err := c.Await()
 		switch {
+		case err == nil && report.Drain != "":
+			c.Dismiss() // unkillable children or a broken cgroup must not pass to another job
+			return report, true
 		case err == nil:
 			a.shims.put(c)
 			return report, true
@@ -120,6 +124,7 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 		}
 		a.clearLost(nil)
 	}
+	return shim.NodeFault(a.cfg.NodeName, fmt.Errorf("shims exit before they start a job: see %s/log", a.spool.ShimDir())), true
 }
 
 // adopt waits for the end of a job that another agent process gave to a shim.
@@ -221,6 +226,12 @@ func (j *job) stop(report core.JobReport) {
 // came as far as a record.
 func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	report.Job, report.Attempt = attempt.Job, attempt.Number
+	if report.EndedAt.IsZero() {
+		report.EndedAt = time.Now()
+	}
+	if report.Drain != "" {
+		a.logger.Error("node fault, the node will be drained", "job", attempt.Job, "error", report.Drain)
+	}
 	a.shares.release(attempt) // before the leader can give it to another
 	a.outbox.add(report)
 	a.logger.Debug("job ended", "job", attempt.Job, "attempt", attempt.Number, "state", report.State.String())

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"fmt"
+	"os"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
@@ -38,6 +39,9 @@ func (a *Agent) recover() error {
 			a.unreadable[attempt] = true
 			lost[attempt] = r
 		case r.End != nil:
+			if file, err := os.Stat(a.spool.RecordPath(attempt)); err == nil && r.End.EndedAt.IsZero() {
+				r.End.EndedAt = file.ModTime() // older shims record no time, but the end is their last write
+			}
 			a.outbox.add(*r.End)
 		default:
 			lost[attempt] = r

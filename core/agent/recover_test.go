@@ -20,7 +20,7 @@ func wantLost(t *testing.T, report core.JobReport, id core.JobID) {
 		Job: id, Attempt: 1, State: core.JobNodeFail, Reason: core.ReasonNodeDown,
 		Message: "the process that kept the job on n1 was killed",
 	}
-	if diff := cmp.Diff(want, report); diff != "" {
+	if diff := cmp.Diff(want, report, anyUsage); diff != "" {
 		t.Errorf("report (-want +got):\n%s", diff)
 	}
 }
@@ -90,7 +90,7 @@ func TestEndWithoutAcknowledgementSurvivesRestart(t *testing.T) {
 		t.Errorf("hello lists %v, want job 5", got)
 	}
 	s.launch(job, script("echo run >> runs"))
-	if diff := cmp.Diff(first, s.reports()); diff != "" {
+	if diff := cmp.Diff(first, s.reports(), anyUsage); diff != "" {
 		t.Errorf("reports (-before +after):\n%s", diff)
 	}
 	s.acknowledge(first...)

@@ -249,6 +249,12 @@ func (a *Agent) hostOf(info *core.Job) *core.JobReport {
 		return nil
 	}
 	a.finish(j.attempt, report)
+	if report.FaultyNode != "" || report.UnknownUser {
+		// The leader must hear of the fault first, or the step fails and the job ends as FAILED.
+		for late := time.Now().Add(a.pace.resend); a.outbox.holds(j.attempt) && !j.isLeft() && time.Now().Before(late); {
+			time.Sleep(a.pace.outputPoll)
+		}
+	}
 	return &report
 }
 

@@ -187,6 +187,7 @@ func (c *conversation) send(message *wire.AgentMessage) error {
 		c.end(fmt.Errorf("the controller took no message for %v", c.agent.pace.send))
 	})
 	defer stuck.Stop()
+	message.SentAt = wire.FromTime(time.Now())
 	if err := c.stream.Send(message); err != nil {
 		return fmt.Errorf("send to controller: %w", err)
 	}

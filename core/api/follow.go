@@ -125,11 +125,39 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	case len(job.Placements) == 0:
 		return core.Errorf(core.Conflict, "job %s has not started, so it has no output yet: it is %s (%s)", job.DisplayID(), job.State, job.Reason)
 	}
-	return s.readOutputs(ctx, job, q, stream)
+	silent := q.GetStdoutOffset()+q.GetStderrOffset() == 0
+	err = s.readOutputs(ctx, job, q, func(chunk *wire.LogsResponse) error {
+		silent = false
+		return stream.Send(chunk)
+	})
+	if q.GetFollow() && silent && (err == nil || core.KindOf(err) == core.NotFound) && s.requeued(ctx, job) {
+		return s.sendLogs(ctx, q, stream) // as after a node fault: the output is the next attempt's
+	}
+	return err
+}
+
+// reportDelay is how long after the end of its output an attempt's end may take to be committed.
+const reportDelay = 5 * time.Second
+
+// requeued reports whether an attempt whose output has ended is followed by another.
+func (s *Server) requeued(ctx context.Context, attempt *core.Job) bool {
+	ctx, cancel := context.WithTimeout(ctx, reportDelay)
+	defer cancel()
+	for {
+		view := s.config.View()
+		switch job := view.Job(attempt.ID); {
+		case job == nil:
+			return false
+		case job.State == core.JobPending || job.Attempt != attempt.Attempt:
+			return true
+		case job.State.Terminal() || s.changed(ctx, view) != nil:
+			return false
+		}
+	}
 }
 
 // readOutputs merges the job's two streams, or sends the one asked for.
-func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.LogsRequest, stream *connect.ServerStream[wire.LogsResponse]) error {
+func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.LogsRequest, send func(*wire.LogsResponse) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	chunks := make(chan *wire.LogsResponse)
 	wanted := []wire.OutputStream{q.GetStream()}
@@ -162,7 +190,7 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 	})
 	group.Go(func() error {
 		for chunk := range chunks {
-			if err := stream.Send(chunk); err != nil {
+			if err := send(chunk); err != nil {
 				return err
 			}
 		}

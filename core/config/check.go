@@ -189,6 +189,9 @@ func (k *checker) agent() {
 	if k.Agent.CPUs < 0 || k.Agent.CPUs > core.MaxCPUsPerTask {
 		k.addf("agent.cpus", "must be from 1 to %d, or 0 for what the machine has, not %d", core.MaxCPUsPerTask, k.Agent.CPUs)
 	}
+	if k.Agent.UnkillableTimeout <= 0 {
+		k.addf("agent.unkillable_timeout", "must be positive, not %v", k.Agent.UnkillableTimeout)
+	}
 	if k.Agent.KillWait < 0 {
 		k.addf("agent.kill_wait", "must not be negative, as %v is", k.Agent.KillWait)
 	}

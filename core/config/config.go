@@ -135,6 +135,8 @@ type Agent struct {
 	Groups      string            `hcl:"control_groups"`
 	MaxProcs    int               `hcl:"max_processes"` // of one job; 0: any number
 	MaxOutput   Size              `hcl:"max_output"`    // in the spool; 0: any
+
+	UnkillableTimeout time.Duration `hcl:"unkillable_timeout"` // from SIGKILL to draining the node
 }
 
 // Hooks are programs that a node's operator has run around jobs, each an absolute path or
@@ -253,7 +255,7 @@ func Default() *Config {
 		Probes:    Listener{Enabled: true, Listen: ":6823"},
 		Metrics:   Listener{Enabled: true, Listen: "127.0.0.1:6822"},
 		Log:       Log{Level: "info", Format: "text"},
-		Agent:     Agent{KillWait: 30 * time.Second, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB},
+		Agent:     Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB},
 		Hooks:     Hooks{Timeout: time.Minute},
 		Plugins:   Plugins{Memory: 256 * MiB, Fuel: 20_000, Deadline: 5 * time.Second, Answer: 32 * MiB, Verdict: 64 * KiB, LogLines: 600, LogBurst: 100, Strikes: 3},
 		Scheduler: Scheduler{MaxJobsPerCycle: 10_000},

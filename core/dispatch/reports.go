@@ -51,9 +51,10 @@ type filed struct {
 type subject uint8
 
 const (
-	jobsEnd    subject = iota // a job is over
-	tasksUsage                // what its tasks used on a node where its script did not run
-	nodesDrain                // no job, only that the session's node must take no more of them
+	jobsEnd         subject = iota // a job is over
+	tasksUsage                     // what its tasks used on a node where its script did not run
+	nodesDrain                     // no job, only that the session's node must take no more of them
+	otherNodesFault                // the session's node has failed a job whose script runs elsewhere; filed as jobsEnd
 )
 
 func newReports(proposer Proposer, running func() int, logger hclog.Logger) *reports {
@@ -227,8 +228,15 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 		if err != nil {
 			return core.Errorf(core.Invalid, "node %s reports on job %d: %w", s.node, message.GetJob(), err)
 		}
+		report = s.interpret(view, report)
 		subjects := s.subjectsOf(view, report)
 		for i, about := range subjects {
+			if about == otherNodesFault { // comes last; the rest of the report is filed already
+				about, report = jobsEnd, core.JobReport{
+					Job: report.Job, Attempt: report.Attempt, State: core.JobNodeFail, Reason: report.Reason,
+					Message: "node " + s.node + ": " + report.Message, Unstarted: report.Unstarted, FaultyNode: s.node,
+				}
+			}
 			if !s.tenure.reports.add(filed{report, s, about, i+1 < len(subjects)}) {
 				return errTooManyReports()
 			}
@@ -241,6 +249,25 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 		s.push(ack(void))
 	}
 	return nil
+}
+
+// interpret puts a report in the leader's terms: its clock, and whose fault a failed launch is.
+func (s *session) interpret(view *state.View, report core.JobReport) core.JobReport {
+	report.EndedAt = s.clock.convert(report.EndedAt)
+	if report.FaultyNode != "" {
+		report.FaultyNode = s.node // an agent speaks for no other node
+	}
+	if job := view.Job(report.Job); job != nil && holdsNode(job, s.node) {
+		return s.tenure.users.classify(view, s.node, job, report)
+	}
+	return report
+}
+
+// failsJob reports whether a report from a node that only runs a job's tasks ends the attempt.
+func (s *session) failsJob(job *core.Job, report core.JobReport) bool {
+	return (report.FaultyNode != "" || report.State == core.JobNodeFail) &&
+		job.Attempt == report.Attempt && holdsNode(job, s.node) && !job.Spec.On().NoKill &&
+		(job.State == core.JobRunning || job.State == core.JobSuspended)
 }
 
 // isLate reports whether a report has no effect on its job: the state is done with what it is about, or
@@ -265,6 +292,9 @@ func (s *session) subjectsOf(view *state.View, report core.JobReport) (subjects 
 	}
 	if report.Drain != "" && node != nil && !node.Drain { // a reason that is there stays
 		subjects = append(subjects, nodesDrain)
+	}
+	if !told && s.failsJob(job, report) {
+		subjects = append(subjects, otherNodesFault)
 	}
 	return subjects
 }

@@ -116,7 +116,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	case job.State == core.JobCompleting && standing == 0:
 		// The agent lists all it ever received, so it never heard of this one and never
 		// will: nobody else can say that it is over.
-		r.giveUp(s, job, core.JobReport{State: core.JobCancelled, Message: "ended before its node was told to start it"})
+		r.giveUp(s, job, core.JobReport{State: core.JobCancelled, Message: "ended before its node was told to start it", EndedAt: job.StartedAt})
 	}
 }
 
@@ -215,7 +215,7 @@ func why(job *core.Job) string {
 	if other := job.Paused().PreemptedBy; other != 0 {
 		return fmt.Sprintf("made way for job %d", other)
 	}
-	if job.RequeuedBy != "" {
+	if job.RequeuedBy != "" && job.Reason != core.ReasonJobLaunchFailure {
 		return "queued again by " + job.RequeuedBy
 	}
 	if job.Message != "" {

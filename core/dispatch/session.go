@@ -25,6 +25,7 @@ type session struct {
 	agent   string
 	address string
 
+	clock   nodeClock // only serve's goroutine
 	ledger  ledger
 	outbox  *outbox
 	outputs *outputs
@@ -170,6 +171,7 @@ func (s *session) next(ctx context.Context, incoming <-chan received, tick <-cha
 			if r.err != nil && !errors.Is(r.err, io.EOF) {
 				return nil, core.Errorf(core.Unavailable, "receive from node %q: %w", s.node, r.err)
 			}
+			s.clock.observe(r.message.GetSentAt(), time.Now())
 			return r.message, r.err
 		}
 	}
@@ -188,7 +190,7 @@ func (s *session) checkLife() error {
 	return nil
 }
 
-// handle does what one message asks. It never blocks.
+// handle does what one message asks. It blocks only for a user lookup, briefly.
 func (s *session) handle(message *wire.AgentMessage) error {
 	switch kind := message.GetKind().(type) {
 	case *wire.AgentMessage_Heartbeat:

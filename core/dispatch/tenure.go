@@ -23,6 +23,7 @@ type tenure struct {
 	reports *reports
 	routed  *routed
 	steps   *steps
+	users   users
 
 	mu       sync.Mutex
 	sessions map[string]*session // guarded by mu; by node

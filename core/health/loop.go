@@ -98,6 +98,7 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 			b.streak = 0
 			marks = append(marks, core.NodeMark{
 				Name: node.Name, Down: true, Reason: fmt.Sprintf("not heard from for %gs", m.config.DownAfter.Seconds()),
+				HeardAt: b.heard,
 			})
 		}
 	}

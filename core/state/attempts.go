@@ -49,7 +49,7 @@ func (e *entry) keepAttempt(job *core.Job, end core.JobReport) {
 		return
 	}
 	ended := &attempt{*job}
-	ended.State, ended.EndedAt = end.State, e.at
+	ended.State, ended.EndedAt = end.State, cmp.Or(end.EndedAt, e.at)
 	ended.Reason, ended.Message = core.Reason(shorten(string(end.Reason), maxReasonBytes)), shorten(end.Message, maxMessageBytes)
 	ended.ExitCode, ended.Signal, ended.Usage = end.ExitCode, end.Signal, usageWith(end.Usage, job.Placements)
 	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, "controller")

@@ -3,22 +3,30 @@ package state
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
 
 // Bounds on what one node may say of itself.
 const (
-	maxLabels         = 128
+	maxLabels         = 1024
+	maxLabelBytes     = 128 << 10
 	maxNodeFactsBytes = 16 << 10
 	maxNodeCPUs       = core.MaxTasksPerJob
 	maxNodeMemoryMiB  = core.MaxMemoryMiB
 )
 
+// Below levelOfManyLabels a node has at most fewLabels, and they count toward maxNodeFactsBytes.
+const (
+	levelOfManyLabels = 4
+	fewLabels         = 128
+)
+
 // registerNode makes a node known, or replaces the facts of one that is. A node that
 // registers answers, so it is not down; what an operator drained stays drained.
 func (e *entry) registerNode(c core.RegisterNode) error {
-	if err := validateRegistration(c); err != nil {
+	if err := validateRegistration(c, e.level); err != nil {
 		return err
 	}
 	if before := e.node(c.Name); before != nil && before.BootID != "" && c.BootID != "" && before.BootID != c.BootID {
@@ -39,7 +47,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 	return nil
 }
 
-func validateRegistration(c core.RegisterNode) error {
+func validateRegistration(c core.RegisterNode, level uint32) error {
 	if err := core.ValidateNodeName(c.Name); err != nil {
 		return err
 	}
@@ -47,12 +55,22 @@ func validateRegistration(c core.RegisterNode) error {
 		return core.Errorf(core.Invalid, "node %s has %v; a node has 1 to %d CPUs and at most %d MiB",
 			c.Name, c.Capacity, maxNodeCPUs, uint64(maxNodeMemoryMiB))
 	}
-	if len(c.Labels) > maxLabels {
-		return core.Errorf(core.Invalid, "node %s has %d labels, the limit is %d", c.Name, len(c.Labels), maxLabels)
+	labelLimit := maxLabels
+	if level < levelOfManyLabels {
+		labelLimit = fewLabels
+	}
+	if len(c.Labels) > labelLimit {
+		return core.Errorf(core.Invalid, "node %s has %d labels, the limit is %d", c.Name, len(c.Labels), labelLimit)
 	}
 	size := len(c.Address) + len(c.Agent) + len(c.BootID) + len(c.Version) + len(c.OS)
+	labelBytes := 0
 	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
-		size += len(key) + len(c.Labels[key])
+		labelBytes += len(key) + len(c.Labels[key])
+	}
+	if level < levelOfManyLabels {
+		size += labelBytes
+	} else if labelBytes > maxLabelBytes {
+		return core.Errorf(core.Invalid, "node %s has %d bytes of labels, the limit is %d", c.Name, labelBytes, maxLabelBytes)
 	}
 	if size > maxNodeFactsBytes {
 		return core.Errorf(core.Invalid, "node %s says %d bytes about itself, the limit is %d", c.Name, size, maxNodeFactsBytes)
@@ -95,7 +113,7 @@ func (e *entry) markNodes(c core.MarkNodes) error {
 		}
 		e.setDown(e.editNode(mark.Name), mark.Down, reason)
 		if mark.Down {
-			e.failJobsOn(mark.Name, "is down: "+reason)
+			e.failJobsAsOf(mark.Name, "is down: "+reason, mark.HeardAt)
 		}
 	}
 	return nil
@@ -110,19 +128,23 @@ func (e *entry) setDown(node *core.Node, down bool, reason string) {
 
 // failJobsOn ends what held resources on a node that is gone, also on its other nodes, or
 // queues it again if that was asked for.
-func (e *entry) failJobsOn(node, fate string) {
+func (e *entry) failJobsOn(node, fate string) { e.failJobsAsOf(node, fate, time.Time{}) }
+
+// failJobsAsOf is failJobsOn for a node that was lost at an earlier time; zero means now.
+func (e *entry) failJobsAsOf(node, fate string, lost time.Time) {
 	e.flush()
 	for _, job := range slices.Collect(e.tables.jobs.on(node)) {
 		if job.Spec.On().NoKill && job.Placements[0].Node != node {
 			continue
 		}
 		job = e.editJob(job.ID)
-		end := core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "node " + node + " " + fate}
+		end := core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "node " + node + " " + fate, EndedAt: lost}
+		end.EndedAt = e.backdate(job, end)
 		if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {
 			e.requeue(job, end)
 			continue
 		}
-		e.end(job, end.State)
+		e.endAt(job, end.State, end.EndedAt)
 		job.Reason = end.Reason
 		job.Message = shorten(end.Message, maxMessageBytes)
 	}

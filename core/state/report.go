@@ -23,10 +23,29 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		if report.Drain != "" {
 			e.drainAsReported(job.Placements[0].Node, report.Drain)
 		}
+		if report.FaultyNode != "" && report.FaultyNode != job.Placements[0].Node && e.requeueAfterScript(job, report) {
+			continue
+		}
 		e.endAsReported(e.editJob(report.Job), report)
 		reported.Ended = append(reported.Ended, report.Job)
 	}
 	return reported, nil
+}
+
+// requeueAfterScript requeues a job that a node other than its first has failed, and reports false if
+// the job is to end instead. The job stays COMPLETING until its script is gone, so attempts never overlap.
+func (e *entry) requeueAfterScript(job *core.Job, report core.JobReport) bool {
+	if job.State == core.JobCompleting {
+		return true
+	}
+	if job.Spec.NoRequeue || !report.Unstarted && !job.Spec.Requeue {
+		return false
+	}
+	job = e.editJob(job.ID)
+	e.transition(job, core.JobCompleting)
+	job.RequeuedBy = "agent"
+	job.Reason, job.Message = core.Reason(shorten(string(report.Reason), maxReasonBytes)), shorten(report.Message, maxMessageBytes)
+	return true
 }
 
 // drainAsReported takes a node out of service at its agent's word, unless it is already:
@@ -44,9 +63,20 @@ func (e *entry) drainAsReported(name, reason string) {
 // out of service.
 const maxUnstarted = 3
 
+// levelOfStartCounts is the feature level from which the attempt numbers that a restore skips do not count as starts.
+const levelOfStartCounts = 4
+
+func (e *entry) startsOf(job *core.Job) uint32 {
+	if e.level < levelOfStartCounts {
+		return job.Attempt
+	}
+	return job.Attempt % attemptsBetweenRestores
+}
+
 // endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted
 // keeps its word, whatever the processes made of the signal.
 func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
+	report.EndedAt = e.backdate(job, report)
 	switch {
 	case job.State == core.JobCompleting && job.Paused().PreemptedBy != 0:
 		report.State = core.JobPreempted
@@ -57,7 +87,7 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		switch {
 		case report.Unstarted && !job.Spec.NoRequeue:
 			job.RequeuedBy = "agent"
-			if job.Attempt >= maxUnstarted {
+			if report.FaultyNode == "" && e.startsOf(job) >= maxUnstarted {
 				job.Held = core.HeldByOperator
 			}
 		case report.State == core.JobNodeFail && job.Spec.Requeue:
@@ -67,7 +97,7 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 	if job.RequeuedBy != "" {
 		e.requeue(job, report)
 		if report.Unstarted && job.Held != core.NotHeld {
-			job.Message = shorten(fmt.Sprintf("held after %d starts: %s", job.Attempt, report.Message), maxMessageBytes)
+			job.Message = shorten(fmt.Sprintf("held after %d starts: %s", e.startsOf(job), report.Message), maxMessageBytes)
 		}
 		return
 	}
@@ -75,7 +105,7 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 	if job.CancelledBy != "" {
 		state = core.JobCancelled
 	}
-	e.end(job, state)
+	e.endAt(job, state, report.EndedAt)
 	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
 	job.Message = shorten(report.Message, maxMessageBytes)
 	job.ExitCode = report.ExitCode

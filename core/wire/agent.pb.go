@@ -133,7 +133,8 @@ type AgentMessage struct {
 	//	*AgentMessage_Reports
 	//	*AgentMessage_Output
 	//	*AgentMessage_Step
-	Kind          isAgentMessage_Kind `protobuf_oneof:"kind"`
+	Kind          isAgentMessage_Kind    `protobuf_oneof:"kind"`
+	SentAt        *timestamppb.Timestamp `protobuf:"bytes,20,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // by the node's clock; lets the leader convert the times in reports
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -216,6 +217,13 @@ func (x *AgentMessage) GetStep() *StepTransit {
 		if x, ok := x.Kind.(*AgentMessage_Step); ok {
 			return x.Step
 		}
+	}
+	return nil
+}
+
+func (x *AgentMessage) GetSentAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SentAt
 	}
 	return nil
 }
@@ -1521,13 +1529,14 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\x89\x02\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xbe\x02\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
 	"\areports\x18\x03 \x01(\v2\x14.rowel.v1.JobReportsH\x00R\areports\x12/\n" +
 	"\x06output\x18\x04 \x01(\v2\x15.rowel.v1.OutputChunkH\x00R\x06output\x12+\n" +
-	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04stepB\x06\n" +
+	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x123\n" +
+	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
 	"\x04kind\"\x9c\x01\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
@@ -1677,8 +1686,8 @@ var (
 		(*StopOutput)(nil),            // 19: rowel.v1.StopOutput
 		(*OutputChunk)(nil),           // 20: rowel.v1.OutputChunk
 		(*StepTransit)(nil),           // 21: rowel.v1.StepTransit
-		(*RegisterNode)(nil),          // 22: rowel.v1.RegisterNode
-		(*timestamppb.Timestamp)(nil), // 23: google.protobuf.Timestamp
+		(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 23: rowel.v1.RegisterNode
 		(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
 		(*JobReport)(nil),             // 25: rowel.v1.JobReport
 		(*Activation)(nil),            // 26: rowel.v1.Activation
@@ -1693,42 +1702,43 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	7,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
 	20, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
 	21, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	22, // 5: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	5,  // 6: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	4,  // 7: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	23, // 8: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	24, // 9: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	25, // 10: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	9,  // 11: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	13, // 12: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	14, // 13: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	17, // 14: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	18, // 15: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	19, // 16: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	15, // 17: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	16, // 18: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	21, // 19: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	10, // 20: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	12, // 21: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	4,  // 22: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	10, // 23: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	11, // 24: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	26, // 25: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	23, // 26: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	23, // 27: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	27, // 28: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	28, // 29: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	0,  // 30: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	5,  // 31: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	27, // 32: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	1,  // 33: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	2,  // 34: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	8,  // 35: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	35, // [35:36] is the sub-list for method output_type
-	34, // [34:35] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	22, // 5: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	23, // 6: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	5,  // 7: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	4,  // 8: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	22, // 9: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	24, // 10: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	25, // 11: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	9,  // 12: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	13, // 13: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	14, // 14: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	17, // 15: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	18, // 16: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	19, // 17: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	15, // 18: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	16, // 19: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	21, // 20: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	10, // 21: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	12, // 22: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	4,  // 23: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	10, // 24: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	11, // 25: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	26, // 26: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	22, // 27: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	22, // 28: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	27, // 29: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	28, // 30: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	0,  // 31: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	5,  // 32: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	27, // 33: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	1,  // 34: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	2,  // 35: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	8,  // 36: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	36, // [36:37] is the sub-list for method output_type
+	35, // [35:36] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

@@ -41,7 +41,7 @@ func toDrainNode(m *DrainNode) core.DrainNode {
 func fromMarkNodes(c core.MarkNodes) *MarkNodes {
 	m := &MarkNodes{}
 	for _, mark := range c.Marks {
-		m.Marks = append(m.Marks, &NodeMark{Name: mark.Name, Down: mark.Down, Reason: mark.Reason})
+		m.Marks = append(m.Marks, &NodeMark{Name: mark.Name, Down: mark.Down, Reason: mark.Reason, HeardAt: FromTime(mark.HeardAt)})
 	}
 	return m
 }
@@ -49,7 +49,8 @@ func fromMarkNodes(c core.MarkNodes) *MarkNodes {
 func toMarkNodes(m *MarkNodes) core.MarkNodes {
 	c := core.MarkNodes{}
 	for _, mark := range m.GetMarks() {
-		c.Marks = append(c.Marks, core.NodeMark{Name: mark.GetName(), Down: mark.GetDown(), Reason: mark.GetReason()})
+		heardAt, _ := ToTime(mark.GetHeardAt()) // out of range counts as not set
+		c.Marks = append(c.Marks, core.NodeMark{Name: mark.GetName(), Down: mark.GetDown(), Reason: mark.GetReason(), HeardAt: heardAt})
 	}
 	return c
 }

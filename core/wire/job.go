@@ -204,19 +204,28 @@ func FromReport(r core.JobReport) *JobReport {
 		Attempt:  r.Attempt,
 		State:    FromState(r.State),
 		Reason:   string(r.Reason),
-		Message:  r.Message,
+		Message:  ValidText(r.Message),
 		ExitCode: r.ExitCode,
 		Signal:   r.Signal,
 
 		Unstarted: r.Unstarted,
-		Drain:     r.Drain,
+		Drain:     ValidText(r.Drain),
 		Usage:     fromUsage(r.Usage),
+
+		FaultyNode:     r.FaultyNode,
+		UnknownUser:    r.UnknownUser,
+		EndedAt:        FromTime(r.EndedAt),
+		RanNanoseconds: int64(r.Ran),
 	}
 }
 
 // ToReport returns the report in m, or an Invalid error if it has no known state.
 func ToReport(m *JobReport) (core.JobReport, error) {
 	state, err := ToState(m.GetState())
+	if err != nil {
+		return core.JobReport{}, err
+	}
+	endedAt, err := ToTime(m.GetEndedAt())
 	if err != nil {
 		return core.JobReport{}, err
 	}
@@ -232,5 +241,10 @@ func ToReport(m *JobReport) (core.JobReport, error) {
 		Unstarted: m.GetUnstarted(),
 		Drain:     m.GetDrain(),
 		Usage:     toUsage(m.GetUsage()),
+
+		FaultyNode:  m.GetFaultyNode(),
+		UnknownUser: m.GetUnknownUser(),
+		EndedAt:     endedAt,
+		Ran:         time.Duration(m.GetRanNanoseconds()),
 	}, nil
 }

@@ -1878,19 +1878,23 @@ func (x *ReportJobs) GetReports() []*JobReport {
 }
 
 type JobReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	State         JobState               `protobuf:"varint,3,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Message       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
-	ExitCode      int32                  `protobuf:"varint,6,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
-	Signal        int32                  `protobuf:"varint,7,opt,name=signal,proto3" json:"signal,omitempty"`
-	Unstarted     bool                   `protobuf:"varint,8,opt,name=unstarted,proto3" json:"unstarted,omitempty"` // nothing of it ran
-	Drain         string                 `protobuf:"bytes,9,opt,name=drain,proto3" json:"drain,omitempty"`          // why the node must take no more jobs; empty: it may
-	Usage         *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`         // not set: not measured
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Job            uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt        uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	State          JobState               `protobuf:"varint,3,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
+	Reason         string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Message        string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	ExitCode       int32                  `protobuf:"varint,6,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
+	Signal         int32                  `protobuf:"varint,7,opt,name=signal,proto3" json:"signal,omitempty"`
+	Unstarted      bool                   `protobuf:"varint,8,opt,name=unstarted,proto3" json:"unstarted,omitempty"`                                  // nothing of it ran
+	Drain          string                 `protobuf:"bytes,9,opt,name=drain,proto3" json:"drain,omitempty"`                                           // why the node must take no more jobs; empty: it may
+	FaultyNode     string                 `protobuf:"bytes,10,opt,name=faulty_node,json=faultyNode,proto3" json:"faulty_node,omitempty"`              // the node whose own fault ended the attempt
+	UnknownUser    bool                   `protobuf:"varint,11,opt,name=unknown_user,json=unknownUser,proto3" json:"unknown_user,omitempty"`          // the node cannot find the job's user; the leader decides whose fault that is
+	EndedAt        *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`                       // from an agent by its clock, in the log by the leader's; not set: now
+	RanNanoseconds int64                  `protobuf:"varint,13,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"` // from launch to end, by a monotonic clock; 0: not measured
+	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *JobReport) Reset() {
@@ -1984,6 +1988,34 @@ func (x *JobReport) GetDrain() string {
 		return x.Drain
 	}
 	return ""
+}
+
+func (x *JobReport) GetFaultyNode() string {
+	if x != nil {
+		return x.FaultyNode
+	}
+	return ""
+}
+
+func (x *JobReport) GetUnknownUser() bool {
+	if x != nil {
+		return x.UnknownUser
+	}
+	return false
+}
+
+func (x *JobReport) GetEndedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndedAt
+	}
+	return nil
+}
+
+func (x *JobReport) GetRanNanoseconds() int64 {
+	if x != nil {
+		return x.RanNanoseconds
+	}
+	return 0
 }
 
 func (x *JobReport) GetUsage() *Usage {
@@ -2323,6 +2355,7 @@ type NodeMark struct {
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Down          bool                   `protobuf:"varint,2,opt,name=down,proto3" json:"down,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	HeardAt       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=heard_at,json=heardAt,proto3" json:"heard_at,omitempty"` // the last heartbeat, at which its jobs end; not set: they end now
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2376,6 +2409,13 @@ func (x *NodeMark) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *NodeMark) GetHeardAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.HeardAt
+	}
+	return nil
 }
 
 type JudgeNodes struct {
@@ -3765,7 +3805,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xa3\x02\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xc7\x03\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -3775,7 +3815,13 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\texit_code\x18\x06 \x01(\x05R\bexitCode\x12\x16\n" +
 	"\x06signal\x18\a \x01(\x05R\x06signal\x12\x1c\n" +
 	"\tunstarted\x18\b \x01(\bR\tunstarted\x12\x14\n" +
-	"\x05drain\x18\t \x01(\tR\x05drain\x12%\n" +
+	"\x05drain\x18\t \x01(\tR\x05drain\x12\x1f\n" +
+	"\vfaulty_node\x18\n" +
+	" \x01(\tR\n" +
+	"faultyNode\x12!\n" +
+	"\funknown_user\x18\v \x01(\bR\vunknownUser\x125\n" +
+	"\bended_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendedAt\x12'\n" +
+	"\x0fran_nanoseconds\x18\r \x01(\x03R\x0eranNanoseconds\x12%\n" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"8\n" +
 	"\vReportUsage\x12)\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x13.rowel.v1.NodeUsageR\x05nodes\"r\n" +
@@ -3802,11 +3848,12 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02by\x18\x04 \x01(\tR\x02by\"5\n" +
 	"\tMarkNodes\x12(\n" +
-	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"J\n" +
+	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"\x81\x01\n" +
 	"\bNodeMark\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"A\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x125\n" +
+	"\bheard_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\aheardAt\"A\n" +
 	"\n" +
 	"JudgeNodes\x123\n" +
 	"\n" +
@@ -4051,39 +4098,41 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	19, // 54: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
 	22, // 55: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
 	63, // 56: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	64, // 57: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	24, // 58: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	64, // 59: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	44, // 60: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	65, // 61: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	28, // 62: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	30, // 63: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	62, // 64: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	66, // 65: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	38, // 66: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	66, // 67: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	39, // 68: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	40, // 69: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	67, // 70: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	68, // 71: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	68, // 72: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	41, // 73: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	42, // 74: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	69, // 75: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	70, // 76: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	71, // 77: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	72, // 78: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	73, // 79: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	55, // 80: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	54, // 81: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	17, // 82: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	43, // 83: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	57, // 84: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	62, // 57: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	64, // 58: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	24, // 59: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	64, // 60: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	44, // 61: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	65, // 62: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	28, // 63: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	62, // 64: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	30, // 65: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	62, // 66: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	66, // 67: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	38, // 68: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	66, // 69: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	39, // 70: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	40, // 71: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	67, // 72: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	68, // 73: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	68, // 74: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	41, // 75: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	42, // 76: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	69, // 77: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	70, // 78: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	71, // 79: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	72, // 80: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	73, // 81: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	55, // 82: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	54, // 83: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	17, // 84: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	43, // 85: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	57, // 86: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	87, // [87:87] is the sub-list for method output_type
+	87, // [87:87] is the sub-list for method input_type
+	87, // [87:87] is the sub-list for extension type_name
+	87, // [87:87] is the sub-list for extension extendee
+	0,  // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

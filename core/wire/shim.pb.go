@@ -142,20 +142,21 @@ func (*ShimRequest_Suspend) isShimRequest_Kind() {}
 func (*ShimRequest_Signal) isShimRequest_Kind() {}
 
 type RunJob struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Launch        *Launch                `protobuf:"bytes,1,opt,name=launch,proto3" json:"launch,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	KillWait      *durationpb.Duration   `protobuf:"bytes,3,opt,name=kill_wait,json=killWait,proto3" json:"kill_wait,omitempty"` // from SIGTERM to SIGKILL
-	Share         *Share                 `protobuf:"bytes,4,opt,name=share,proto3" json:"share,omitempty"`
-	TmpDir        string                 `protobuf:"bytes,5,opt,name=tmp_dir,json=tmpDir,proto3" json:"tmp_dir,omitempty"` // where the job gets a temporary directory of its own
-	ControlGroups bool                   `protobuf:"varint,6,opt,name=control_groups,json=controlGroups,proto3" json:"control_groups,omitempty"`
-	MaxProcesses  uint64                 `protobuf:"varint,7,opt,name=max_processes,json=maxProcesses,proto3" json:"max_processes,omitempty"` // 0: any number
-	Hooks         *Hooks                 `protobuf:"bytes,8,opt,name=hooks,proto3" json:"hooks,omitempty"`
-	MaxOutput     uint64                 `protobuf:"varint,9,opt,name=max_output,json=maxOutput,proto3" json:"max_output,omitempty"` // bytes of each of its files in the spool; 0: any
-	Container     []string               `protobuf:"bytes,10,rep,name=container,proto3" json:"container,omitempty"`                  // what runs a program in the image that the job asks for
-	Host          bool                   `protobuf:"varint,11,opt,name=host,proto3" json:"host,omitempty"`                           // it runs tasks for callers: task prolog and epilog are for those
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Launch            *Launch                `protobuf:"bytes,1,opt,name=launch,proto3" json:"launch,omitempty"`
+	Node              string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	KillWait          *durationpb.Duration   `protobuf:"bytes,3,opt,name=kill_wait,json=killWait,proto3" json:"kill_wait,omitempty"` // from SIGTERM to SIGKILL
+	Share             *Share                 `protobuf:"bytes,4,opt,name=share,proto3" json:"share,omitempty"`
+	TmpDir            string                 `protobuf:"bytes,5,opt,name=tmp_dir,json=tmpDir,proto3" json:"tmp_dir,omitempty"` // where the job gets a temporary directory of its own
+	ControlGroups     bool                   `protobuf:"varint,6,opt,name=control_groups,json=controlGroups,proto3" json:"control_groups,omitempty"`
+	MaxProcesses      uint64                 `protobuf:"varint,7,opt,name=max_processes,json=maxProcesses,proto3" json:"max_processes,omitempty"` // 0: any number
+	Hooks             *Hooks                 `protobuf:"bytes,8,opt,name=hooks,proto3" json:"hooks,omitempty"`
+	MaxOutput         uint64                 `protobuf:"varint,9,opt,name=max_output,json=maxOutput,proto3" json:"max_output,omitempty"`                         // bytes of each of its files in the spool; 0: any
+	Container         []string               `protobuf:"bytes,10,rep,name=container,proto3" json:"container,omitempty"`                                          // what runs a program in the image that the job asks for
+	Host              bool                   `protobuf:"varint,11,opt,name=host,proto3" json:"host,omitempty"`                                                   // it runs tasks for callers: task prolog and epilog are for those
+	UnkillableTimeout *durationpb.Duration   `protobuf:"bytes,12,opt,name=unkillable_timeout,json=unkillableTimeout,proto3" json:"unkillable_timeout,omitempty"` // from SIGKILL to draining the node; 0: a minute
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RunJob) Reset() {
@@ -263,6 +264,13 @@ func (x *RunJob) GetHost() bool {
 		return x.Host
 	}
 	return false
+}
+
+func (x *RunJob) GetUnkillableTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.UnkillableTimeout
+	}
+	return nil
 }
 
 // Programs of the node's operator, each a path or empty.
@@ -654,7 +662,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x03end\x18\x02 \x01(\v2\x10.rowel.v1.EndJobH\x00R\x03end\x120\n" +
 	"\asuspend\x18\x03 \x01(\v2\x14.rowel.v1.SuspendJobH\x00R\asuspend\x12-\n" +
 	"\x06signal\x18\x04 \x01(\v2\x13.rowel.v1.SignalJobH\x00R\x06signalB\x06\n" +
-	"\x04kind\"\x82\x03\n" +
+	"\x04kind\"\xcc\x03\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x126\n" +
@@ -668,7 +676,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"max_output\x18\t \x01(\x04R\tmaxOutput\x12\x1c\n" +
 	"\tcontainer\x18\n" +
 	" \x03(\tR\tcontainer\x12\x12\n" +
-	"\x04host\x18\v \x01(\bR\x04host\"\xae\x01\n" +
+	"\x04host\x18\v \x01(\bR\x04host\x12H\n" +
+	"\x12unkillable_timeout\x18\f \x01(\v2\x19.google.protobuf.DurationR\x11unkillableTimeout\"\xae\x01\n" +
 	"\x05Hooks\x12\x16\n" +
 	"\x06prolog\x18\x01 \x01(\tR\x06prolog\x12\x16\n" +
 	"\x06epilog\x18\x02 \x01(\tR\x06epilog\x12\x1f\n" +
@@ -737,18 +746,19 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	11, // 5: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
 	3,  // 6: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
 	2,  // 7: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	11, // 8: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	4,  // 9: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	12, // 10: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	7,  // 11: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	12, // 12: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	13, // 13: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 14: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	11, // 8: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	11, // 9: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	4,  // 10: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	12, // 11: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	7,  // 12: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	12, // 13: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	13, // 14: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 15: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strconv"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -40,15 +41,37 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 		return acc, nil
 	case self != 0:
 		return account{}, fmt.Errorf("the agent runs as uid %d and cannot start a job of uid %d: only an agent that is root can", self, spec.UID)
+	case err != nil && !errors.As(err, new(user.UnknownUserIdError)):
+		return account{}, nodeError{fmt.Errorf("look up user %s: %w", spec.User, err)}
 	case err != nil:
 		return account{}, fmt.Errorf("user %s (uid %d) is not known on this node: %w", spec.User, spec.UID, err)
 	}
 	groups, err := groupsOf(known)
 	if err != nil {
-		return account{}, fmt.Errorf("groups of user %s: %w", known.Username, err)
+		return account{}, nodeError{fmt.Errorf("groups of user %s: %w", known.Username, err)}
 	}
 	acc.credential = &syscall.Credential{Uid: spec.UID, Gid: spec.GID, Groups: groups}
 	return acc, nil
+}
+
+// lookupTimeout bounds the wait for NSS, which hangs while its directory server does.
+const lookupTimeout = time.Minute
+
+// awaitAccount is resolveAccount for this process, with a timeout.
+func awaitAccount(spec *core.JobSpec) (account, error) {
+	var acc account
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		acc, err = resolveAccount(spec, os.Geteuid())
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return acc, err
+	case <-time.After(lookupTimeout):
+		return account{}, nodeError{fmt.Errorf("look up user %s: no answer from NSS within %v", spec.User, lookupTimeout)}
+	}
 }
 
 func groupsOf(u *user.User) ([]uint32, error) {

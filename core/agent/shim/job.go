@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -60,13 +61,18 @@ func newJob(order *wire.RunJob) (*job, error) {
 
 // run carries the attempt to its end and leaves that in the spool.
 func (j *job) run() core.JobReport {
+	began := time.Now()
 	record, err := j.spool.Begin(j.attempt)
+	if errors.Is(err, fs.ErrExist) { // it may have run, so it must not be requeued
+		return j.name(j.launchFailure(err))
+	}
 	if err != nil {
-		return j.name(launchFailure(err)) // nothing ran, and there is nowhere to note it
+		return j.name(NodeFault(j.node, err)) // nothing ran, and there is nowhere to note it
 	}
 	defer record.Close()
 	j.record = record
 	report := j.name(j.live())
+	report.EndedAt, report.Ran = time.Now(), time.Since(began)
 	if err := record.Ended(report); err != nil {
 		j.logger.Error("end not kept in the spool", "job", j.attempt, "error", err)
 	}
@@ -80,9 +86,9 @@ func (j *job) name(report core.JobReport) core.JobReport {
 
 // live runs the job between the operator's prolog and epilog.
 func (j *job) live() core.JobReport {
-	acc, err := resolveAccount(j.info.Spec, os.Geteuid())
+	acc, err := awaitAccount(j.info.Spec)
 	if err != nil {
-		return launchFailure(err)
+		return j.launchFailure(err)
 	}
 	defer j.family.kill(killPatience) // what hooks left running
 	var report core.JobReport
@@ -99,28 +105,24 @@ func (j *job) live() core.JobReport {
 func (j *job) work(acc account) core.JobReport {
 	tmp, err := makeTmpDir(j.order.GetTmpDir(), j.attempt, acc.credential)
 	if err != nil {
-		return launchFailure(err)
+		return NodeFault(j.node, err)
 	}
 	defer j.clear("temporary directory", func() error { return removeTree(tmp) })
 	var group *cgroup.Group
 	if j.order.GetControlGroups() {
 		if group, err = j.makeGroup(); err != nil {
-			return launchFailure(err)
+			return NodeFault(j.node, err)
 		}
 		defer j.clear("control group", group.Remove)
 	}
 	c, err := j.prepare(acc, tmp, group)
-	var closed *closedNode
-	switch {
-	case errors.As(err, &closed):
-		return unfitNode(err)
-	case err != nil:
-		return launchFailure(err)
+	if err != nil {
+		return j.launchFailure(err)
 	}
 	defer c.closeFiles()
 	p, err := j.start(c)
 	if err != nil {
-		return launchFailure(err)
+		return j.launchFailure(j.blameStart(c, err))
 	}
 	if p == nil {
 		return *j.stopped // before it began; nothing changes it any more
@@ -205,7 +207,7 @@ func (j *job) await(p *process) (status unix.WaitStatus, stuck int) {
 	over := make(chan struct{})
 	defer close(over)
 	go j.watchSpool(over, spoolCheck)
-	return p.await()
+	return p.await(cmp.Or(j.order.GetUnkillableTimeout().AsDuration(), defaultUnkillableTimeout))
 }
 
 // watchSpool ends a job that fills the spool, and one whose record is gone: that was
@@ -286,10 +288,6 @@ func exitOf(status unix.WaitStatus) (code, signal int32) {
 		return 0, int32(status.Signal())
 	}
 	return int32(status.ExitStatus()), 0
-}
-
-func launchFailure(err error) core.JobReport {
-	return core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: err.Error()}
 }
 
 func timeLimitReached(limit time.Duration) core.JobReport {

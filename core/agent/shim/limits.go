@@ -33,17 +33,12 @@ func applyProcessLimits(environment []string) (restore func(), err error) {
 			f()
 		}
 	}
+	if mask, submitted := umaskOf(environment); submitted {
+		old := unix.Umask(mask)
+		undo = append(undo, func() { unix.Umask(old) })
+	}
 	for _, variable := range environment {
 		name, value, _ := strings.Cut(variable, "=")
-		if name == umaskVariable {
-			mask, err := strconv.ParseUint(value, 8, 9)
-			if err != nil {
-				continue // not from a submission: nobody else writes it like that
-			}
-			old := unix.Umask(int(mask))
-			undo = append(undo, func() { unix.Umask(old) })
-			continue
-		}
 		resource, known := processLimits[strings.TrimPrefix(name, limitPrefix)]
 		soft, err := strconv.ParseUint(value, 10, 64)
 		if !known || !strings.HasPrefix(name, limitPrefix) || err != nil {
@@ -59,4 +54,15 @@ func applyProcessLimits(environment []string) (restore func(), err error) {
 		undo = append(undo, func() { _ = syscall.Setrlimit(resource, &old) }) // it was allowed before
 	}
 	return restore, nil
+}
+
+// umaskOf returns the submitter's umask, if the environment has a valid one.
+func umaskOf(environment []string) (mask int, submitted bool) {
+	for _, variable := range slices.Backward(environment) {
+		if value, ok := strings.CutPrefix(variable, umaskVariable+"="); ok {
+			parsed, err := strconv.ParseUint(value, 8, 9)
+			return int(parsed), err == nil
+		}
+	}
+	return 0, false
 }

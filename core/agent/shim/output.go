@@ -88,21 +88,29 @@ func directoryOf(spec *core.JobSpec) string {
 // create makes the file for a job to write, and empties it unless what is there is to be
 // kept. Writes append, so that the elements of an array that share a file do not overwrite
 // each other. A file that the
-// job names is opened with its account's rights; the agent's umask applies.
-func (f outputFile) create(acc account, keep bool) (*os.File, error) {
+// job names is opened with its account's rights and the umask in the submitted environment.
+func (f outputFile) create(acc account, keep bool, environment []string) (*os.File, error) {
 	flags := unix.O_WRONLY | unix.O_CREAT | unix.O_APPEND
 	if !keep {
 		flags |= unix.O_TRUNC
 	}
 	if !f.spool {
-		return openAs(acc, f.path, flags, 0o644)
+		mask, submitted := umaskOf(environment)
+		if !submitted {
+			return openAs(acc, f.path, flags, 0o644)
+		}
+		defer unix.Umask(unix.Umask(mask))
+		return openAs(acc, f.path, flags, 0o666)
 	}
 	file, err := openAs(account{}, f.path, flags|unix.O_NOFOLLOW, 0o600)
-	if err != nil || acc.credential == nil {
-		return file, err
+	if err != nil {
+		return nil, nodeError{err}
+	}
+	if acc.credential == nil {
+		return file, nil
 	}
 	if err := file.Chown(int(acc.credential.Uid), int(acc.credential.Gid)); err != nil {
-		return nil, errors.Join(err, file.Close())
+		return nil, nodeError{errors.Join(err, file.Close())}
 	}
 	return file, nil
 }

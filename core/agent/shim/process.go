@@ -7,8 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// killPatience is how long killed processes may take to leave before they are given up
-// as stuck in the kernel.
+// defaultUnkillableTimeout is how long a job's processes may survive SIGKILL before the node is drained.
+const defaultUnkillableTimeout = time.Minute
+
+// killPatience is how long a cleanup waits for killed processes where that drains no node.
 const killPatience = 2 * time.Second
 
 // process is the first process of a job with all that descends from it.
@@ -50,7 +52,7 @@ func (p *process) terminate(grace time.Duration) {
 // its own, what it left behind is killed. After terminate, the others keep what is left
 // of their grace: a shell dies of SIGTERM at once, while the program it ran may be
 // writing its checkpoint. stuck counts processes that survived SIGKILL.
-func (p *process) await() (status unix.WaitStatus, stuck int) {
+func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, stuck int) {
 	select {
 	case status = <-p.ended:
 		if closed(p.told) {
@@ -59,9 +61,11 @@ func (p *process) await() (status unix.WaitStatus, stuck int) {
 			case <-p.graceOver:
 			}
 		}
-		return status, p.family.kill(killPatience)
+		return status, p.family.kill(unkillable)
 	case <-p.graceOver:
-		stuck = p.family.kill(killPatience)
+		if stuck = p.family.kill(unkillable); stuck > 0 && len(p.ended) == 0 {
+			return unix.WaitStatus(unix.SIGKILL), stuck // the first process is among them
+		}
 		return <-p.ended, stuck
 	}
 }

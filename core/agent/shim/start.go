@@ -29,7 +29,7 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	}
 	err = acc.do(func() error {
 		if err := checkWay(j.spool.Dir(), filepath.Dir(tmp)); err != nil {
-			return &closedNode{fmt.Errorf("users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
+			return nodeError{fmt.Errorf("users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
 		}
 		return checkDirectory(c.directory)
 	})
@@ -101,7 +101,7 @@ func (j *job) setProgram(c *command, acc account) (err error) {
 	}
 	if len(j.payload.Script) > 0 {
 		if c.path, err = j.spool.WriteScript(j.attempt, j.payload.Script, acc.credential); err != nil {
-			return err
+			return nodeError{err}
 		}
 		c.argv = append([]string{c.path}, j.payload.Argv...)
 		if contained {
@@ -149,12 +149,12 @@ func (j *job) openFiles(c *command, acc account) (err error) {
 	}
 	stdout, stderr := outputFiles(j.spool, j.info, j.node)
 	keep := j.info.Spec.On().Append
-	if c.stdout, err = stdout.create(acc, keep); err != nil {
+	if c.stdout, err = stdout.create(acc, keep, j.payload.Environment); err != nil {
 		return errors.Join(fmt.Errorf("output file: %w", err), c.stdin.Close())
 	}
 	c.stderr = c.stdout
 	if stderr.path != stdout.path {
-		if c.stderr, err = stderr.create(acc, keep); err != nil {
+		if c.stderr, err = stderr.create(acc, keep, j.payload.Environment); err != nil {
 			return errors.Join(fmt.Errorf("error file: %w", err), c.stdin.Close(), c.stdout.Close())
 		}
 	}

@@ -12,9 +12,6 @@ import (
 // nobody is a user that every Unix has and that owns nothing.
 const nobody = 65534
 
-// closedNode is an error that is not the job's: others of its user would fail as well.
-type closedNode struct{ error }
-
 // TryWay tells what keeps the users of this machine from the directories that their jobs need.
 func TryWay(spoolDir, tmpDir string) error {
 	if os.Geteuid() != 0 {

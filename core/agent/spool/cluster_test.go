@@ -12,18 +12,18 @@ import (
 
 func TestClusterOfStoredSpools(t *testing.T) {
 	for name, test := range map[string]struct {
-		files map[string]string
-		want *wire.ClusterBinding
+		files   map[string]string
+		want    *wire.ClusterBinding
 		corrupt bool
 	}{
-		"new": {},
+		"new":              {},
 		"never registered": {files: map[string]string{"id": "A", "cluster": ""}},
-		"older agent": {files: map[string]string{"id": "A"}, want: &wire.ClusterBinding{}},
-		"binding lost": {files: map[string]string{"cluster": "", "output/1.1.out": ""}, want: &wire.ClusterBinding{}},
-		"corrupt": {files: map[string]string{"cluster": "{"}, corrupt: true},
+		"older agent":      {files: map[string]string{"id": "A"}, want: &wire.ClusterBinding{}},
+		"binding lost":     {files: map[string]string{"cluster": "", "output/1.1.out": ""}, want: &wire.ClusterBinding{}},
+		"corrupt":          {files: map[string]string{"cluster": "{"}, corrupt: true},
 		"registered": {
 			files: map[string]string{"cluster": `{"cluster_id":"ab","restores":2,"feature_level":4}`},
-			want: &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 4},
+			want:  &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 4},
 		},
 	} {
 		s, err := Open(t.TempDir())

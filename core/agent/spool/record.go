@@ -49,6 +49,11 @@ type recordEnd struct {
 
 	Unstarted bool   `json:"unstarted,omitempty"`
 	Drain     string `json:"drain,omitempty"`
+
+	FaultyNode  string        `json:"faulty_node,omitempty"`
+	UnknownUser bool          `json:"unknown_user,omitempty"`
+	EndedAt     time.Time     `json:"ended_at,omitzero"`
+	Ran         time.Duration `json:"ran_ns,omitempty"`
 }
 
 func (l recordLine) encode() ([]byte, error) {
@@ -97,6 +102,7 @@ func endLine(r core.JobReport) recordLine {
 	return recordLine{End: &recordEnd{
 		State: r.State, Reason: r.Reason, Message: r.Message, ExitCode: r.ExitCode, Signal: r.Signal,
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
+		FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
 	}}
 }
 
@@ -106,5 +112,6 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 		State: e.State, Reason: e.Reason, Message: e.Message, ExitCode: e.ExitCode, Signal: e.Signal,
 		Usage:     core.Usage{CPUTime: time.Duration(e.CPUTime) * time.Millisecond, MaxRSS: e.MaxRSS},
 		Unstarted: e.Unstarted, Drain: e.Drain,
+		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
 	}
 }

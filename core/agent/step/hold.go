@@ -10,13 +10,41 @@ import (
 
 // Hold is the grip of a caller on a job that runs nothing by itself. The job ends when it is
 // let go, or some time after its caller is gone.
-type Hold struct{ link *link }
+type Hold struct {
+	link    *link            // to the first node
+	links   map[string]*link // to every node, by name
+	refused chan string      // the first reason why a node has no host
+}
 
-// NewHold takes hold of a job by the host on its first node.
+// NewHold takes hold of a job by the hosts on its nodes, which that starts.
 func NewHold(way Way, job *core.Job, name string) *Hold {
-	h := &Hold{newLink(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: job.Placements[0].Node, Caller: name})}
-	h.link.say(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
+	h := &Hold{links: map[string]*link{}, refused: make(chan string, 1)}
+	for _, on := range job.Placements {
+		l := newLink(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
+		l.say(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
+		h.links[on.Node] = l
+	}
+	h.link = h.links[job.Placements[0].Node]
 	return h
+}
+
+// Ready waits until every node can run tasks, and returns an error if one cannot. Keep must be running.
+func (h *Hold) Ready(ctx context.Context) error {
+	for _, l := range h.links {
+		for !l.flushed() && len(h.refused) == 0 {
+			select {
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			case <-time.After(beat / 20):
+			}
+		}
+	}
+	select {
+	case why := <-h.refused:
+		return core.Errorf(core.Unavailable, "%s", why)
+	default:
+		return nil
+	}
 }
 
 // Keep tells the host that the caller lives, until ctx is done.
@@ -28,18 +56,27 @@ func (h *Hold) Keep(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
-			h.link.tend(now)
+			for _, l := range h.links {
+				l.tend(now)
+			}
 		}
 	}
 }
 
 // Take handles a message that came over the way.
 func (h *Hold) Take(m *wire.StepMessage) {
-	if m.GetUndelivered() != "" {
-		h.link.close() // the job is over
-		return
+	l := h.links[m.GetNode()]
+	switch {
+	case l == nil:
+	case m.GetUndelivered() != "":
+		select {
+		case h.refused <- m.GetUndelivered():
+		default:
+		}
+		l.close()
+	default:
+		l.take(m)
 	}
-	h.link.take(m)
 }
 
 // End ends the job with an exit code. It reports whether the host has heard of it within the

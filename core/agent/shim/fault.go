@@ -1,0 +1,53 @@
+package shim
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// nodeError marks a launch error that no request can cause and that other jobs would meet too.
+type nodeError struct{ error }
+
+func (e nodeError) Unwrap() error { return e.error }
+
+// NodeFault returns the report of an attempt that a node could not launch. The node is drained and
+// the job requeued.
+func NodeFault(node string, err error) core.JobReport {
+	report := unfitNode(err)
+	report.FaultyNode = node
+	return report
+}
+
+// launchFailure returns the report of an attempt that did not start. An error that is not marked as the
+// node's is the job's, so that a user's mistake cannot drain nodes.
+func (j *job) launchFailure(err error) core.JobReport {
+	if errors.As(err, new(nodeError)) {
+		return NodeFault(j.node, err)
+	}
+	return core.JobReport{
+		State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: err.Error(),
+		UnknownUser: errors.As(err, new(user.UnknownUserIdError)),
+	}
+}
+
+// blameStart finds out whether the node is why a command did not start. The error alone does not tell:
+// the job's own limits or interpreter cause the same ones. The job's limits must be undone by now.
+func (j *job) blameStart(c command, err error) error {
+	var mount unix.Statfs_t
+	if len(j.payload.Script) > 0 && unix.Statfs(filepath.Dir(c.path), &mount) == nil && mount.Flags&unix.ST_NOEXEC != 0 {
+		return nodeError{fmt.Errorf("%w: the spool is mounted noexec", err)}
+	}
+	// This start gets as far as exec, and fails there, if the node can fork into the cgroup.
+	c.path, c.argv, c.environment, c.directory, c.credential = os.DevNull+"/probe", []string{"probe"}, nil, "/", nil
+	if _, _, probed := j.family.start(c); probed != nil && !errors.Is(probed, unix.ENOTDIR) {
+		return nodeError{fmt.Errorf("cannot start processes: %w", bareError(probed))}
+	}
+	return err
+}

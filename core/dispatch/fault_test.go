@@ -1,0 +1,92 @@
+package dispatch_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// reportAt sends a report at a time of the node's clock, and waits until it has had its effect.
+func (a *agent) reportAt(sent time.Time, report core.JobReport) {
+	report.Attempt = 1
+	a.say(&wire.AgentMessage{SentAt: wire.FromTime(sent), Kind: &wire.AgentMessage_Reports{
+		Reports: &wire.JobReports{Reports: []*wire.JobReport{wire.FromReport(report)}},
+	}})
+	time.Sleep(100 * time.Millisecond)
+	synctest.Wait()
+}
+
+func TestEndTimeIsCorrectedForSkewAndDelay(t *testing.T) {
+	for _, skew := range []time.Duration{-time.Hour, time.Hour} {
+		inRoom(t, func(t *testing.T, r *room) {
+			a := r.connect("n1", "a")
+			id, end := r.start("n1"), time.Now()
+			a.say(&wire.AgentMessage{SentAt: wire.FromTime(end.Add(skew)), Kind: &wire.AgentMessage_Heartbeat{}})
+			time.Sleep(10 * time.Second) // the report waits in the socket of a paused leader
+			a.reportAt(end.Add(skew), core.JobReport{Job: id, State: core.JobCompleted, EndedAt: end.Add(skew)})
+			if off := r.batches[0].Reports[0].EndedAt.Sub(end); off.Abs() > 20*time.Millisecond {
+				t.Errorf("skew %v: the end is off by %v", skew, off)
+			}
+		})
+	}
+}
+
+func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
+	const missing = 3_999_999_123
+	for name, test := range map[string]struct {
+		uid     uint32
+		ran     bool
+		state   core.JobState
+		drained int
+	}{
+		"no such user":           {missing, false, core.JobFailed, 0},
+		"deleted user":           {missing, true, core.JobPending, 1},
+		"only on the controller": {0, false, core.JobPending, 1},
+		"outage on two nodes":    {0, true, core.JobPending, 2},
+	} {
+		inRoom(t, func(t *testing.T, r *room) {
+			run := func(node string, report core.JobReport) core.JobState {
+				a := r.connect(node, "a")
+				spec := *r.job(r.submit(1)).Spec
+				spec.UID = test.uid
+				jobs := []core.Submission{{Spec: spec, Payload: core.Payload{Argv: []string{"true"}}}}
+				report.Job = r.apply(core.SubmitJobs{RequestKey: node, Jobs: jobs}).(core.Submitted).Jobs[0]
+				r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: report.Job, Nodes: []string{node}}}}})
+				a.reportAt(time.Now(), report)
+				return r.job(report.Job).State
+			}
+			if test.ran {
+				run("n0", core.JobReport{State: core.JobCompleted, Usage: core.Usage{MaxRSS: 1}})
+			}
+			drained := 0
+			for _, node := range []string{"n1", "n2"} {
+				if got := run(node, core.JobReport{State: core.JobFailed, Message: "unknown user", UnknownUser: true}); got != test.state {
+					t.Errorf("%s: the job on %s is %s, want %s", name, node, got, test.state)
+				}
+				if r.View().Node(node).Drain {
+					drained++
+				}
+			}
+			if drained != test.drained {
+				t.Errorf("%s: %d nodes are drained, want %d", name, drained, test.drained)
+			}
+		})
+	}
+}
+
+func TestLostTasksEndAJobOnlyFromItsOwnNodes(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.node("n1")
+		second, other := r.connect("n2", "a"), r.connect("n3", "a")
+		id := r.start("n1", "n2")
+		other.reportAt(time.Now(), core.JobReport{Job: id, State: core.JobNodeFail, FaultyNode: "n2"})
+		before := r.job(id).State
+		second.reportAt(time.Now(), core.JobReport{Job: id, State: core.JobNodeFail})
+		if after := r.job(id).State; before != core.JobRunning || after != core.JobNodeFail {
+			t.Errorf("the job was %s, then %s; want RUNNING, then NODE_FAIL", before, after)
+		}
+	})
+}

@@ -1,0 +1,104 @@
+package dispatch
+
+import (
+	"errors"
+	"os/user"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+const (
+	lookupTimeout = time.Second      // for the leader's own NSS
+	lookupLife    = 10 * time.Second // for which its answer is reused
+	maxUsers      = 1 << 16
+)
+
+// users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
+// answers "no such user" during most outages too.
+type users struct {
+	mu    sync.Mutex
+	byUID map[uint32]*userFacts // guarded by mu, the values too
+}
+
+type userFacts struct {
+	ran bool // a job of the user's has run during this leadership
+
+	exists  func() bool // on the leader's machine, as of askedAt
+	askedAt time.Time
+
+	drained   string // the one node that was drained on weak evidence
+	drainedAt time.Time
+}
+
+// facts returns the entry of a user; the caller holds mu.
+func (u *users) facts(uid uint32) *userFacts {
+	if u.byUID == nil || len(u.byUID) > maxUsers {
+		u.byUID = map[uint32]*userFacts{}
+	}
+	if u.byUID[uid] == nil {
+		u.byUID[uid] = &userFacts{}
+	}
+	return u.byUID[uid]
+}
+
+// classify learns from a node's report on a job, and turns an unknown user into a node fault where
+// the user evidently exists. It blocks for at most lookupTimeout.
+func (u *users) classify(view *state.View, node string, job *core.Job, report core.JobReport) core.JobReport {
+	exists := report.UnknownUser && u.lookup(job.Spec.UID)()
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	facts := u.facts(job.Spec.UID)
+	if !report.UnknownUser {
+		facts.ran = facts.ran || report.Usage != core.Usage{}
+		return report
+	}
+	report.UnknownUser = false
+	if exists || facts.ran || job.Spec.Requeue {
+		report.State, report.Unstarted = core.JobBootFail, true
+	}
+	if exists && facts.ran || (exists || facts.ran) && facts.claimDrain(view, node) {
+		report.FaultyNode, report.Drain = node, report.Message
+	}
+	return report
+}
+
+// claimDrain allows one drained node at a time, so that the queue of a deleted user, or of one who
+// exists only on the controller, cannot drain the cluster.
+func (f *userFacts) claimDrain(view *state.View, node string) bool {
+	other := view.Node(f.drained)
+	if other != nil && other.Name != node && (other.Drain || time.Since(f.drainedAt) < proposeTimeout) {
+		return false
+	}
+	f.drained, f.drainedAt = node, time.Now()
+	return true
+}
+
+// lookup returns a function that reports whether this machine knows a user. Callers share its answer.
+func (u *users) lookup(uid uint32) func() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	facts := u.facts(uid)
+	if time.Since(facts.askedAt) > lookupLife {
+		facts.askedAt, facts.exists = time.Now(), sync.OnceValue(func() bool { return mayExist(uid) })
+	}
+	return facts.exists
+}
+
+// mayExist is false only if NSS answers that there is no such user.
+func mayExist(uid uint32) bool {
+	answer := make(chan error, 1)
+	go func() {
+		_, err := user.LookupId(strconv.FormatUint(uint64(uid), 10))
+		answer <- err
+	}()
+	select {
+	case err := <-answer:
+		return !errors.As(err, new(user.UnknownUserIdError))
+	case <-time.After(lookupTimeout):
+		return true
+	}
+}
