@@ -18,13 +18,13 @@ import (
 )
 
 // ParseSpec decodes and checks the text of a file with a cluster's specification: JSON if
-// the name says so, else HCL. The result is normalized. The error is Problems.
+// the name or a leading brace says so, else HCL. The result is normalized. The error is Problems.
 func ParseSpec(filename string, src []byte) (*core.ClusterSpec, error) {
 	spec := &core.ClusterSpec{}
 	var problems Problems
 	at := source{file: filename, keys: map[string]hcl.Range{}}
-	if filepath.Ext(filename) == ".json" {
-		src = inputfile.TrimBOM(src)
+	src = inputfile.TrimBOM(src)
+	if strings.EqualFold(filepath.Ext(filename), ".json") || bytes.HasPrefix(bytes.TrimSpace(src), []byte("{")) {
 		if problem := inputfile.CheckJSON(src); problem != nil {
 			return nil, textProblem(filename, problem)
 		}
@@ -57,7 +57,10 @@ func ParseSpec(filename string, src []byte) (*core.ClusterSpec, error) {
 func decodeJSON(src []byte, spec *core.ClusterSpec) error {
 	decoder := json.NewDecoder(bytes.NewReader(src))
 	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(spec); err != nil {
+	switch err := decoder.Decode(spec); {
+	case errors.Is(err, io.EOF):
+		return errors.New("the file is empty")
+	case err != nil:
 		return err
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {

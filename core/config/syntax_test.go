@@ -40,7 +40,7 @@ func TestUnreadableTextIsRefusedWithItsCause(t *testing.T) {
 			}
 		}
 	}
-	for text, cause := range map[string]string{many("["): deep, "{\u00a0}": "1:2: no-break space"} {
+	for text, cause := range map[string]string{"": "is empty", many("["): deep, "{\u00a0}": "1:2: no-break space"} {
 		if _, err := config.ParseSpec("f.json", []byte(text)); err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%.40q: got %v, want %q", text, err, cause)
 		}
@@ -55,8 +55,10 @@ func TestLimitsAcceptOrdinaryFiles(t *testing.T) {
 	if _, err := config.ParseSpec("f.hcl", []byte(text)); err != nil {
 		t.Error(err)
 	}
-	if _, err := config.ParseSpec("f.json", []byte("\ufeff{}\r\n")); err != nil {
-		t.Error(err)
+	for _, name := range []string{"f.json", "F.JSON", "standard input"} {
+		if _, err := config.ParseSpec(name, []byte("\ufeff{}\r\n")); err != nil {
+			t.Error(err)
+		}
 	}
 	if _, err := config.Parse("f.hcl", []byte(`raft { peers = [for i in [1, 2, 3] : "127.0.0.${i}:6821"] }`)); err != nil {
 		t.Error(err)
