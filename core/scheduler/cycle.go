@@ -31,8 +31,8 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 		s.picture = &picture{}
 		s.pictures[policy] = s.picture
 	}
-	if force {
-		s.picture.window.turn++
+	if w := &s.picture.window; force || now.Sub(w.turned).Abs() >= s.config.SafetyInterval {
+		w.turn, w.turned = w.turn+1, now
 	}
 	s.picture.recall(s.promisedBy(policy))
 	s.picture.draw(of, s.number, at, s.config.MaxJobs)

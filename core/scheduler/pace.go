@@ -14,6 +14,10 @@ const (
 
 	// longestRest bounds the rest, unless the cycle itself took longer.
 	longestRest = 50 * time.Millisecond
+
+	// longestCycle bounds the time that a cycle counts for. A longer one has rebuilt its caches,
+	// and jobs should not wait as long again.
+	longestCycle = time.Second
 )
 
 // pace spaces cycles so that looking for what could start leaves the processor to what
@@ -27,7 +31,7 @@ type pace struct {
 // for what they leave behind is not to lie idle.
 func (p *pace) rest(now time.Time, took time.Duration, started int) (least, most time.Duration) {
 	p.credit = min(p.credit+now.Sub(p.at)/idleShare, idleBurst)
-	p.at = now
+	p.at, took = now, min(took, longestCycle)
 	if started > 0 {
 		if took > shortCycle {
 			return took, took

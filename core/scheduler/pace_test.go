@@ -58,3 +58,10 @@ func TestPaceKeepsAnIdleClusterPrompt(t *testing.T) {
 		}
 	}
 }
+
+func TestPaceRestsAtMostASecond(t *testing.T) {
+	var p pace
+	if _, most := p.rest(time.Unix(0, 0), time.Minute, 1); most > time.Second {
+		t.Errorf("rests for %v", most)
+	}
+}

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -14,6 +15,7 @@ type window struct {
 	size    int
 	partial bool // some eligible jobs are outside
 	turn    int  // position of the rotating share
+	turned  time.Time
 
 	fitting []entry // the jobs that fit now, by priority
 	counts  []uint32
