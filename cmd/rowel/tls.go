@@ -102,8 +102,8 @@ func tlsIssueCommand(now clock) *cli.Command {
 		ArgsUsage: "controller|agent|user NAMES",
 		Description: manual(`Writes NAME.pem and NAME.key beside the authority's. NAMES are those in the configuration of the controllers or agents,
 as a host list, or a user's name. Certificates hold for this role and name alone; host names do not matter to Rowel.`,
-			`rowel tls issue controller ctl-[1-3]
-			rowel tls issue agent n[001-128]
+			`rowel tls issue controller 'ctl-[1-3]'
+			rowel tls issue agent 'n[001-128]'
 			rowel tls issue user ann --days 30`,
 			exitDone, exitUsage, "65 there is no such authority, or it has expired", "73 a file is there already, or cannot be written"),
 		Flags: []cli.Flag{

@@ -1,0 +1,152 @@
+package test
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// exampleStep says how to run the help examples of one command. Its scripts are shell lines.
+type exampleStep struct {
+	command string
+	job     string   // brings the held job $job, which stands for job 7, into the state that the examples need
+	before  string   // runs before each example
+	after   string   // runs after the last one
+	replace []string // pairs of text in an example and its replacement
+	serves  string   // the first example runs until it is stopped, and is up once this succeeds
+}
+
+const (
+	runningJob   = `rowel release $job; until test -e began.$job; do sleep 0.02; done`
+	suspendedJob = runningJob + `; rowel suspend $job`
+	finishedJob  = `touch end.$job; rowel release $job; rowel wait $job`
+)
+
+// exampleSteps lists the commands whose examples need preparation or an order. All others run first, as they are.
+var exampleSteps = []exampleStep{
+	{command: "run", before: `exec <<< exit`},
+	{command: "attach", job: finishedJob},
+	{command: "logs", job: finishedJob},
+	{command: "wait", job: finishedJob},
+	{command: "cancel", job: runningJob},
+	{command: "requeue", job: runningJob},
+	{command: "suspend", job: runningJob},
+	{command: "resume", job: suspendedJob},
+	{command: "events", replace: []string{"rowel events -f", "for_a_moment rowel events -f"}},
+	{command: "top", replace: []string{"10s", "100ms"}},
+	{command: "scontrol", before: `export SLURM_JOB_NODELIST='n[1-2]'`},
+	{command: "node drain"},
+	{command: "node resume"},
+
+	{command: "simulate"},
+	{command: "plugin install", after: `rowel plugin install disk.wasm`},
+	{command: "plugin shadow"},
+	{command: "plugin activate", after: `rowel plugin deactivate disk`},
+	{command: "plugin show"},
+	{command: "plugin history"},
+	{command: "plugin reset"},
+	{command: "plugin deactivate", before: `rowel plugin activate $policy; rowel plugin activate $policy --partition default`},
+	{command: "plugin rollback"},
+	{command: "plugin remove", before: `rowel plugin deactivate ${policy%@*}`},
+
+	{command: "token revoke", replace: []string{"k3v9qz7a2m", `"$(rowel token create --json | grep -m1 '"id"' | cut -d'"' -f4)"`}},
+	{command: "login", before: `rowel token create > token; exec < token; export ROWEL_LOGIN=$PWD/other-login.json`},
+	{command: "logout", before: `export ROWEL_LOGIN=$PWD/other-login.json`},
+	{command: "join", before: `rowel join-token agent n128 > token; exec < token`, replace: []string{
+		"ssh ctl-1 ", "", "| rowel join ", "| rowel join --dir joined ",
+	}},
+	{command: "tls init"},
+	{command: "tls issue"},
+	{command: "tls renew"},
+	{command: "tls inspect"},
+
+	{command: "snapshot save", after: `rowel snapshot save saved; mv saved backup/rowel-2026-12-01.snap`},
+	{command: "snapshot inspect"},
+	{command: "snapshot restore"},
+	{command: "dev", serves: `grep -q 'is up' daemon.log`, replace: []string{"dev --port 0", "dev --data dev --port 0", "rowel dev\n", "rowel dev --data dev --port 0\n"}},
+	{command: "agent", serves: `rowel node show n5`, replace: []string{"config.hcl", "agent.hcl"}},
+	{command: "controller", serves: `test -S var/lib/rowel/rowel.sock`},
+}
+
+// recordStep makes the recording that authorSteps replay.
+var recordStep = exampleStep{
+	command: "plugin record", replace: []string{"10m", "2s; touch recorded"},
+	before: `(until test -e recorded; do rowel submit --wrap true; sleep 0.1; done) &`,
+}
+
+// authorSteps need no cluster and mostly compile, so they run beside the others.
+var authorSteps = []exampleStep{
+	{command: "plugin new"},
+	{command: "plugin build", before: `cd patience; ln -sfn . patience`, after: `cp tmp/patience.wasm .`},
+	{command: "plugin test", before: `cd patience`},
+	{command: "plugin check"},
+	{command: "plugin bench"},
+	{command: "plugin replay"},
+}
+
+// memberSteps run once the cluster has three controllers, while ctl-4 waits to be added.
+var memberSteps = []exampleStep{
+	{command: "status"},
+	{command: "member list"},
+	{command: "member transfer", before: `rowel member transfer ctl-1 || true`},
+	{command: "member demote"},
+	{command: "member promote"},
+	{command: "member add"},
+	{command: "member remove"},
+}
+
+// offlineSteps run on the data directory of ctl-4, after all controllers have stopped.
+var offlineSteps = []exampleStep{
+	{command: "raft inspect"},
+	{command: "raft verify", before: `cp -r var/lib/rowel mnt/backup/`},
+	{command: "raft recover"},
+}
+
+// TestHelpExamples runs every example in --help through a shell, against a real cluster, and expects success.
+func TestHelpExamples(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("the client certificate is root's, and so are the jobs")
+	}
+	examples := helpExamples(t)
+	delete(examples, "operator") // only executes rowel-operator, which needs a Kubernetes API server
+	site := newExampleSite(t)
+	listed := slices.Concat([]exampleStep{recordStep}, authorSteps, exampleSteps, memberSteps, offlineSteps)
+	run := func(steps ...exampleStep) {
+		for _, step := range steps {
+			t.Run(step.command, func(t *testing.T) { site.runStep(t, step, examples[step.command]) })
+		}
+	}
+	run(recordStep)
+	var author sync.WaitGroup
+	defer author.Wait()
+	author.Go(func() { run(authorSteps...) })
+	for _, command := range slices.Sorted(maps.Keys(examples)) {
+		if !slices.ContainsFunc(listed, func(s exampleStep) bool { return s.command == command }) {
+			run(exampleStep{command: command})
+		}
+	}
+	run(exampleSteps...)
+	site.addControllers(t)
+	run(memberSteps...)
+	site.stopControllers()
+	run(offlineSteps...)
+}
+
+// helpExamples returns the examples by command. A test of cmd/rowel keeps docs/commands.md equal to the help.
+func helpExamples(t *testing.T) map[string][]string {
+	page, err := os.ReadFile("../docs/commands.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	examples := map[string][]string{}
+	for _, section := range strings.Split(string(page), "\n## rowel ")[1:] {
+		command, _, _ := strings.Cut(section, "\n")
+		_, block, _ := strings.Cut(section, "\nEXAMPLE\n")
+		block, _, _ = strings.Cut(block, "\n\n")
+		examples[command] = slices.Collect(strings.Lines(block + "\n"))
+	}
+	return examples
+}
