@@ -180,7 +180,7 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 
 // lostItsNode reports whether the job was placed on a node before its agent was back from an outage.
 func (l *chaosLoad) lostItsNode(job *core.Job) bool {
-	const reconnect = 10 * time.Second
+	const reconnect = 5 * time.Second // a partition can hide the end of the old connection from the leader
 	return slices.ContainsFunc(l.machines, func(m *chaosMachine) bool {
 		return slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name }) &&
 			slices.ContainsFunc(m.outages, func(end time.Time) bool { return job.StartedAt.Before(end.Add(reconnect)) })

@@ -204,7 +204,7 @@ func (c *Controller) openRooms(context.Context) error {
 		view, c.door(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member},
 		view, c.door(), c.health, c.log.Named("dispatch"))
-	c.scheduler = scheduler.New(scheduler.Config{MaxJobs: c.config.Scheduler.MaxJobsPerCycle},
+	c.scheduler = scheduler.New(scheduler.Config{MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch},
 		view, c.door(), policies{c.room, &c.audience}, followed{c.fallback, &c.audience}, time.Now, c.log.Named("scheduler"))
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,

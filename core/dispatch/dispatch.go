@@ -128,6 +128,16 @@ func (d *Dispatch) Sessions() int {
 	return t.count()
 }
 
+// Connected reports whether the agent that registered the node has a session. It does not block.
+func (d *Dispatch) Connected(node *core.Node) bool {
+	t := d.current()
+	if t == nil {
+		return false
+	}
+	s := t.session(node.Name)
+	return s != nil && s.agent == node.Agent && !s.over()
+}
+
 func (d *Dispatch) current() *tenure {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -34,6 +34,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 	if w := &s.picture.window; force || now.Sub(w.turned).Abs() >= s.config.SafetyInterval {
 		w.turn, w.turned = w.turn+1, now
 	}
+	s.picture.hidden = s.absent.hiddenNodes()
 	s.picture.recall(s.promisedBy(policy))
 	s.picture.draw(of, s.number, at, s.config.MaxJobs)
 	out := Outcome{
@@ -66,6 +67,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 	if s.picture.backlogWaits(used) {
 		s.picture.wake(now.Add(backlogInterval))
 	}
+	decided.starts = s.absent.deferStarts(s.picture, decided.starts, now)
 	if ctx.Err() == nil {
 		failed = errors.Join(failed, s.apply(ctx, decided, s.reasonsDue(force), &out))
 	}

@@ -52,6 +52,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (Ou
 	if !s.resumed {
 		s.resume(view)
 	}
+	force = s.absent.refresh(view, s.clock()) || force
 	due := s.due(force)
 	var all Outcome
 	timed, next := false, time.Time{}

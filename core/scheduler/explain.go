@@ -45,6 +45,7 @@ func (s *Scheduler) Foresee(job *core.Job) core.Explanation {
 
 func (s *Scheduler) explain(p *picture, job *core.Job) (core.Explanation, candidate) {
 	view, now := s.view(), s.clock()
+	p.hidden = s.absent.hiddenNodes()
 	p.prepare(view, now)
 	e := core.Explanation{Job: job, Total: uint32(len(p.nodes)), Reason: job.Reason, Message: job.Message}
 	again := requeuedElements{of: view}

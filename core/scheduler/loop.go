@@ -18,10 +18,12 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	s.resumed = false
 	defer func() { // who does not lead any more keeps no old records
 		clear(s.pictures)
+		clear(s.absent.since)
 		s.picture, s.ledger = nil, ledger{}
 	}()
 	failures := retries{first: s.config.RetryInterval, most: s.config.RetryMost}
 	var pace pace
+	var decided time.Time // end of the last cycle that was not skipped as unchanged
 	for {
 		view, replaced := s.view(), s.policies.Changed()
 		out, err := s.cycle(ctx, view, force || s.reasonsIn() <= 0)
@@ -37,11 +39,14 @@ func (s *Scheduler) Run(ctx context.Context) error {
 			continue
 		}
 		failures.reset()
+		if !out.Unchanged {
+			decided = time.Now()
+		}
 		took := out.Durations.Picture + out.Durations.Policy
 		if least, most := pace.rest(s.clock(), took, out.Started); most > 0 && !s.rest(ctx, view, least, most) {
 			return nil
 		}
-		if force, err = s.idle(ctx, view.Changed(), replaced, s.patience(out.Jobs > 0 || s.timed)); err != nil {
+		if force, err = s.idle(ctx, view.Changed(), replaced, s.patience(out.Jobs > 0 || s.timed, decided)); err != nil {
 			return nil
 		}
 	}
@@ -80,11 +85,11 @@ func allocated(view *state.View) (n uint64) {
 
 // patience returns how long to wait for news before a cycle is forced: because time alone
 // may have made room for one of the jobs that wait, or because reasons that were held back,
-// or a job's time, are due.
-func (s *Scheduler) patience(waiting bool) time.Duration {
+// or a job's time, are due. Entries that change nothing for a policy, such as commit probes, do not postpone it.
+func (s *Scheduler) patience(waiting bool, decided time.Time) time.Duration {
 	patience := s.reasonsIn()
 	if waiting || s.owed {
-		patience = min(patience, s.config.SafetyInterval)
+		patience = min(patience, s.config.SafetyInterval-time.Since(decided))
 	}
 	if !s.next.IsZero() {
 		patience = min(patience, max(s.next.Sub(s.clock()), time.Millisecond))

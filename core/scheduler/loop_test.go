@@ -98,6 +98,26 @@ func TestRunLooksAgainNowAndThenWhileJobsWait(t *testing.T) {
 	})
 }
 
+func TestIrrelevantEntriesDoNotPostponeTheSafetyCycle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, size(1, 0))
+		honest := newPolicy("honest@1.0.0", firstFit)
+		_, stop := run(t, c, scheduler.Config{}, honest, honest)
+		defer stop()
+		c.submit(1)
+		c.submit(1)
+		synctest.Wait()
+		before := honest.called()
+		for range 31 {
+			time.Sleep(2 * time.Second)
+			c.must(core.ReportJobs{})
+		}
+		if n := honest.called() - before; n != 12 {
+			t.Fatalf("the policy was called %d times in a minute, want 12", n)
+		}
+	})
+}
+
 func TestRunDoesNotAskAboutWhatOnlyRecordsDecisions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, size(1, 0))

@@ -14,6 +14,9 @@ func (p *picture) drawNodes(nodes iter.Seq[*core.Node], stands bool) bool {
 	p.changed = p.changed[:0]
 	row := 0
 	for node := range nodes {
+		if p.hidden[node.Name] {
+			node = asDown(*node)
+		}
 		if row == len(p.nodes) {
 			p.nodes, stands = append(p.nodes, nil), false
 		}

@@ -62,6 +62,7 @@ type picture struct {
 	draws          uint64      // counts pictures
 	generation     uint64      // counts calls of forget
 
+	hidden  map[string]bool              // see absentNodes
 	rows    map[string]uint32            // node name -> row
 	changed []int                        // rows of nodes whose records are others than in the last picture
 	users   map[string]uint32            // user -> string

@@ -46,6 +46,12 @@ type Policies interface {
 	Changed() <-chan struct{}
 }
 
+// Agents knows the leader's connections to agents.
+type Agents interface {
+	// Connected reports whether the agent that registered the node is connected. It must not block.
+	Connected(node *core.Node) bool
+}
+
 // Config bounds the scheduler. The zero value of a field stands for its default.
 type Config struct {
 	// MaxJobs is how many pending records a policy is shown. A longer queue shares
@@ -67,6 +73,9 @@ type Config struct {
 	// failure in a row up to RetryMost. Defaults 100 ms and 10 s.
 	RetryInterval time.Duration
 	RetryMost     time.Duration
+
+	// Agents tells which nodes can be sent a job now. Nil: every node that is not down.
+	Agents Agents
 }
 
 func (c Config) withDefaults() Config {
@@ -100,6 +109,7 @@ type Scheduler struct {
 	fallback Policy
 	clock    func() time.Time
 	log      hclog.Logger
+	absent   absentNodes
 
 	// Only the goroutine in Run or Cycle.
 	picture  *picture            // that was drawn last
@@ -137,6 +147,7 @@ func New(
 		fallback: fallback,
 		clock:    clock,
 		log:      log,
+		absent:   absentNodes{agents: config.Agents},
 		told:     map[Policy][]core.ExpectedStart{},
 		pictures: map[Policy]*picture{},
 	}

@@ -1,0 +1,86 @@
+package scheduler
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// reconnectGrace is how long a job waits for the agent of its chosen node before it is placed elsewhere. It covers
+// an agent's restart and a failover, which must cost no job its backfill reservation.
+const reconnectGrace = 5 * time.Second
+
+// absentNodes keeps jobs off nodes whose agent is disconnected but which are not down yet. A job started there
+// would end as NODE_FAIL without having run.
+type absentNodes struct {
+	agents Agents // may be nil
+
+	since  map[string]time.Time            // by node; only the goroutine in Run or Cycle
+	hidden atomic.Pointer[map[string]bool] // nodes past the grace, which policies see as down; replaced whole
+}
+
+// refresh forgets the nodes that are back or down, and hides those past the grace. It reports whether it forgot any.
+func (a *absentNodes) refresh(view *state.View, now time.Time) (changed bool) {
+	if len(a.since) == 0 {
+		a.hidden.Store(nil)
+		return false
+	}
+	hidden := make(map[string]bool)
+	for name, since := range a.since {
+		if node := view.Node(name); node == nil || node.Down || a.agents.Connected(node) {
+			delete(a.since, name)
+			changed = true
+		} else if now.Sub(since).Abs() >= reconnectGrace {
+			hidden[name] = true
+		}
+	}
+	a.hidden.Store(&hidden)
+	return changed
+}
+
+func (a *absentNodes) hiddenNodes() map[string]bool {
+	if hidden := a.hidden.Load(); hidden != nil {
+		return *hidden
+	}
+	return nil
+}
+
+// deferStarts returns the starts whose nodes are all connected, and asks for a cycle at the end of the grace.
+func (a *absentNodes) deferStarts(p *picture, starts []core.Start, now time.Time) []core.Start {
+	needsAbsent := func(start core.Start) bool {
+		return slices.ContainsFunc(start.Nodes, func(name string) bool { return !a.agents.Connected(p.nodes[p.rows[name]]) })
+	}
+	if a.agents != nil && slices.ContainsFunc(starts, needsAbsent) {
+		a.noteAll(p.nodes, now)
+		starts = slices.DeleteFunc(slices.Clone(starts), func(start core.Start) bool {
+			return slices.ContainsFunc(start.Nodes, func(name string) bool { return !a.since[name].IsZero() })
+		})
+	}
+	for _, since := range a.since {
+		if end := since.Add(reconnectGrace); end.After(now) {
+			p.wake(end)
+		}
+	}
+	return starts
+}
+
+// noteAll starts the grace of every disconnected node, so that a job does not wait for one after another.
+func (a *absentNodes) noteAll(nodes []*core.Node, now time.Time) {
+	if a.since == nil {
+		a.since = make(map[string]time.Time)
+	}
+	for _, node := range nodes {
+		if a.since[node.Name].IsZero() && !node.Down && !a.agents.Connected(node) {
+			a.since[node.Name] = now
+		}
+	}
+}
+
+// asDown returns a hidden node as policies and pending reasons see it.
+func asDown(node core.Node) *core.Node {
+	node.Down, node.DownReason = true, "its agent is not connected"
+	return &node
+}
