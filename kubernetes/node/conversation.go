@@ -50,13 +50,16 @@ func (n *node) converse(parent context.Context, address string) (welcomed bool, 
 	}
 	c := &conversation{node: n, stream: stream, capacity: capacity, chunks: make(chan *wire.OutputChunk), readers: map[uint64]context.CancelFunc{}}
 	// A refusal is what Receive says, whatever became of the hello.
-	_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
+	_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}, SentAt: timestamppb.Now()})
 	first, err := stream.Receive()
 	if err != nil {
 		return false, err
 	}
 	if first.GetWelcome() == nil || !late.Stop() {
 		return false, fmt.Errorf("controller %s did not begin with a welcome", address)
+	}
+	if err := n.bind(first.GetWelcome()); err != nil {
+		return false, err
 	}
 	n.logger.Info("node registered", "addr", address)
 	c.tasks.Go(func() { end(c.receive(ctx)) })
@@ -78,7 +81,7 @@ func (n *node) hello(ctx context.Context) (*wire.AgentHello, core.Resources, err
 	if err != nil {
 		return nil, core.Resources{}, err
 	}
-	hello := &wire.AgentHello{Node: wire.FromRegisterNode(registration)}
+	hello := &wire.AgentHello{Node: wire.FromRegisterNode(registration), Cluster: n.binding(attempts)}
 	for this := range attempts {
 		hello.Running = append(hello.Running, &wire.RunningJob{Job: uint64(this.job), Attempt: this.number})
 	}
@@ -134,7 +137,7 @@ func (c *conversation) report(ctx context.Context, told map[attempt]time.Time) e
 	if len(reports.Reports) == 0 {
 		return nil
 	}
-	return c.stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: reports}})
+	return c.stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: reports}, SentAt: timestamppb.Now()})
 }
 
 // receive has done what the leader says, and returns why it says no more. What takes long

@@ -26,6 +26,7 @@ const (
 	labelReported = "rowel.dev/reported" // true: the cluster has its end on disk
 
 	annotationNodes   = "rowel.dev/nodes"   // how many pods there are
+	annotationCluster = "rowel.dev/cluster" // the wire.ClusterBinding of the cluster that launched it
 	annotationVerdict = "rowel.dev/verdict" // how it ends, whatever its containers say
 )
 

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"google.golang.org/protobuf/encoding/protojson"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -40,6 +42,8 @@ type node struct {
 	*Fleet
 	name   string
 	logger hclog.Logger
+
+	cluster atomic.Pointer[wire.ClusterBinding] // see binding
 
 	mu        sync.Mutex                 // guards what follows
 	launching map[attempt]bool           // whose pods are being made: fewer than all is no news
@@ -94,6 +98,7 @@ func (n *node) ends(ctx context.Context, now time.Time) ([]core.JobReport, error
 		}
 		if n.allOver(this, pods) {
 			report.Job, report.Attempt = this.job, this.number
+			report.EndedAt = finishedAt(pods)
 			ends = append(ends, report)
 		}
 	}
@@ -223,7 +228,12 @@ func (n *node) start(ctx context.Context, job *core.Job) error {
 			return fmt.Errorf("make service %s: %w", this.service.Name, err)
 		}
 	}
+	cluster, err := protojson.Marshal(n.cluster.Load())
+	if err != nil {
+		return err
+	}
 	for _, pod := range this.pods {
+		pod.Annotations[annotationCluster] = string(cluster)
 		if err := n.Kubernetes.Create(ctx, pod); err != nil && !apierrors.IsAlreadyExists(err) {
 			return fmt.Errorf("make pod %s: %w", pod.Name, err)
 		}

@@ -101,3 +101,22 @@ func unscheduled(pod *corev1.Pod) string {
 func isOver(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
+
+// finishedAt returns when the last container of finished pods exited, or zero if a pod does not tell.
+func finishedAt(pods []*corev1.Pod) (last time.Time) {
+	for _, pod := range pods {
+		if len(pod.Status.ContainerStatuses) == 0 {
+			return time.Time{}
+		}
+		for _, container := range pod.Status.ContainerStatuses {
+			ended := container.State.Terminated
+			if ended == nil || ended.FinishedAt.IsZero() {
+				return time.Time{}
+			}
+			if ended.FinishedAt.After(last) {
+				last = ended.FinishedAt.Time
+			}
+		}
+	}
+	return last
+}
