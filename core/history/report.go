@@ -12,6 +12,8 @@ import (
 const (
 	reportSteps = 240 // of its curves
 	reportWaits = 10  // jobs that are named
+
+	longestSpan = 280 * 365 * 24 * time.Hour // a time.Duration overflows at 292 years
 )
 
 // Report sums up what jobs took in a span of time. Fill it with Add, then call Finish.
@@ -41,9 +43,12 @@ type Sum struct {
 	LongestWait float64
 }
 
-// NewReport returns an empty report of a span, which must not be empty. It begins no earlier than 1970.
+// NewReport returns an empty report of a span, which must not be empty. A span of centuries is cut to
+// the years 1970 to 2242.
 func NewReport(since, until time.Time) *Report {
-	since, until = clamp(since), clamp(until)
+	if until.Sub(since) > longestSpan {
+		since, until = clamp(since), clamp(until)
+	}
 	return &Report{
 		Since: since, Until: until, Step: until.Sub(since)/reportSteps + 1,
 		Busy: make([]float64, reportSteps), Waiting: make([]float64, reportSteps),
