@@ -20,7 +20,10 @@ func OpenOffline(dir string) (*consensus.Offline, error) {
 	offline, err := consensus.OpenOffline(dir, consensus.Meaning{
 		Level:   wire.FeatureLevel,
 		Machine: func() consensus.Machine { return machine{state.New()} },
-		Renew:   func(m consensus.Machine) { m.(machine).store.SkipJobs(lostJobs) },
+		Renew: func(m consensus.Machine) {
+			m.(machine).store.SkipJobs(lostJobs)
+			m.(machine).store.MarkRecovered()
+		},
 		Command: wire.CommandName,
 	})
 	switch {

@@ -194,9 +194,9 @@ func (r *router) giveUp(s *session, job *core.Job, report core.JobReport) {
 }
 
 // wasRestored reports whether a job that holds nodes was running when the state was saved
-// that was restored last: restoring changes every job, and running none.
+// that was restored or recovered last: any later start has a higher index.
 func wasRestored(view *state.View, job *core.Job) bool {
-	return view.Restored() > 0 && job.ModifyIndex == view.Restored()
+	return view.Restored() > 0 && job.ModifyIndex <= view.Restored()
 }
 
 // firstNode returns where the job's script runs, empty before it is placed.

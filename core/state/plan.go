@@ -158,7 +158,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	job.Awaits = nil
 	e.happened = append(e.happened, job.ID)
 	e.limitByDeadline(job)
-	job.Attempt = max(job.Attempt, e.restores*attemptsBetweenRestores) + 1
+	job.Attempt = max(job.Attempt, e.restores*core.AttemptsBetweenRestores) + 1
 	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle}
 	job.StartedAt = e.at
 	job.Placements = e.placements(job.Spec, start.Nodes)

@@ -10,11 +10,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// attemptsBetweenRestores keeps a job's attempts apart: one that was saved may have been
-// started since, and an agent takes no attempt on twice. It is far above the attempts
-// that a job can have.
-const attemptsBetweenRestores = 1000
-
 // beginSnapshot makes room for a state, in the place of one that came to nothing.
 func (e *entry) beginSnapshot(c core.BeginUpload) error {
 	if c.Packed == 0 || c.Packed > core.MaxSnapshotBytes {

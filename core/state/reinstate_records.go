@@ -26,7 +26,7 @@ func (e *entry) recordReplaced(now *entry, by string) (stopped uint64) {
 			ended := e.endedByRestore(*job, by)
 			if e.job(job.ID) != nil && restored == nil {
 				// Another cluster's job has this ID. The history tells them apart by an attempt that no job reaches.
-				ended.Attempt = e.restores*attemptsBetweenRestores - 1
+				ended.Attempt = e.restores*core.AttemptsBetweenRestores - 1
 			}
 			e.keepRecord(ended)
 			if job.State.Allocated() {

@@ -116,9 +116,9 @@ func TestRestoredJobIsStartedAsAnAttemptThatNeverWas(t *testing.T) {
 		wantState(r, id, core.JobPending)
 		want(t, "attempt of what waits", r.View().Job(id).Attempt, uint32(0))
 		r.mustStart(id, "n1")
-		want(t, "attempt", r.View().Job(id).Attempt, restores*attemptsBetweenRestores+1)
+		want(t, "attempt", r.View().Job(id).Attempt, restores*core.AttemptsBetweenRestores+1)
 		first := r.mustStart(list, "n1")
-		want(t, "attempt of an element", r.View().Job(first).Attempt, restores*attemptsBetweenRestores+1)
+		want(t, "attempt of an element", r.View().Job(first).Attempt, restores*core.AttemptsBetweenRestores+1)
 		r.report(id, core.JobCompleted)
 		wantState(r, id, core.JobCompleted)
 		id, list = r.submit(job())[0], r.submit(job(array(t, "0-1")))[0]
@@ -248,7 +248,7 @@ func TestRandomStatesAreRestoredSoundly(t *testing.T) {
 			t.Fatalf("the next job is %d, and was %d before", next, before)
 		}
 		for job := range r.View().Pending() {
-			if started := max(job.Attempt, r.View().restores*attemptsBetweenRestores) + 1; started <= attempts {
+			if started := max(job.Attempt, r.View().restores*core.AttemptsBetweenRestores) + 1; started <= attempts {
 				t.Fatalf("job %d would start as attempt %d, and %d were given out", job.ID, started, attempts)
 			}
 		}

@@ -70,7 +70,7 @@ func (e *entry) startsOf(job *core.Job) uint32 {
 	if e.level < levelOfStartCounts {
 		return job.Attempt
 	}
-	return job.Attempt % attemptsBetweenRestores
+	return job.Attempt % core.AttemptsBetweenRestores
 }
 
 // endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted

@@ -6,10 +6,20 @@ import "github.com/rowelhq/rowel/core"
 // IDs that those gave out must not be given to other jobs, which agents would take for the
 // ones they know. It is no command: replicas that run would differ.
 func (s *Store) SkipJobs(n uint64) {
+	s.editHead(func(h *head) { h.nextJob += core.JobID(n) })
+}
+
+// MarkRecovered treats a state whose newest entries are lost like a restored one: attempts that it holds as running
+// may have finished and are not launched again, and new attempts get unused numbers. It is no command either.
+func (s *Store) MarkRecovered() {
+	s.editHead(func(h *head) { h.restored, h.restores = h.index, h.restores+1 })
+}
+
+func (s *Store) editHead(edit func(*head)) {
 	s.writer.Lock()
 	defer s.writer.Unlock()
 	base := s.current.Load()
 	next := &View{db: base.db, tables: base.tables, head: base.head, changed: make(chan struct{})}
-	next.nextJob += core.JobID(n)
+	edit(&next.head)
 	s.publish(next)
 }

@@ -23,7 +23,7 @@ func describeShape(job *core.Job) [][2]string {
 		{"JOB_CPUS_PER_NODE", repeated(cpus)},
 		{"TASKS_PER_NODE", repeated(tasks)},
 		{"JOB_GID", number(uint64(spec.GID))},
-		{"RESTART_COUNT", number(uint64(max(job.Attempt, 1) - 1))},
+		{"RESTART_COUNT", number(uint64(core.RestartCount(job.Attempt)))},
 	}
 	for _, asked := range [][2]string{{"JOB_ACCOUNT", spec.Account}, {"JOB_QOS", spec.QOS}, {"JOB_RESERVATION", spec.On().Reservation}} {
 		if asked[1] != "" {
