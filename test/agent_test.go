@@ -48,6 +48,7 @@ func TestKilledAgentLosesNoJob(t *testing.T) {
 			t.Errorf("job %d left %q (%v), want that it ran once", id, text, err)
 		}
 	}
+	c.finish(c.submit(c.script("started", ""))[0], time.Minute) // an agent killed while it starts leaves its trial cgroup
 	agent.kill()
 	eventually(t, 20*time.Second, "nothing is left of the agent's jobs", func() bool {
 		return len(processesOf(t, filepath.Join(c.dir, "n1"))) == 0

@@ -200,9 +200,11 @@ func (c *Controller) openSocket(context.Context) (err error) {
 // openRooms makes the parts that work on the open state.
 func (c *Controller) openRooms(context.Context) error {
 	view := c.store.View
-	c.health = health.New(health.Config{DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine},
-		view, c.door(), time.Now, c.log.Named("health"))
-	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member},
+	c.health = health.New(health.Config{
+		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
+		PreviousTermEnd: c.member.PreviousTermEnd,
+	}, view, c.door(), time.Now, c.log.Named("health"))
+	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member},
 		view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch},
 		view, c.door(), policies{c.room, &c.audience}, followed{c.fallback, &c.audience}, time.Now, c.log.Named("scheduler"))

@@ -60,6 +60,13 @@ type Config struct {
 	Leader    string        // the name of this controller, told to agents
 	Heartbeat time.Duration // whole seconds; 0: DefaultHeartbeat
 	Cluster   Cluster       // nil: agents of any cluster are accepted
+	Terms     Terms         // nil: the jobs of a rebooted node end when it registers
+}
+
+// Terms knows the history of leadership.
+type Terms interface {
+	// PreviousTermEnd returns when the previous leader was last at work; zero if that is unknown.
+	PreviousTermEnd() time.Time
 }
 
 // Dispatch serves agents. Its methods may be called from any goroutine.

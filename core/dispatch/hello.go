@@ -42,6 +42,9 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	if err := s.tenure.checkCluster(hello); err != nil {
 		return err
 	}
+	if err := s.tenure.checkTakeover(hello.GetNode()); err != nil {
+		return err
+	}
 	if err := s.tenure.admit(s); err != nil {
 		return err
 	}
@@ -52,6 +55,9 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	}()
 	register, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
+	if err := s.tenure.endJobsLostInOutage(register, registration); err != nil {
+		return core.Errorf(core.KindOf(err), "end the lost jobs of node %s: %w", s.node, err)
+	}
 	// Its success proves that this controller leads and that the view has all that was
 	// committed before: a job whose end another leader acknowledged is over in it.
 	if _, err := s.tenure.proposer.Propose(register, registration); err != nil {

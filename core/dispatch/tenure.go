@@ -24,9 +24,12 @@ type tenure struct {
 	routed  *routed
 	steps   *steps
 	users   users
+	began   time.Time
+	outage  time.Time // when the previous leader was last at work; zero: unknown
 
-	mu       sync.Mutex
-	sessions map[string]*session // guarded by mu; by node
+	mu         sync.Mutex
+	sessions   map[string]*session // guarded by mu; by node
+	duplicates map[string]string   // guarded by mu; for each node admitted so far, the last agent refused as its duplicate
 
 	refused   map[string]bool // guarded by mu; nodes whose refusal was logged since refusedAt
 	refusedAt time.Time       // guarded by mu
@@ -47,12 +50,17 @@ type attempt struct {
 
 func newTenure(d *Dispatch, done <-chan struct{}) *tenure {
 	t := &tenure{
-		Dispatch: d,
-		done:     done,
-		joining:  make(chan joining),
-		reports:  newReports(d.proposer, func() int { return int(d.view().Counts().Of(core.JobRunning)) }, d.logger),
-		routed:   newRouted(),
-		sessions: make(map[string]*session),
+		Dispatch:   d,
+		done:       done,
+		joining:    make(chan joining),
+		reports:    newReports(d.proposer, func() int { return int(d.view().Counts().Of(core.JobRunning)) }, d.logger),
+		routed:     newRouted(),
+		sessions:   make(map[string]*session),
+		began:      time.Now(),
+		duplicates: make(map[string]string),
+	}
+	if d.config.Terms != nil {
+		t.outage = d.config.Terms.PreviousTermEnd()
 	}
 	t.steps = newSteps(t)
 	return t
@@ -67,11 +75,15 @@ func (t *tenure) admit(s *session) error {
 	defer t.mu.Unlock()
 	old := t.sessions[s.node]
 	if old != nil && old.agent != s.agent && !old.over() && old.silence() <= supplantsHeartbeats*t.config.Heartbeat {
+		t.duplicates[s.node] = s.agent
 		return core.Errorf(core.Conflict,
 			"duplicate node name: node %s has an agent already, at %s, heard %v ago: stop that one, or give this one another name",
 			s.node, old.address, old.silence().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s
+	if _, seen := t.duplicates[s.node]; !seen {
+		t.duplicates[s.node] = ""
+	}
 	if old != nil {
 		old.end(core.Errorf(core.Conflict, "a newer connection of node %s took over", s.node))
 	}

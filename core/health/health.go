@@ -37,6 +37,11 @@ type Config struct {
 	// Examine asks a check that is active on the leader about the facts that a node's agent
 	// sent; false: it cannot be asked now. Nil: there are none.
 	Examine func(ctx context.Context, active *core.Activation, node string, facts []byte) (core.CheckReport, bool)
+
+	// PreviousTermEnd returns when the previous leader was last at work, or zero. The jobs of a node that this
+	// leader never hears end as of then. Nil: when the node is marked down.
+	PreviousTermEnd func() time.Time
+
 	// ProposeTimeout bounds the wait for one command. Default 10 s.
 	ProposeTimeout time.Duration
 }
@@ -73,6 +78,8 @@ type Monitor struct {
 	log      hclog.Logger
 
 	news chan struct{} // holds a token while a check's word may change a node
+
+	outage time.Time // see Config.PreviousTermEnd; only Run
 
 	mu    sync.Mutex
 	beats map[string]*beat // by node; guarded by mu, the beats too

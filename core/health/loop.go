@@ -19,6 +19,9 @@ const gather = 100 * time.Millisecond
 // Run marks nodes down and up, and does what checks say, until ctx is done, and then returns nil. It is a task of
 // the leader. Whatever was heard before it starts is forgotten.
 func (m *Monitor) Run(ctx context.Context) error {
+	if m.config.PreviousTermEnd != nil {
+		m.outage = m.config.PreviousTermEnd()
+	}
 	m.forgive()
 	ticker := time.NewTicker(m.config.HeartbeatEvery)
 	defer ticker.Stop()
@@ -96,9 +99,13 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 			marks = append(marks, core.NodeMark{Name: node.Name})
 		case !node.Down && silence >= m.config.DownAfter:
 			b.streak = 0
+			heard := b.heard
+			if heard.IsZero() && !node.RegisteredAt.After(m.outage) {
+				heard = m.outage
+			}
 			marks = append(marks, core.NodeMark{
 				Name: node.Name, Down: true, Reason: fmt.Sprintf("not heard from for %gs", m.config.DownAfter.Seconds()),
-				HeardAt: b.heard,
+				HeardAt: heard,
 			})
 		}
 	}
