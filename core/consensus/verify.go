@@ -241,4 +241,7 @@ func (l *logCheck) finish(c contents) {
 	if id := c.identity; id != nil && id.Cluster == "" && c.last > 0 {
 		l.found.in(storeFile, fmt.Errorf("%w: it has a log but belongs to no cluster", ErrCorrupt))
 	}
+	if id := c.identity; id != nil && max(c.last, l.base.index) < id.SnapshotIndex && len(*l.found) == 0 {
+		l.found.in(snapshotsDir, fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
+	}
 }
