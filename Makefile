@@ -12,7 +12,7 @@ TESTFLAGS ?=
 BENCHTIME ?= 1s
 FUZZTIME ?= 1m
 
-# For one package, on a slow machine: the tests in test/ take some seven minutes on two quiet cores.
+# For one package, on a slow machine: the tests in test/ take over ten minutes on two quiet cores.
 TESTLIMIT = 30m
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
@@ -70,10 +70,10 @@ raced       = $(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(1)))
 # The tests in test/ wait for processes most of the time, so they begin first, and others run beside them.
 test: plugins ## run the tests; RACE=1 adds the race detector where goroutines are ours
 ifeq ($(RACE),)
-	go test -timeout $(TESTLIMIT) $(TESTFLAGS) ./test ./...
+	go test -timeout $(TESTLIMIT) -parallel 4 $(TESTFLAGS) ./test ./...
 else
 	go test -race $(patsubst %,-gcflags=%=-race=false,$(UNWATCHED)) -timeout $(TESTLIMIT) $(TESTFLAGS) $(call raced,$(PACKAGES))
-	go test -timeout $(TESTLIMIT) $(TESTFLAGS) ./test $(filter-out $(call raced,$(PACKAGES)),$(PACKAGES))
+	go test -timeout $(TESTLIMIT) -parallel 4 $(TESTFLAGS) ./test $(filter-out $(call raced,$(PACKAGES)),$(PACKAGES))
 endif
 	go -C kubernetes test -timeout $(TESTLIMIT) $(TESTFLAGS) ./...
 

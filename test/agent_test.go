@@ -103,6 +103,7 @@ func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
 // while its job runs. The job starts again elsewhere; once the node is back it ends what it
 // still runs, and nothing that it says of that counts. It takes as long as heartbeats do.
 func TestJobOfALostNodeMovesAndItsFirstAttemptEnds(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 4)
 	w.replicas = w.replicas[:1] // the other three are nodes
 	w.configure(0)

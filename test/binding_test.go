@@ -55,6 +55,7 @@ func (c *cluster) restartAgent(node *process, clusters ...*cluster) {
 }
 
 func TestAgentStaysWithItsClusterUntilItIsReset(t *testing.T) {
+	t.Parallel()
 	own, foreign := newCluster(t, 1, ""), newCluster(t, 1, "")
 	node := own.addAgent("n1", 1)
 	id := own.startGated("first")
@@ -92,6 +93,7 @@ func TestAgentStaysWithItsClusterUntilItIsReset(t *testing.T) {
 }
 
 func TestAgentFollowsAForeignRestore(t *testing.T) {
+	t.Parallel()
 	lost, successor := newCluster(t, 1, ""), newCluster(t, 1, "")
 	node := lost.addAgent("n1", 1)
 	id := lost.startGated("saved")
@@ -107,6 +109,7 @@ func TestAgentFollowsAForeignRestore(t *testing.T) {
 }
 
 func TestRefusedAgentIsToldWhy(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 1)
 	var labels strings.Builder

@@ -19,6 +19,7 @@ import (
 // that is stopped, checksum included: a fault that no check on the disk can see. The
 // replica comes back with another state than the others have.
 func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	acknowledged := c.submitSome("honest", 5)
 	victim := c.replicas[(c.indexOf(c.leader())+1)%3]

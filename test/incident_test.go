@@ -221,6 +221,7 @@ func newSeedOf(t *testing.T, settle time.Duration) (*wired, *holding) {
 // TestEmptyReplicasNeverFormAClusterBesideOne replays the incident that Rowel exists
 // for: a controller with queued jobs is scaled up to three, in every order of starting.
 func TestEmptyReplicasNeverFormAClusterBesideOne(t *testing.T) {
+	t.Parallel()
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
 			w, held := newSeed(t)
@@ -246,6 +247,7 @@ func TestEmptyReplicasNeverFormAClusterBesideOne(t *testing.T) {
 // TestEmptyReplicasWaitForTheOneThatIsLate has each of the three start when the others
 // have long looked for it.
 func TestEmptyReplicasWaitForTheOneThatIsLate(t *testing.T) {
+	t.Parallel()
 	for late := range 3 {
 		t.Run(fmt.Sprint(late), func(t *testing.T) {
 			w, held := newSeed(t)
@@ -275,6 +277,7 @@ func TestEmptyReplicasWaitForTheOneThatIsLate(t *testing.T) {
 // TestEmptyReplicasWaitForTheOneTheyCannotReach runs all three with the one that has
 // the jobs cut off from some or all others, one way or both, and heals the network later.
 func TestEmptyReplicasWaitForTheOneTheyCannotReach(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		cut   func(*network.Network)
 		waits []int // those that cannot join
@@ -317,6 +320,7 @@ func TestEmptyReplicasWaitForTheOneTheyCannotReach(t *testing.T) {
 
 // TestClustersThatMeetStayTwo gives two clusters of one the peer list of a pair.
 func TestClustersThatMeetStayTwo(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 2)
 	var held [2]holding
 	for i := range held {
@@ -343,6 +347,7 @@ func TestClustersThatMeetStayTwo(t *testing.T) {
 // one of another cluster, each at the address of the other: neither is taken for what was
 // there, and each goes on in its own cluster.
 func TestServerOfAnotherClusterIsKeptOut(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 6)
 	trios := [2][]int{{0, 1, 2}, {3, 4, 5}}
 	var held [2]holding
@@ -384,6 +389,7 @@ func newTrio(t *testing.T) (*wired, *holding) {
 // TestWipedReplicaNeverVotes empties one of three: it comes back as a new server without
 // a vote, and when another one fails it does not help the last one to a majority.
 func TestWipedReplicaNeverVotes(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 3)
 	w.settle = time.Hour
 	for i := range w.replicas {
@@ -411,6 +417,7 @@ func TestWipedReplicaNeverVotes(t *testing.T) {
 // TestTwoWipedReplicasInventNothing empties two of three: without their disks nobody can
 // know what was acknowledged, so that nobody goes on.
 func TestTwoWipedReplicasInventNothing(t *testing.T) {
+	t.Parallel()
 	w, held := newTrio(t)
 	logged := w.status(0).GetLastIndex()
 	for i := range w.replicas {
@@ -441,6 +448,7 @@ func TestTwoWipedReplicasInventNothing(t *testing.T) {
 // TestClonedDataDirectoryIsRefused starts a copy of one replica's data in the place of
 // another one.
 func TestClonedDataDirectoryIsRefused(t *testing.T) {
+	t.Parallel()
 	w, held := newTrio(t)
 	leader := w.leads()
 	original, clone := (leader+1)%3, (leader+2)%3
@@ -465,6 +473,7 @@ func TestClonedDataDirectoryIsRefused(t *testing.T) {
 // TestCloneUnderItsOriginalsNameIsShutOut starts a copy of one replica's data as what it
 // claims to be, on a fourth machine, while the original runs: two servers with one ID.
 func TestCloneUnderItsOriginalsNameIsShutOut(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 4)
 	trio, original, clone := []int{0, 1, 2}, 1, 3
 	for _, i := range trio {

@@ -150,6 +150,7 @@ func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
 // TestJobsOutliveTheirController ends a job while its controller is dead: the end is
 // reported when the controller is back.
 func TestJobsOutliveTheirController(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	release := filepath.Join(c.dir, "release")

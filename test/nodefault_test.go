@@ -49,6 +49,7 @@ func TestJobsMoveAwayFromANodeThatCannotLaunch(t *testing.T) {
 }
 
 func TestJobThatEndsDuringAnOutageKeepsItsEndTime(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	node := c.addAgent("n1", 1)
 	id := c.startGated("job")

@@ -176,6 +176,9 @@ func (b *logBuffer) tail(lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
+// usedPorts has every address that freePorts has returned, so that parallel tests share none.
+var usedPorts sync.Map
+
 // freePorts returns addresses that nothing listened on a moment ago. They are of a part of the loopback that is this process's own, so
 // that no other test takes a port while its controller is down.
 func freePorts(t testing.TB, n int) []string {
@@ -183,13 +186,15 @@ func freePorts(t testing.TB, n int) []string {
 	var addresses []string
 	pid := os.Getpid()
 	own := fmt.Sprintf("127.%d.%d.%d:0", 1+pid>>16, pid>>8&0xff, pid&0xff)
-	for range n {
+	for len(addresses) < n {
 		l, err := net.Listen("tcp", own)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer l.Close()
-		addresses = append(addresses, l.Addr().String())
+		if _, taken := usedPorts.LoadOrStore(l.Addr().String(), true); !taken {
+			addresses = append(addresses, l.Addr().String())
+		}
 	}
 	return addresses
 }

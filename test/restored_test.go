@@ -32,6 +32,7 @@ func (w *wired) backUp(i int) (restore func()) {
 // disk back while the others run. It holds what they hold before it counts for anything,
 // and once its place was taken by another disk, it has none.
 func TestReplicaRestoredFromYesterdaysDiskCatchesUp(t *testing.T) {
+	t.Parallel()
 	w, held := newTrio(t)
 	leader := w.leads()
 	restored, other := (leader+1)%3, (leader+2)%3

@@ -21,6 +21,7 @@ func (w *wired) remove(i int) {
 // two that were removed still hold the log and make no cluster of it, not even with the
 // one that stayed gone.
 func TestClusterShrinksToOneAndGrowsAgain(t *testing.T) {
+	t.Parallel()
 	w, held := newTrio(t)
 	stays := w.leads()
 	emptied, kept := (stays+1)%3, (stays+2)%3
@@ -53,6 +54,7 @@ func TestClusterShrinksToOneAndGrowsAgain(t *testing.T) {
 // TestControllersMoveToOtherAddresses gives one controller of three another port, and
 // then all three at once.
 func TestControllersMoveToOtherAddresses(t *testing.T) {
+	t.Parallel()
 	w, held := newTrio(t)
 	move := func(i int, port int) {
 		w.stop(i)

@@ -15,6 +15,7 @@ func (w *wired) awaitWarning(i int, text string) {
 
 // TestWipedFounderServesNoSecondCluster grows a cluster from one controller, whose configuration never gets peers.
 func TestWipedFounderServesNoSecondCluster(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 3)
 	for i := range w.replicas {
 		w.configure(i, w.all()[:min(i, 1)]...)
