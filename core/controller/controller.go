@@ -125,7 +125,7 @@ func (c *Controller) openHistory(context.Context) (err error) {
 	if err != nil {
 		return cannotOpen(err)
 	}
-	c.history.Keeps(c.config.Jobs.Retention)
+	c.history.Keeps(minimumStay(c.config.Jobs.Retention))
 	if dsn := c.config.Accounting.Postgres.DSN; dsn != "" {
 		c.archive, err = postgres.Open(postgres.Config{DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres")})
 	}

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -24,6 +25,31 @@ type forgetter struct {
 	proposer  proposer
 	clock     func() time.Time
 	log       hclog.Logger
+
+	recorded []indexSample // of the history, oldest first; only run
+}
+
+// indexSample is the history's index at one time.
+type indexSample struct {
+	at    time.Time
+	index uint64
+}
+
+// minimumStay is how long a job stays in the state after its end is reported, even if it ended long before, during
+// an outage. Clients that wait for it and the histories of other controllers need that time to see it.
+func minimumStay(retention time.Duration) time.Duration { return min(retention, 10*time.Minute) }
+
+// settledIndex returns an index that the history had reached at least minimumStay ago, 0 if none is known.
+func (f *forgetter) settledIndex() uint64 {
+	now := f.clock()
+	f.recorded = append(f.recorded, indexSample{now, f.history()})
+	for i, sample := range slices.Backward(f.recorded) {
+		if now.Sub(sample.at) >= minimumStay(f.retention) {
+			f.recorded = f.recorded[i:]
+			return min(sample.index, f.history())
+		}
+	}
+	return 0
 }
 
 // forgetEvery is how often it looks: often enough that the state stays near its bound.
@@ -45,11 +71,11 @@ func (f *forgetter) run(ctx context.Context) error {
 }
 
 func (f *forgetter) once(ctx context.Context) error {
-	before := f.clock().Add(-f.retention)
+	before, settled := f.clock().Add(-f.retention), f.settledIndex()
 	if !f.due(before) {
 		return nil
 	}
-	result, err := f.proposer.Propose(ctx, core.Forget{EndedBefore: before, HistoryIndex: f.history()})
+	result, err := f.proposer.Propose(ctx, core.Forget{EndedBefore: before, HistoryIndex: settled})
 	if err != nil {
 		return err
 	}
