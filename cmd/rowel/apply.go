@@ -55,7 +55,7 @@ func apply(c *cli.Context) error {
 	}
 	ask := !c.Bool("yes") && !c.Bool("dry-run")
 	if ask && (c.Bool("json") || !isTerminal(c.App.Reader) || !isTerminal(c.App.Writer)) {
-		return usageErrorf("%s: there is nobody to ask: give --yes, or --dry-run to see what would change", commandName(c))
+		return usageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change", commandName(c))
 	}
 	spec, err := readSpec(c)
 	if err != nil {
