@@ -81,7 +81,7 @@ func openParts(cfg Config) (*parts, error) {
 	if err := checkSnapshots(cfg.DataDir, cfg.Logger); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
-	if p.keeper, err = keepSnapshots(snapshots, s.replaced, cfg.Logger); err != nil {
+	if p.keeper, err = keepSnapshots(snapshots, cfg.Logger); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close

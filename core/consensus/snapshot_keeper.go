@@ -20,9 +20,8 @@ import (
 // Taking a new snapshot is no substitute: raft refuses one until an entry commits, which may need that follower.
 type snapshotKeeper struct {
 	raft.SnapshotStore
-	dir       string       // the snapshots directory
-	storeGone func() error // an error once the log store is deleted too
-	logger    hclog.Logger
+	dir    string // the snapshots directory
+	logger hclog.Logger
 
 	repairing atomic.Bool
 	truncated atomic.Bool // the open file itself changed size: only a new snapshot helps
@@ -40,8 +39,8 @@ type openSnapshot struct {
 }
 
 // keepSnapshots wraps the snapshot store of a data directory. The caller releases the keeper.
-func keepSnapshots(store *durableSnapshots, storeGone func() error, logger hclog.Logger) (*snapshotKeeper, error) {
-	k := &snapshotKeeper{SnapshotStore: store, dir: store.dir, storeGone: storeGone, logger: logger}
+func keepSnapshots(store *durableSnapshots, logger hclog.Logger) (*snapshotKeeper, error) {
+	k := &snapshotKeeper{SnapshotStore: store, dir: store.dir, logger: logger}
 	list, err := store.List()
 	if err == nil && len(list) > 0 {
 		err = k.hold(list[0].ID)
@@ -97,7 +96,7 @@ func (k *snapshotKeeper) repair() error {
 	k.turn.Lock()
 	defer k.turn.Unlock()
 	s := k.newest
-	if s == nil || s.isIn(k.dir) || k.storeGone() != nil {
+	if s == nil || s.isIn(k.dir) || k.isStoreGone() {
 		return nil
 	}
 	if info, err := s.state.Stat(); err != nil || info.Size() != s.size {
@@ -112,6 +111,12 @@ func (k *snapshotKeeper) repair() error {
 	}
 	k.logger.Warn("snapshot files were deleted and have been written back: exclude data_dir from cleanup jobs", "path", path)
 	return nil
+}
+
+// isStoreGone reports whether the log store is deleted too. A snapshot without it would block the next start.
+func (k *snapshotKeeper) isStoreGone() bool {
+	_, err := os.Stat(filepath.Join(filepath.Dir(k.dir), storeFile))
+	return err != nil
 }
 
 // isIn reports whether the snapshots directory has both of the snapshot's files.
