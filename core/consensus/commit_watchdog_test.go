@@ -232,6 +232,21 @@ func TestReturningVoterIsReplicatedToAtOnce(t *testing.T) {
 	})
 }
 
+func TestVoterThatReturnsWithAHigherTermCatchesUp(t *testing.T) {
+	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+		isolate(nodes, 1)
+		proposeVirtual(t, nodes[0], "missed")
+		time.Sleep(100 * time.Millisecond)
+		nodes[1].campaign(t.Context())
+		time.Sleep(5 * time.Second)
+		connect(nodes, 1)
+		time.Sleep(15 * time.Second)
+		if got := nodes[1].journal.commands(); len(got) != 1 {
+			t.Errorf("after its return the voter has %q", got)
+		}
+	})
+}
+
 func TestIdleClusterStaysReadyWithABoundedLog(t *testing.T) {
 	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
 		for range 300 {

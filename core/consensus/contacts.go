@@ -15,6 +15,7 @@ type contact struct {
 	Match uint64    // the last entry that it is known to have on disk
 	term  uint64    // of the leader that Match was told to
 
+	Reached        time.Time // of the last reply of any kind, including a refusal with a higher term
 	Sending        int       // replication requests in flight, heartbeats excluded
 	Sent           time.Time // when the last one ended
 	Replicated     time.Time // when the newest one that it accepted was sent

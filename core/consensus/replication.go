@@ -36,11 +36,12 @@ func (c *contacts) isReplicating(id string) bool {
 // awaitReachable delays the error of a replication request until the server answers a heartbeat again, or this
 // member stops replicating to it. raft doubles its pause after every error, up to 10 s, and does not cut it
 // short when the server returns: a returning voter that completes the quorum would stall commits that long.
+// A refused heartbeat ends the wait too, because raft notices a higher term only in replication.
 func (m *Member) awaitReachable(id raft.ServerID, term uint64) {
 	for failed := time.Now(); m.ctx.Err() == nil && !m.life.isDead(); pause(m.ctx, m.cfg.inject.tick) {
 		r := m.raft.Load()
 		if r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || !isListed(r, string(id)) ||
-			m.contacts.get(string(id)).At.After(failed) {
+			m.contacts.get(string(id)).Reached.After(failed) {
 			return
 		}
 	}

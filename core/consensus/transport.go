@@ -101,6 +101,9 @@ func (t *guardedTransport) AppendEntries(id raft.ServerID, target raft.ServerAdd
 func (t *guardedTransport) send(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	asked := t.contacts.now()
 	err := t.Transport.AppendEntries(id, plain(target), args, resp)
+	if err == nil {
+		t.contacts.update(string(id), func(c *contact) { c.Reached = t.contacts.now() })
+	}
 	if err == nil && resp.Term <= args.Term {
 		t.contacts.answered(string(id), asked, args.Term, matched(args, resp))
 	}
