@@ -72,6 +72,8 @@ func (s *Server) leaderStubs(header http.Header) (*stubs, error) {
 		return nil, nil
 	case leader.Name == "":
 		return nil, core.Errorf(core.Unavailable, "no leader is elected at the moment")
+	case leader.Name == s.config.Name:
+		return nil, core.Errorf(core.Unavailable, "controller %s was just elected and is still applying its log", leader.Name)
 	case header.Get(forwardedHeader) != "":
 		return nil, core.Errorf(core.NotLeader, "controller %s does not lead any more", s.config.Name)
 	case leader.APIAddress == "":
