@@ -103,8 +103,8 @@ func (c *Controller) open(ctx context.Context) error {
 	return nil
 }
 
-func (c *Controller) openPorts(context.Context) (err error) {
-	c.listeners, err = listen(c.config)
+func (c *Controller) openPorts(ctx context.Context) (err error) {
+	c.listeners, err = listen(ctx, c.config)
 	return err
 }
 

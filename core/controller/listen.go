@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"errors"
 	"net"
 	"os"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/lobby"
 )
 
 // SocketName is the Unix socket in the data directory on which local clients are known
@@ -26,7 +28,7 @@ type Listeners struct {
 }
 
 // listen binds every TCP port that the configuration asks for.
-func listen(c *config.Config) (*Listeners, error) {
+func listen(ctx context.Context, c *config.Config) (*Listeners, error) {
 	l := &Listeners{}
 	ports := []struct {
 		key, address string
@@ -42,7 +44,7 @@ func listen(c *config.Config) (*Listeners, error) {
 		if !port.enabled {
 			continue
 		}
-		listener, err := net.Listen("tcp", port.address)
+		listener, err := lobby.Bind(ctx, port.address)
 		if err != nil {
 			l.Close()
 			return nil, bindError(port.key, port.address, err)

@@ -29,7 +29,7 @@ var silent = log.New(io.Discard, "", 0)
 // Listen opens the probes' port. The key is the one that sets the address in the
 // configuration; the error, of kind Unavailable, names both.
 func Listen(ctx context.Context, key, address string) (net.Listener, error) {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	listener, err := lobby.Bind(ctx, address)
 	if err != nil {
 		return nil, core.Errorf(core.Unavailable, "listen on %s for probes: %w; set another address in %s, or switch it off there", address, err, key)
 	}
