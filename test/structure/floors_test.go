@@ -22,7 +22,7 @@ const (
 // own, or in its own tree: core/wire and core/wire/wireconnect are one tree, and so is
 // all of sdk.
 var floors = [][]string{
-	{"core", "core/inputfile", "core/lobby", "core/lobby/lobbytest", "sdk/abi"},
+	{"core", "core/inputfile", "core/lobby", "core/lobby/lobbytest", "sdk/abi", "test/testenv"},
 	{"core/cluster", "core/config", "core/oidc", "core/oidc/oidctest", "core/pki", "core/probe", "core/supervisor", "core/wire", "core/wire/manual", "core/wire/wireconnect", "sdk", "sdk/backfill", "sdk/cycle", "sdk/json", "sdk/sdktest"},
 	{"core/state", "core/plugin", "core/plugin/meter", "core/scaffold"},
 	{"core/activation", "core/consensus", "core/scheduler", "core/health", "core/history", "core/history/postgres", "core/history/postgres/postgrestest", "core/agent", "core/agent/cgroup", "core/agent/checkup", "core/agent/container", "core/agent/facts", "core/agent/hook", "core/agent/shim", "core/agent/spool", "core/agent/step", "core/dispatch", "core/mail", "core/recording", "core/shadow"},
@@ -176,7 +176,7 @@ func readImports(t *testing.T) map[string]map[string]string {
 			if err != nil {
 				return err
 			}
-			if to, ours := strings.CutPrefix(imported, module+"/"); ours && to != pkg {
+			if to, ours := strings.CutPrefix(imported, module+"/"); ours && to != pkg && to != "test/testenv" {
 				imports[pkg][to] = filepath.ToSlash(relative)
 			}
 		}

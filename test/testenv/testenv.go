@@ -1,0 +1,51 @@
+// Package testenv lets a test declare what it requires of the machine and which tier it belongs to.
+//
+// A missing requirement skips the test with a reason, which `make test` lists at its end. In CI (the environment
+// variable CI is true) it fails the test, so that no test disappears unnoticed. Only tests import this package.
+package testenv
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// Missing ends a test whose requirement is not met. The message completes the sentence "requires ...".
+func Missing(t testing.TB, format string, args ...any) {
+	t.Helper()
+	reason := "requires " + fmt.Sprintf(format, args...)
+	switch strings.ToLower(os.Getenv("CI")) {
+	case "", "0", "false":
+		t.Skip(reason)
+	default:
+		t.Fatal(reason + " (CI is set, so the test fails instead of being skipped)")
+	}
+}
+
+// Root requires the superuser. The purpose completes the sentence "requires root to ...".
+func Root(t testing.TB, purpose string) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		Missing(t, "root to %s", purpose)
+	}
+}
+
+// Program requires a program on PATH and returns its path.
+func Program(t testing.TB, name, debianPackage string) string {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		Missing(t, "%s on PATH (Debian package %s)", name, debianPackage)
+	}
+	return path
+}
+
+// Slow leaves a test out of `make test-short`. Use it for tests that take more than about a second.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("slow test: run make test")
+	}
+}
