@@ -1,4 +1,4 @@
-// Package testenv lets a test declare what it requires of the machine and which tier it belongs to.
+// Package testenv declares the requirements and the tier of a test, and builds the programs that tests share.
 //
 // A missing requirement skips the test with a reason, which `make test` lists at its end. In CI (the environment
 // variable CI is true) it fails the test, so that no test disappears unnoticed. Only tests import this package.
