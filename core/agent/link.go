@@ -3,12 +3,12 @@ package agent
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // maxRedirects bounds how often one controller's word about the leader is followed
@@ -35,10 +35,10 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		next      int                      // in Controllers
 		leader    string                   // named by the last one asked
 		redirects int                      // followed since the last pause
-		pause     time.Duration            // the bound of the next one
 		complaint time.Time                // when the last was logged
 		refusals  = map[string]time.Time{} // by address: when its refusal was last logged
 	)
+	backoff := retry.New(pace.backoffMin, pace.backoffMax, retry.FullJitter)
 	for ctx.Err() == nil {
 		address := leader
 		if address == "" {
@@ -52,7 +52,8 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		}
 		leader = ""
 		if welcomed && time.Since(began) > pace.steady {
-			pause, redirects = 0, 0
+			backoff.Reset()
+			redirects = 0
 		}
 		var elsewhere *NotLeaderError
 		switch {
@@ -73,8 +74,7 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 			continue
 		}
 		redirects = 0
-		pause = min(max(2*pause, pace.backoffMin), pace.backoffMax)
-		if !sleep(ctx, rand.N(pause)) {
+		if !retry.Sleep(ctx, backoff.Next()) {
 			return
 		}
 	}
@@ -84,16 +84,4 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 func isRefusal(err error) bool {
 	kind := core.KindOf(err)
 	return kind == core.Denied || kind == core.Conflict || kind == core.Invalid
-}
-
-// sleep waits and tells whether it waited to the end.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -237,7 +238,7 @@ func (s *Server) record(ctx context.Context, events []core.AuditEvent) error {
 		if kind := core.KindOf(err); kind != core.Unavailable && kind != core.NotLeader {
 			return err
 		}
-		if sleep(ctx, maxPause) != nil {
+		if !retry.Sleep(ctx, maxPause) {
 			return err
 		}
 	}

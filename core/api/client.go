@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -108,7 +109,7 @@ func (c *Client) Close() {
 // listens it gives up after a fifth of the client's patience.
 func (c *Client) call(ctx context.Context, repeatable bool, do func(context.Context, *stubs) error) error {
 	started := time.Now()
-	pause := 20 * time.Millisecond
+	backoff := retry.New(20*time.Millisecond, maxPause, retry.NoJitter)
 	perhapsDone := false // by an attempt before the last one
 	asked := false       // a controller that did not know what became of the call, once more
 	for attempt := 1; ; attempt++ {
@@ -135,13 +136,13 @@ func (c *Client) call(ctx context.Context, repeatable bool, do func(context.Cont
 		if attempt%len(c.stubs) != 0 {
 			continue
 		}
+		pause := backoff.Next()
 		if waited := time.Since(started) + pause; waited > c.patience || (unreachable && waited > c.patience/5) {
 			return c.exhausted(err, unreachable, perhapsDone)
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", err)
+		if !retry.Sleep(ctx, pause) {
+			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", context.Cause(ctx))
 		}
-		pause = min(2*pause, maxPause)
 	}
 }
 
@@ -182,15 +183,4 @@ func rootCause(err error) string {
 		return op.Err.Error()
 	}
 	return err.Error()
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

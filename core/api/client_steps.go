@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -65,7 +66,7 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 		if kind := core.KindOf(err); err != nil && kind != core.Unavailable && kind != core.Unknown && kind != core.NotLeader {
 			return err
 		}
-		if sleep(ctx, followPause) != nil {
+		if !retry.Sleep(ctx, followPause) {
 			return nil
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -66,7 +67,7 @@ func (c *Client) RecordCycles(ctx context.Context, began func() error, each func
 			return nil
 		case refused != nil || !told:
 			return cmp.Or(refused, err)
-		case sleep(ctx, maxPause) != nil: // until there is another leader
+		case !retry.Sleep(ctx, maxPause): // until there is another leader
 			return nil
 		}
 	}

@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -134,7 +134,8 @@ func (r *reports) others() bool {
 // settle proposes a batch until it is in, and acknowledges it.
 func (r *reports) settle(ctx context.Context, batch []filed) {
 	command := commandOf(batch)
-	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
+	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
+	for {
 		err := r.propose(ctx, command)
 		switch {
 		case err == nil:
@@ -149,11 +150,10 @@ func (r *reports) settle(ctx context.Context, batch []filed) {
 			r.divide(ctx, batch, err)
 			return
 		}
-		r.logger.Warn("reports of jobs are not replicated yet", "error", err, "jobs", len(batch), "duration", retry)
-		select {
-		case <-ctx.Done():
+		delay := backoff.Next()
+		r.logger.Warn("reports of jobs are not replicated yet", "error", err, "jobs", len(batch), "duration", delay)
+		if !retry.Sleep(ctx, delay) {
 			return
-		case <-time.After(retry/2 + rand.N(retry/2)):
 		}
 	}
 }

@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -48,7 +48,7 @@ func (h *History) Run(ctx context.Context, view func() *state.View) error {
 			return nil
 		case <-now.Changed():
 		}
-		if !pause(ctx, time.Until(f.committed.Add(commitInterval))) {
+		if !retry.Sleep(ctx, time.Until(f.committed.Add(commitInterval))) {
 			return nil
 		}
 	}
@@ -65,17 +65,17 @@ type follower struct {
 // catchUp writes what ended between the index seen and the view's. It fails only when
 // ctx is done.
 func (f *follower) catchUp(ctx context.Context, view *state.View) error {
-	retry := firstRetry
+	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {
 		err := f.write(view, maxCommit)
 		if err == nil {
 			return nil
 		}
-		f.history.logger.Warn("job history is behind: its file cannot be written", "error", err, "index", f.history.Index(), "duration", retry)
-		if !pause(ctx, retry/2+rand.N(retry/2)) {
+		delay := backoff.Next()
+		f.history.logger.Warn("job history is behind: its file cannot be written", "error", err, "index", f.history.Index(), "duration", delay)
+		if !retry.Sleep(ctx, delay) {
 			return ctx.Err()
 		}
-		retry = min(2*retry, lastRetry)
 	}
 }
 
@@ -143,19 +143,4 @@ func (f *follower) commit(jobs []*core.Job, index uint64) error {
 	}
 	f.committed = time.Now()
 	return nil
-}
-
-// pause waits and reports whether ctx is still alive.
-func pause(ctx context.Context, wait time.Duration) bool {
-	if wait <= 0 {
-		return ctx.Err() == nil
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }

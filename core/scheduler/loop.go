@@ -3,10 +3,10 @@ package scheduler
 import (
 	"context"
 	"math"
-	"math/rand/v2"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -21,7 +21,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		clear(s.absent.since)
 		s.picture, s.ledger = nil, ledger{}
 	}()
-	failures := retries{first: s.config.RetryInterval, most: s.config.RetryMost}
+	failures := retries{backoff: retry.New(s.config.RetryInterval, s.config.RetryMost, retry.QuarterJitter)}
 	var pace pace
 	var decided time.Time // end of the last cycle that was not skipped as unchanged
 	for {
@@ -32,7 +32,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 			return nil
 		case err != nil:
 			s.report(err, &failures)
-			if !sleep(ctx, failures.next()) {
+			if !retry.Sleep(ctx, failures.backoff.Next()) {
 				return nil
 			}
 			force = true
@@ -54,7 +54,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 
 // rest waits after a cycle that looked at view, or returns false when ctx is done first.
 func (s *Scheduler) rest(ctx context.Context, view *state.View, least, most time.Duration) bool {
-	if !sleep(ctx, least) {
+	if !retry.Sleep(ctx, least) {
 		return false
 	}
 	over := time.NewTimer(most - least)
@@ -133,27 +133,11 @@ func (s *Scheduler) report(err error, failures *retries) {
 
 // retries spaces attempts and remembers what was last said of them.
 type retries struct {
-	first, most time.Duration
-	pause       time.Duration
-	reported    string
+	backoff  *retry.Backoff
+	reported string
 }
 
-// next returns how long to wait: twice the last time, up to a quarter less at random.
-func (r *retries) next() time.Duration {
-	r.pause = min(max(2*r.pause, r.first), r.most)
-	return r.pause - rand.N(r.pause/4+1)
-}
-
-func (r *retries) reset() { r.pause, r.reported = 0, "" }
-
-// sleep waits, or returns false when ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
+func (r *retries) reset() {
+	r.backoff.Reset()
+	r.reported = ""
 }

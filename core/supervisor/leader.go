@@ -2,11 +2,12 @@ package supervisor
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // Restarts of a failing leader task wait between these, doubling, with jitter.
@@ -100,7 +101,7 @@ func (l *LeaderTasks) begin(ctx context.Context) *term {
 
 // keepRunning restarts a task that fails until it is done or the leadership is lost.
 func (l *LeaderTasks) keepRunning(ctx context.Context, task leaderTask) {
-	wait := minRestartWait
+	backoff := retry.New(minRestartWait, maxRestartWait, retry.HalfJitter)
 	for attempt := 1; ; attempt++ {
 		began := time.Now()
 		err := task.run(ctx)
@@ -108,15 +109,13 @@ func (l *LeaderTasks) keepRunning(ctx context.Context, task leaderTask) {
 			return
 		}
 		if time.Since(began) > maxRestartWait {
-			wait, attempt = minRestartWait, 1 // it had recovered
+			backoff.Reset() // it had recovered
+			attempt = 1
 		}
-		pause := wait/2 + rand.N(wait/2)
+		pause := backoff.Next()
 		l.logger.Warn("leader task failed, restarting", "task", task.name, "attempt", attempt, "after", pause, "error", err)
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
-		wait = min(2*wait, maxRestartWait)
 	}
 }

@@ -20,6 +20,8 @@ import (
 
 	"github.com/containerd/cgroups/v3"
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // Limits of one job. A zero limits nothing.
@@ -163,7 +165,8 @@ const removePatience = time.Second
 
 func patiently(remove func() error) error {
 	late := time.Now().Add(removePatience)
-	for wait := time.Millisecond; ; wait *= 2 {
+	backoff := retry.New(time.Millisecond, removePatience, retry.NoJitter)
+	for {
 		err := remove()
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -171,6 +174,6 @@ func patiently(remove func() error) error {
 		if time.Now().After(late) {
 			return fmt.Errorf("remove a control group: %w", err)
 		}
-		time.Sleep(wait)
+		time.Sleep(backoff.Next())
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // family is every process that descends from this one. Who loses its parent comes to
@@ -155,7 +156,8 @@ func (f *family) signal(leader int, sig unix.Signal) {
 // are left: processes stuck in the kernel, after it waited for them.
 func (f *family) kill(patience time.Duration) int {
 	late := time.After(patience)
-	for wait := time.Millisecond; ; wait = min(2*wait, 100*time.Millisecond) {
+	backoff := retry.New(time.Millisecond, 100*time.Millisecond, retry.NoJitter)
+	for {
 		gone := f.gone()
 		if closed(gone) {
 			return 0
@@ -169,7 +171,7 @@ func (f *family) kill(patience time.Duration) int {
 			return 0
 		case <-late:
 			return len(members)
-		case <-time.After(wait):
+		case <-time.After(backoff.Next()):
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // ClearLost ends every process of attempts whose shim is dead, and removes what they, and
@@ -47,7 +48,8 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 		}
 	}
 	late := time.Now().Add(killPatience)
-	for wait := time.Millisecond; ; wait = min(2*wait, 100*time.Millisecond) {
+	backoff := retry.New(time.Millisecond, 100*time.Millisecond, retry.NoJitter)
+	for {
 		left := leftOf(leaders, marks)
 		if len(left) == 0 || time.Now().After(late) {
 			return len(left)
@@ -55,7 +57,7 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 		for _, process := range left {
 			signalExactly(process, unix.SIGKILL)
 		}
-		time.Sleep(wait)
+		time.Sleep(backoff.Next())
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -29,12 +30,15 @@ type link struct {
 	seen    uint64           // all up to this number has come
 	saidAt  time.Time        // when something was last said, again or for the first time, or confirmed
 	repeat  time.Duration    // how long to wait for a confirmation
+	backoff *retry.Backoff   // the next values of repeat
 	closed  bool
 	heardAt time.Time // or when the link was made
 }
 
 func newLink(way Way, address *wire.StepMessage) *link {
-	l := &link{way: way, address: address, repeat: firstRepeat, heardAt: time.Now()}
+	l := &link{way: way, address: address, heardAt: time.Now()}
+	l.backoff = retry.New(firstRepeat, lastRepeat, retry.NoJitter)
+	l.repeat = l.backoff.Next()
 	l.changed = sync.NewCond(&l.mu)
 	return l
 }
@@ -88,7 +92,8 @@ func (l *link) take(m *wire.StepMessage) *wire.StepBody {
 				l.post(m.GetConfirmed()+1+uint64(i), body)
 			}
 		}
-		l.repeat, l.saidAt = firstRepeat, time.Now()
+		l.backoff.Reset()
+		l.repeat, l.saidAt = l.backoff.Next(), time.Now()
 		l.changed.Broadcast()
 	}
 	if m.GetNumber() == 0 {
@@ -113,7 +118,7 @@ func (l *link) tend(now time.Time) {
 	switch {
 	case l.closed:
 	case len(l.waiting) > 0 && since >= l.repeat:
-		l.repeat, l.saidAt = min(2*l.repeat, lastRepeat), now
+		l.repeat, l.saidAt = l.backoff.Next(), now
 		first := l.last - uint64(len(l.waiting)) + 1
 		for i, body := range l.waiting {
 			if i == 0 || l.known() {

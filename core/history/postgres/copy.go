@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -40,7 +40,7 @@ type Source interface {
 // and at no other time: whatever is wrong, it says so once and tries again.
 func (a *Archive) Run(ctx context.Context, clusterID string, source Source) error {
 	defer a.trouble.Store(nil)
-	retry := firstRetry
+	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {
 		err := a.follow(ctx, clusterID, source)
 		if ctx.Err() != nil {
@@ -49,12 +49,11 @@ func (a *Archive) Run(ctx context.Context, clusterID string, source Source) erro
 		text := strings.Join(strings.Fields(err.Error()), " ") // pgx has a line for each address
 		if said := a.trouble.Swap(&text); said == nil {
 			a.logger.Warn("job history does not reach the database, trying again", "error", err)
-			retry = firstRetry
+			backoff.Reset()
 		}
-		if !pause(ctx, retry/2+rand.N(retry/2)) {
+		if !retry.Sleep(ctx, backoff.Next()) {
 			return nil
 		}
-		retry = min(2*retry, lastRetry)
 	}
 }
 
@@ -81,7 +80,7 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 			a.logger.Info("job history reaches the database again")
 		}
 		mark = next
-		if len(jobs) < batchRows && !pause(ctx, copyEvery) {
+		if len(jobs) < batchRows && !retry.Sleep(ctx, copyEvery) {
 			return ctx.Err()
 		}
 	}
@@ -158,16 +157,4 @@ func within(ctx context.Context, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	return do(ctx)
-}
-
-// pause waits and reports whether ctx is still alive.
-func pause(ctx context.Context, wait time.Duration) bool {
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }
