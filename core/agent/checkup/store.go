@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 )
@@ -59,9 +61,7 @@ func (s *store) module(ctx context.Context, order *Order, spread time.Duration) 
 		return nil, fmt.Errorf("fetch plugin %s: its bytes are not those that were activated", order.PluginRef)
 	}
 	// What cannot be kept is fetched again next time.
-	if os.WriteFile(path+".new", module, 0o600) == nil {
-		_ = os.Rename(path+".new", path)
-	}
+	_ = renameio.WriteFile(path, module, 0o600, renameio.WithTempDir(s.dir))
 	return module, nil
 }
 
@@ -79,7 +79,9 @@ func (s *store) prune(orders []Order) {
 	for _, dir := range []string{s.dir, filepath.Join(s.dir, codeDir)} {
 		entries, _ := os.ReadDir(dir) // what is left costs room and nothing else
 		for _, entry := range entries {
-			if !needed[strings.TrimSuffix(entry.Name(), ".new")] {
+			// A module that is being written is named by a dot, its digest and a random number.
+			name := strings.TrimPrefix(entry.Name(), ".")
+			if !needed[name[:min(len(name), hex.EncodedLen(sha256.Size))]] {
 				_ = os.RemoveAll(filepath.Join(dir, entry.Name()))
 			}
 		}

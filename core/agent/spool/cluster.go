@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -61,13 +63,9 @@ func (s *Spool) MarkUnregistered() error {
 
 // SetCluster atomically records the cluster that the spool belongs to.
 func (s *Spool) SetCluster(b *wire.ClusterBinding) error {
-	file, err := os.OpenFile(s.clusterPath()+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	data, err := json.Marshal(clusterFile{ID: b.GetId(), Restores: b.GetRestores(), FeatureLevel: b.GetFeatureLevel()})
 	if err == nil {
-		stored := clusterFile{ID: b.GetId(), Restores: b.GetRestores(), FeatureLevel: b.GetFeatureLevel()}
-		err = errors.Join(json.NewEncoder(file).Encode(stored), file.Sync(), file.Close())
-	}
-	if err == nil {
-		err = os.Rename(file.Name(), s.clusterPath())
+		err = renameio.WriteFile(s.clusterPath(), append(data, '\n'), 0o600, renameio.WithTempDir(s.dir))
 	}
 	if err != nil {
 		return fmt.Errorf("write the spool's cluster ID: %w", err)
