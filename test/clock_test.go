@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // shiftClock makes the wall clock of a running process jump: it is off by so much from now
@@ -104,7 +105,7 @@ const canShiftClock = runtime.GOARCH == "amd64"
 // submitted at times that never go back, and go on with the clock once that has caught up.
 func TestTimeOfTheClusterNeverGoesBack(t *testing.T) {
 	if !canShiftClock {
-		t.Skip("clocks are shifted on amd64 only")
+		testenv.Missing(t, "amd64 to shift the clock of a process")
 	}
 	c := newCluster(t, 1, "")
 	submittedAt := func() time.Time {

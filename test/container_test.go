@@ -19,6 +19,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // rootArchive returns a tar archive of a small root: a program that is linked statically, which prints
@@ -74,7 +75,7 @@ func main() {
 func TestJobsRunInImages(t *testing.T) {
 	if _, err := exec.LookPath("crun"); err != nil {
 		if _, err := exec.LookPath("runc"); err != nil {
-			t.Skip("this machine has no OCI runtime: install crun")
+			testenv.Missing(t, "an OCI runtime on PATH (Debian package crun or runc)")
 		}
 	}
 	c := newCluster(t, 1, "")

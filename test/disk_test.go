@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // disk is an ext4 file system of a test's own, in an image file behind a loop device. It
@@ -23,11 +25,10 @@ type disk struct {
 // skipped, in CI it fails.
 func newDisk(t testing.TB, mib int64) *disk {
 	t.Helper()
-	if _, err := exec.LookPath("mkfs.ext4"); err != nil || os.Geteuid() != 0 {
-		if os.Getenv("CI") != "" {
-			t.Fatal("making a disk needs root and mkfs.ext4")
-		}
-		t.Skip("making a disk needs root and mkfs.ext4")
+	testenv.Root(t, "mount a file system on a loop device")
+	testenv.Program(t, "mkfs.ext4", "e2fsprogs")
+	if _, err := os.Stat("/dev/loop-control"); err != nil {
+		testenv.Missing(t, "loop devices: %v", err)
 	}
 	dir, err := os.MkdirTemp("", "rowel-disk-") // not t.TempDir: the mount must go first
 	if err != nil {

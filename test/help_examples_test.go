@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // exampleStep says how to run the help examples of one command. Its scripts are shell lines.
@@ -107,9 +109,7 @@ var offlineSteps = []exampleStep{
 
 // TestHelpExamples runs every example in --help through a shell, against a real cluster, and expects success.
 func TestHelpExamples(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("the client certificate is root's, and so are the jobs")
-	}
+	testenv.Root(t, "run jobs with a client certificate for root")
 	examples := helpExamples(t)
 	delete(examples, "operator") // only executes rowel-operator, which needs a Kubernetes API server
 	site := newExampleSite(t)

@@ -10,14 +10,13 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/oidc/oidctest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestPeopleLogInWithTheAccountsOfTheirSite has an OpenID provider name somebody by a claim of the site's own. Their job runs as the
 // account of that name; what the provider says for others, or said too long ago, counts for nothing.
 func TestPeopleLogInWithTheAccountsOfTheirSite(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("an agent that is not root runs jobs of its own user alone")
-	}
+	testenv.Root(t, "run jobs of other users")
 	issuer := oidctest.New(t)
 	c := &cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}
 	if err := os.Chmod(filepath.Dir(c.dir), 0o711); err != nil { // the job's process finds its agent's socket in there

@@ -2,7 +2,6 @@ package test
 
 import (
 	"errors"
-	"os"
 	"regexp"
 	"runtime"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // withoutControlGroups calls start on a thread for which this machine has no control groups. What that starts
@@ -37,8 +37,9 @@ func withoutControlGroups(t *testing.T, start func()) {
 
 // TestNodeShowTellsWhatIsWrongWithANode has an agent without control groups, whose clock is 90 seconds slow. It runs jobs all the same.
 func TestNodeShowTellsWhatIsWrongWithANode(t *testing.T) {
-	if os.Geteuid() != 0 && os.Getenv("CI") == "" || !canShiftClock {
-		t.Skip("needs root, to take the control groups away, and amd64, to set a clock")
+	testenv.Root(t, "hide the cgroup file system")
+	if !canShiftClock {
+		testenv.Missing(t, "amd64 to shift the clock of a process")
 	}
 	c := newCluster(t, 1, "")
 	agent := c.addAgent("n1", 2)

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // authority makes the certificates of a cluster as an operator does. That of a nil one is
@@ -81,9 +82,7 @@ func (a *authority) options() []api.Option {
 // TestClusterInTLS runs a job through three controllers and an agent that speak nothing else,
 // while a certificate is renewed.
 func TestClusterInTLS(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("the certificate is root's, and so the job")
-	}
+	testenv.Root(t, "run jobs with a client certificate for root")
 	c := (&cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}).form(3, "", "")
 	agent := c.addAgent("n1", 2)
 	var through *replica // that does not lead, and passes on

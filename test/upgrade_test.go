@@ -1,9 +1,7 @@
 package test
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestDataOfTheFirstVersionIsTakenOver upgrades a controller that has run alone, and starts two more beside it. Its data
@@ -49,27 +48,10 @@ func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
 	}
 }
 
-// released is the commit of the version that was released last.
-const released = "bc01443"
-
-// releasedVersion builds it from the history of this clone.
-func releasedVersion(t *testing.T) (binary string) {
-	t.Helper()
-	source := filepath.Join(t.TempDir(), "released")
-	if err := exec.Command("git", "cat-file", "-e", released+"^{tree}").Run(); err != nil {
-		t.Skipf("this clone's history does not reach back to %s: %v", released, err)
-	}
-	binary = filepath.Join(source, "bin", "rowel")
-	command(t, "sh", "-c", fmt.Sprintf(`set -e
-		mkdir %[1]s; git -C .. archive %[2]s | tar -x -C %[1]s; cd %[1]s
-		make -s core/plugin/embedded/backfill.wasm; go build -o bin/rowel ./cmd/rowel`, source, released))
-	return binary
-}
-
 // TestClusterIsUpgradedWhileItWorks does what docs/upgrading.md says, with the version that was released last: the controllers one after
 // the other, the leader last, then the agent, whose job runs on.
 func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
-	c := &cluster{t: t, dir: t.TempDir(), binary: releasedVersion(t)}
+	c := &cluster{t: t, dir: t.TempDir(), binary: testenv.ReleaseBinary(t)}
 	c.form(3, "", "")
 	agent := c.addAgent("n1", 4)
 	long := c.submit(c.script("long", "touch began; until test -e go; do sleep 0.1; done; exit 3"))[0]

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestBrokenSpoolIsTheNodesFault(t *testing.T) {
@@ -35,7 +36,7 @@ func TestBrokenSpoolIsTheNodesFault(t *testing.T) {
 func TestCgroupThatCannotBeMadeIsTheNodesFault(t *testing.T) {
 	_, s := connected(t, func(a *Agent) {
 		if len(a.lacks) > 0 {
-			t.Skip(a.lacks)
+			testenv.Missing(t, "writable cgroups: %v", a.lacks)
 		}
 		a.shares.cpus = []uint32{100000, 100001} // as if they went offline
 	})
@@ -106,7 +107,7 @@ func TestNodeIsDrainedOnlyAfterTheUnkillableTimeout(t *testing.T) {
 		s.launch(job, script("echo $$ > pid; exec sleep 300"))
 		pid := pidIn(t, job.Spec.WorkDir+"/pid")
 		if _, _, errno := unix.Syscall6(unix.SYS_PTRACE, unix.PTRACE_SEIZE, uintptr(pid), 0, unix.PTRACE_O_TRACEEXIT, 0, 0); errno != 0 {
-			t.Skipf("ptrace: %v", errno)
+			testenv.Missing(t, "permission to use ptrace: %v", errno)
 		}
 		s.terminate(job)
 		if timeout == 0 {

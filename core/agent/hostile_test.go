@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // limiting starts an agent whose jobs are limited by control groups; where that cannot be
@@ -17,7 +18,7 @@ func limiting(t *testing.T, changes ...func(*Agent)) (*testNode, *fakeStream) {
 	t.Helper()
 	n, s := connected(t, changes...)
 	if !n.agent.groups || len(n.agent.lacks) > 0 {
-		t.Skipf("control groups: %v", n.agent.lacks)
+		testenv.Missing(t, "writable cgroups: %v", n.agent.lacks)
 	}
 	t.Cleanup(func() {
 		n.stop()

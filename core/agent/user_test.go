@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // nobody is a user that every Unix has and that owns nothing.
@@ -19,9 +20,7 @@ const nobody = 65534
 // that the user can pass through. It needs root.
 func nobodysJob(t *testing.T) (*fakeStream, *core.Job) {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("starting a job as another user needs root")
-	}
+	testenv.Root(t, "switch users")
 	dir, err := os.MkdirTemp("", "agent")
 	if err != nil {
 		t.Fatal(err)

@@ -21,13 +21,14 @@ import (
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 	"github.com/rowelhq/rowel/kubernetes/node"
 	"github.com/rowelhq/rowel/kubernetes/operator"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestRowelJobsOnAnAPIServer has a Kubernetes that is real but for its kubelets, and the operator only the rights
 // that deploy/kubernetes gives it. KUBEBUILDER_ASSETS names the directory with kube-apiserver and etcd.
 func TestRowelJobsOnAnAPIServer(t *testing.T) {
 	if os.Getenv("KUBEBUILDER_ASSETS") == "" {
-		t.Skip("KUBEBUILDER_ASSETS names no API server")
+		testenv.Missing(t, "kube-apiserver and etcd in the directory that KUBEBUILDER_ASSETS names")
 	}
 	server := &envtest.Environment{ControlPlaneStartTimeout: time.Minute}
 	administrator, err := server.Start()

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // Network is a small IPv4 network that this process carries itself. Each host is a
@@ -71,9 +73,7 @@ func New(t testing.TB, n int) *Network {
 	for i := range n {
 		h, err := newHost(netip.AddrFrom4([4]byte{10, 77, 0, byte(i + 1)}))
 		if errors.Is(err, unix.EPERM) || errors.Is(err, unix.EACCES) || errors.Is(err, unix.ENOENT) {
-			if os.Getenv("CI") == "" {
-				t.Skipf("needs root and /dev/net/tun: %v", err)
-			}
+			testenv.Missing(t, "root and /dev/net/tun to create network namespaces: %v", err)
 		}
 		if err != nil {
 			t.Fatal(err)

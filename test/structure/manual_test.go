@@ -1,9 +1,7 @@
 package structure
 
 import (
-	"io/fs"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -95,17 +93,12 @@ func TestEveryPageIsFoundFromTheIndex(t *testing.T) {
 
 // TestPagesThatAreNamedExist looks through sources, too: errors and comments send readers to the manual.
 func TestPagesThatAreNamedExist(t *testing.T) {
-	grep := exec.CommandContext(t.Context(), "git", "grep", "-I", "-o", "-h", "-E", `docs/[a-zA-Z0-9/_-]+\.md`)
-	grep.Dir = root
-	found, err := grep.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := strings.Fields(string(found))
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		if _, err := os.Stat(filepath.Join(root, name)); err != nil {
-			t.Errorf("something names %s, which does not exist: git grep %s", name, name)
+	page := regexp.MustCompile(`docs/[a-zA-Z0-9/_-]+\.md`)
+	for _, file := range sourceFiles(t) {
+		for _, name := range page.FindAllString(read(t, file), -1) {
+			if _, err := os.Stat(filepath.Join(root, name)); err != nil {
+				t.Errorf("%s names %s, which does not exist", file, name)
+			}
 		}
 	}
 }
@@ -143,20 +136,7 @@ func TestManualHasEveryStateAndReason(t *testing.T) {
 // pages returns the paths of all Markdown files that are ours.
 func pages(t *testing.T) []string {
 	t.Helper()
-	var found []string
-	err := fs.WalkDir(os.DirFS(root), ".", func(file string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || entry.Name() == "vendor") {
-			return fs.SkipDir
-		}
-		if path.Ext(file) == ".md" {
-			found = append(found, file)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
+	return slices.DeleteFunc(sourceFiles(t), func(file string) bool { return path.Ext(file) != ".md" })
 }
 
 func read(t *testing.T, file string) string {

@@ -8,15 +8,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // hosts returns the versions of control groups that this machine has, both on a hybrid
 // one. Making groups needs root.
 func hosts(t *testing.T) map[string]*Host {
 	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("making control groups needs root")
-	}
+	testenv.Root(t, "create cgroups")
 	found := map[string]*Host{}
 	if legacy, err := openLegacy(); err == nil {
 		found["version 1"] = &Host{legacy, "rowel-test-"}
@@ -35,7 +35,7 @@ func hosts(t *testing.T) map[string]*Host {
 		})
 	}
 	if len(found) == 0 {
-		t.Skip("this machine has no control groups")
+		testenv.Missing(t, "writable cgroups")
 	}
 	return found
 }
@@ -138,7 +138,7 @@ func limited(t *testing.T, controller string, limits Limits) *Group {
 			return g
 		}
 	}
-	t.Skip("this machine does not limit " + controller)
+	testenv.Missing(t, "the cgroup controller %s", controller)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestAccountIsRefusedWhenItCannotBeTakenOn(t *testing.T) {
@@ -34,9 +35,7 @@ func TestAccountIsRefusedWhenItCannotBeTakenOn(t *testing.T) {
 
 // TestNoThreadKeepsTheRightsOfAnAccount has many act as a user at once: whatever this process does next it does as itself.
 func TestNoThreadKeepsTheRightsOfAnAccount(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("acting as another user needs root")
-	}
+	testenv.Root(t, "switch users")
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // air is a way between a caller and hosts that loses one of so many messages, by chance.
@@ -212,9 +213,7 @@ func TestCallerIsToldOfANodeThatDoesNotAnswer(t *testing.T) {
 }
 
 func TestWhoMayNotReachTheAgentIsTold(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("becoming another user needs root")
-	}
+	testenv.Root(t, "switch users")
 	spool := t.TempDir()
 	listener, err := Listen(spool)
 	if err != nil {

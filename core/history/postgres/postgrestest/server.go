@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // Server is a PostgreSQL of a test's own, on a Unix socket in its directory. It ends with the
@@ -23,7 +25,7 @@ type Server struct {
 	process    *exec.Cmd
 }
 
-// New starts a server, or fails the test where PostgreSQL is not installed.
+// New starts a server. Without PostgreSQL the test is skipped, or fails in CI.
 func New(t testing.TB) *Server {
 	t.Helper()
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
@@ -31,7 +33,7 @@ func New(t testing.TB) *Server {
 		found = append(found, path)
 	}
 	if len(found) == 0 {
-		t.Fatal("PostgreSQL is not installed: on Debian, apt-get install postgresql")
+		testenv.Missing(t, "a PostgreSQL server installation (Debian package postgresql)")
 	}
 	dir, err := os.MkdirTemp("", "pg") // a socket's path must be short
 	if err != nil {
