@@ -15,8 +15,8 @@ import (
 func (s *site) gate(name string) core.PluginRef {
 	s.t.Helper()
 	ref := core.PluginRef{Name: name, Version: "1.0.0"}
-	p := core.Plugin{Name: name, Version: ref.Version, Kind: core.PluginAdmission, OnFailure: abi.OnFailureDeny, SHA256: digest(gateModule)}
-	s.install(p, gateModule)
+	p := core.Plugin{Name: name, Version: ref.Version, Kind: core.PluginAdmission, OnFailure: abi.OnFailureDeny, SHA256: digest(gateModule(s.t))}
+	s.install(p, gateModule(s.t))
 	return ref
 }
 
@@ -116,7 +116,7 @@ func TestRuleThatDoesNotStartDecidesByItsOnFailure(t *testing.T) {
 	for onFailure, admitted := range map[string]bool{abi.OnFailureDeny: false, abi.OnFailureAllow: true} {
 		s := newSite(t)
 		ref := core.PluginRef{Name: "gate", Version: "1.0.0"}
-		s.install(core.Plugin{Name: ref.Name, Version: ref.Version, Kind: core.PluginAdmission, OnFailure: onFailure, SHA256: digest(gateModule)}, gateModule)
+		s.install(core.Plugin{Name: ref.Name, Version: ref.Version, Kind: core.PluginAdmission, OnFailure: onFailure, SHA256: digest(gateModule(t))}, gateModule(t))
 		s.run()
 		s.apply(core.ActivatePlugin{Plugin: ref, Config: `{"trap":true}`})
 		_, err := s.Admit(t.Context(), "ada", job("a"))

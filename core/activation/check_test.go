@@ -13,8 +13,8 @@ func (s *site) moody(grants ...string) core.PluginRef {
 	s.t.Helper()
 	ref := core.PluginRef{Name: "moody", Version: "1.0.0"}
 	s.install(core.Plugin{
-		Name: ref.Name, Version: ref.Version, Kind: core.PluginCheck, OnFailure: abi.OnFailureDrain, SHA256: digest(moodyModule), Grants: grants,
-	}, moodyModule)
+		Name: ref.Name, Version: ref.Version, Kind: core.PluginCheck, OnFailure: abi.OnFailureDrain, SHA256: digest(moodyModule(s.t)), Grants: grants,
+	}, moodyModule(s.t))
 	return ref
 }
 

@@ -7,9 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -22,49 +19,15 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// modeModule is a policy, gateModule an admission rule that behave as their
-// configuration says, moodyModule a check that behaves as its node says; cacheDir keeps their machine code between tests.
-var (
-	modeModule, gateModule, moodyModule []byte
-	cacheDir                            string
-)
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "rowel-activation-test")
-	if err != nil {
-		panic(err)
-	}
-	cacheDir = filepath.Join(dir, "cache")
-	modeModule, err = build(filepath.Join(dir, "mode.wasm"), "policies/mode")
-	if err == nil {
-		gateModule, err = build(filepath.Join(dir, "gate.wasm"), "admissions/gate")
-	}
-	if err == nil {
-		moodyModule, err = build(filepath.Join(dir, "moody.wasm"), "checks/moody")
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	code := m.Run()
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	_ = os.RemoveAll(dir)
-	os.Exit(code)
-}
-
-func build(to, from string) ([]byte, error) {
-	cmd := exec.Command("go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "-o", to, "../../test/testdata/"+from)
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build the guest: %w\n%s", err, said)
-	}
-	return os.ReadFile(to)
-}
+// The policy and the admission rule behave as their configuration says, the check as its node says.
+func modeModule(t testing.TB) []byte  { return testguest.Module(t, "test/testdata/policies/mode") }
+func gateModule(t testing.TB) []byte  { return testguest.Module(t, "test/testdata/admissions/gate") }
+func moodyModule(t testing.TB) []byte { return testguest.Module(t, "test/testdata/checks/moody") }
 
 // mode is the plugin that modeModule says it is.
 var mode = core.PluginRef{Name: "mode", Version: "1.0.0"}
@@ -79,7 +42,7 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: cacheDir})
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +66,7 @@ func newSite(t *testing.T) *site {
 			t.Error(err)
 		}
 	})
-	s.install(core.Plugin{Name: mode.Name, Version: mode.Version, Kind: core.PluginPolicy, SHA256: digest(modeModule)}, modeModule)
+	s.install(core.Plugin{Name: mode.Name, Version: mode.Version, Kind: core.PluginPolicy, SHA256: digest(modeModule(t))}, modeModule(t))
 	return s
 }
 

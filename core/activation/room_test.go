@@ -22,7 +22,7 @@ func TestPreparedPolicyDecidesWithTheEntryThatActivatesIt(t *testing.T) {
 	s.wantDecided("standby")
 	s.apply(note("a"))
 	s.wantDecided(`{"note":"a"}`)
-	if got := s.standing(""); got.State != StandingActive || got.PluginRef != mode || got.SHA256 != digest(modeModule) {
+	if got := s.standing(""); got.State != StandingActive || got.PluginRef != mode || got.SHA256 != digest(modeModule(t)) {
 		t.Errorf("it stands as %+v", got)
 	}
 }
@@ -83,7 +83,7 @@ func TestPluginThatDoesNotWorkNeverReplacesOneThatDoes(t *testing.T) {
 
 func TestOtherBytesThanInstalledAreNotRun(t *testing.T) {
 	s := newSite(t)
-	s.install(core.Plugin{Name: "swapped", Version: "1.0.0", Kind: core.PluginPolicy, SHA256: strings.Repeat("0", 64)}, modeModule)
+	s.install(core.Plugin{Name: "swapped", Version: "1.0.0", Kind: core.PluginPolicy, SHA256: strings.Repeat("0", 64)}, modeModule(t))
 	err := s.Prepare(t.Context(), core.ActivatePlugin{Plugin: core.PluginRef{Name: "swapped", Version: "1.0.0"}})
 	if core.KindOf(err) != core.Internal || !strings.Contains(err.Error(), "other bytes") {
 		t.Errorf("got %v", err)
@@ -219,7 +219,7 @@ func TestRestoredStateTakesItsOwnPolicies(t *testing.T) {
 	s.store = state.New() // a state is restored that has no plugins
 	s.wantDecided("standby")
 	s.store = state.New() // and one that has another activation under the same index
-	s.install(core.Plugin{Name: mode.Name, Version: mode.Version, Kind: core.PluginPolicy, SHA256: digest(modeModule)}, modeModule)
+	s.install(core.Plugin{Name: mode.Name, Version: mode.Version, Kind: core.PluginPolicy, SHA256: digest(modeModule(t))}, modeModule(t))
 	s.activate(note("early"))
 	if got, was := s.store.View().Index(), before.View().Index(); got != was {
 		t.Fatalf("the states are at %d and %d, want the same", got, was)

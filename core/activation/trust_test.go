@@ -14,24 +14,24 @@ func TestOnlySignedPluginsAreInstalledAndLoadedWhereKeysAreTrusted(t *testing.T)
 	key, private := keyPair(t)
 	_, stranger := keyPair(t)
 	s.config.Trusted = []minisign.PublicKey{key}
-	good := string(minisign.Sign(private, modeModule))
+	good := string(minisign.Sign(private, modeModule(t)))
 	for name, test := range map[string]struct {
 		signature string
 		kind      core.Kind
 		says      string
 	}{
 		"unsigned":       {"", core.Denied, "not signed"},
-		"by a stranger":  {string(minisign.Sign(stranger, modeModule)), core.Denied, "plugins.trusted_keys does not have"},
+		"by a stranger":  {string(minisign.Sign(stranger, modeModule(t))), core.Denied, "plugins.trusted_keys does not have"},
 		"of other bytes": {string(minisign.Sign(private, []byte("other"))), core.Denied, "not of these bytes"},
 		"tampered with":  {strings.Replace(good, "\ntrusted comment: ", "\ntrusted comment: x", 1), core.Denied, "not of these bytes"},
 		"nonsense":       {"nonsense", core.Invalid, "none that minisign makes"},
 	} {
-		_, err := s.Inspect(t.Context(), modeModule, test.signature)
+		_, err := s.Inspect(t.Context(), modeModule(t), test.signature)
 		if core.KindOf(err) != test.kind || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: got %v, want %v that says %q", name, err, test.kind, test.says)
 		}
 	}
-	installed, err := s.Inspect(t.Context(), modeModule, good)
+	installed, err := s.Inspect(t.Context(), modeModule(t), good)
 	if err != nil || installed.Signature != good {
 		t.Fatalf("a signed plugin gives %+v, %v", installed, err)
 	}
@@ -47,11 +47,11 @@ func TestOnlySignedPluginsAreInstalledAndLoadedWhereKeysAreTrusted(t *testing.T)
 func TestSignaturesAreKeptWhereNoneIsAskedFor(t *testing.T) {
 	s := newSite(t)
 	_, private := keyPair(t)
-	signature := string(minisign.Sign(private, modeModule))
-	if got, err := s.Inspect(t.Context(), modeModule, signature); err != nil || got.Signature != signature {
+	signature := string(minisign.Sign(private, modeModule(t)))
+	if got, err := s.Inspect(t.Context(), modeModule(t), signature); err != nil || got.Signature != signature {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	if _, err := s.Inspect(t.Context(), modeModule, "nonsense"); core.KindOf(err) != core.Invalid {
+	if _, err := s.Inspect(t.Context(), modeModule(t), "nonsense"); core.KindOf(err) != core.Invalid {
 		t.Errorf("nonsense gives %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/probe"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // run starts a controller of its own on free loopback ports until the test ends, and
@@ -44,6 +46,9 @@ func launch(t testing.TB, change func(*config.Config)) (replica *Controller, sto
 	c.API.Listen, c.Raft.Listen, c.Probes.Listen, c.Metrics.Listen = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
 	c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 100*time.Millisecond, 100*time.Millisecond
 	change(c)
+	if _, benchmark := t.(*testing.B); !benchmark { // start-up benchmarks include compiling
+		testguest.LinkCodeCache(t, filepath.Join(c.DataDir, "cache"))
+	}
 	replica, err := New(t.Context(), c, "test", hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestDashboardAndAlertsNameOnlyMetricsOfTheManual, which are those that are served.
@@ -33,10 +35,7 @@ func TestDashboardIsJSON(t *testing.T) {
 }
 
 func TestAlertsSpeakWhenTheyShould(t *testing.T) {
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("promtool is not on this machine")
-	}
+	promtool := testenv.Program(t, "promtool", "prometheus")
 	for _, words := range [][]string{{"check", "rules", "alerts.yaml"}, {"test", "rules", "alerts_test.yaml"}} {
 		check := exec.Command(promtool, words...)
 		check.Dir = "../../deploy/prometheus"
@@ -47,10 +46,7 @@ func TestAlertsSpeakWhenTheyShould(t *testing.T) {
 }
 
 func TestSystemdTakesTheUnits(t *testing.T) {
-	analyze, err := exec.LookPath("systemd-analyze")
-	if err != nil {
-		t.Skip("systemd is not on this machine")
-	}
+	analyze := testenv.Program(t, "systemd-analyze", "systemd")
 	for _, name := range []string{"rowel-controller.service", "rowel-agent.service"} {
 		// It looks for the program, which may not be installed here.
 		unit := strings.ReplaceAll(readFile(t, "../../deploy/systemd/"+name), "/usr/bin/rowel", "/bin/true")

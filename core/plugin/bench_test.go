@@ -188,7 +188,7 @@ func BenchmarkLoad(b *testing.B) {
 // BenchmarkCollectWhileLooping measures the host's garbage collector against a guest that
 // never ends.
 func BenchmarkCollectWhileLooping(b *testing.B) {
-	policy := load(b, zooModule, zooLimits)
+	policy := load(b, zooModule(b), zooLimits)
 	var longest time.Duration
 	for b.Loop() {
 		longest = max(longest, collectWhileLooping(b, policy, 20))
@@ -198,7 +198,7 @@ func BenchmarkCollectWhileLooping(b *testing.B) {
 
 // BenchmarkRestart measures what a fault costs: the fault and a cycle on a new instance.
 func BenchmarkRestart(b *testing.B) {
-	policy := load(b, zooModule, zooLimits)
+	policy := load(b, zooModule(b), zooLimits)
 	for b.Loop() {
 		if _, err := policy.Cycle(b.Context(), picture(seedPanic)); err == nil {
 			b.Fatal("no fault")

@@ -39,7 +39,7 @@ func TestEqualCyclesCostEqualFuel(t *testing.T) {
 func TestGuestThatIsOutOfFuelIsStopped(t *testing.T) {
 	limits := zooLimits
 	limits.Fuel = 5_000_000
-	p := load(t, zooModule, limits)
+	p := load(t, zooModule(t), limits)
 	for range 2 { // as it starts, and when it has run before
 		if _, err := p.Cycle(t.Context(), picture(seedGood)); err != nil {
 			t.Fatal(err)
@@ -99,7 +99,7 @@ func TestDeadlineHoldsWhileMemoryIsFilled(t *testing.T) {
 }
 
 func TestHostCollectsGarbageWhileAGuestLoops(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	if longest := collectWhileLooping(t, p, 5); longest > time.Second {
 		t.Errorf("a collection took %v", longest)
 	}

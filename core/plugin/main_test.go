@@ -2,10 +2,6 @@ package plugin
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -15,48 +11,18 @@ import (
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// zooModule is testdata/zoo, built by TestMain; sharedCache keeps its machine code.
-var (
-	zooModule   []byte
-	sharedCache string
-)
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "rowel-plugin-test")
-	if err != nil {
-		panic(err)
-	}
-	sharedCache = filepath.Join(dir, "cache")
-	if zooModule, err = buildGuest(filepath.Join(dir, "zoo.wasm"), "./testdata/zoo"); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	code := m.Run()
-	if code == 0 {
-		if err := goleak.Find(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			code = 1
-		}
-	}
-	_ = os.RemoveAll(dir)
-	os.Exit(code)
-}
-
-func buildGuest(to, from string) ([]byte, error) {
-	build := exec.Command("go", "build", "-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", to, from)
-	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if said, err := build.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build guest %s: %w\n%s", from, err, said)
-	}
-	return os.ReadFile(to)
-}
+// zooModule returns a policy that misbehaves as the seed of its input says.
+func zooModule(t testing.TB) []byte { return testguest.Module(t, "core/plugin/testdata/zoo") }
 
 // load loads a module that must be accepted, on a host that uses the shared cache.
 func load(t testing.TB, module []byte, limits Limits) *Plugin {
 	t.Helper()
-	return loadWith(t, Config{CacheDir: sharedCache}, module, limits)
+	return loadWith(t, Config{CacheDir: testguest.CodeCache(t)}, module, limits)
 }
 
 func loadWith(t testing.TB, cfg Config, module []byte, limits Limits) *Plugin {

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 func TestGuestAnswersAsTheSameCodeDoesNatively(t *testing.T) {
@@ -59,7 +60,7 @@ func TestCallsFromManyGoroutinesTakeTurns(t *testing.T) {
 
 func TestCallerThatGivesUpBlamesNobody(t *testing.T) {
 	limits := zooLimits
-	p := load(t, zooModule, limits)
+	p := load(t, zooModule(t), limits)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	_, err := p.Cycle(ctx, picture(seedLoop))
@@ -75,7 +76,7 @@ func TestCallerThatGivesUpBlamesNobody(t *testing.T) {
 }
 
 func TestCallerThatWaitsItsTurnCanGiveUp(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	looping, stop := context.WithCancel(t.Context())
 	<-p.turn // as a call that runs holds it
 	stop()
@@ -89,7 +90,7 @@ func TestStrikesOpenTheCircuitAndResetClosesIt(t *testing.T) {
 	log, said := recorder()
 	limits := zooLimits
 	limits.Strikes = 3
-	p := loadWith(t, Config{CacheDir: sharedCache, Logger: log}, zooModule, limits)
+	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), limits)
 	for range 2 {
 		if _, err := p.Cycle(t.Context(), picture(seedPanic)); err == nil {
 			t.Fatal("no fault")
@@ -160,7 +161,7 @@ func TestBufferOutsideMemoryIsAFault(t *testing.T) {
 }
 
 func TestMemoryOfEveryInstanceIsGivenBack(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	before := reservations(t)
 	for range 5 {
 		for _, seed := range []uint64{seedPanic, seedHoard, seedExit, seedGarbage} {
@@ -201,7 +202,7 @@ func reservations(t *testing.T) (limits uint64) {
 // A guest that keeps more with every cycle gets a fresh instance in time, and no strike:
 // it answers every time.
 func TestGuestThatGrowsIsReplacedBeforeItsLimitStopsIt(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	for cycle := range 40 {
 		if _, err := p.Cycle(t.Context(), picture(seedLeak)); err != nil {
 			t.Fatalf("cycle %d: %v", cycle, err)

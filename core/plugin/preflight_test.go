@@ -56,7 +56,7 @@ func TestCustomSectionsAreLeftOut(t *testing.T) {
 }
 
 func TestPreflightLeavesAGoGuestWhole(t *testing.T) {
-	for name, module := range map[string][]byte{"embedded": Embedded(), "zoo": zooModule} {
+	for name, module := range map[string][]byte{"embedded": Embedded(), "zoo": zooModule(t)} {
 		once, err := preflight(module)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)

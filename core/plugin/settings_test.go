@@ -2,12 +2,12 @@ package plugin
 
 import (
 	"encoding/json"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 const maxNodesSchema = `{"type":"object","additionalProperties":false,"required":["max_nodes"],"properties":{"max_nodes":{"type":"integer","minimum":1}}}`
@@ -132,10 +132,7 @@ func TestSettingsThatFailLeaveTheOldOnesInForce(t *testing.T) {
 // another one left in the memory that it gets. What would open a network no guest may import.
 func TestSpyFindsOnlyWhatItWasGranted(t *testing.T) {
 	t.Setenv("ROWEL_SECRET", "x")
-	module, err := buildGuest(filepath.Join(t.TempDir(), "spy.wasm"), "./testdata/spy")
-	if err != nil {
-		t.Fatal(err)
-	}
+	module := testguest.Module(t, "core/plugin/testdata/spy")
 	said := ""
 	for _, kernel := range []string{"hide", "look"} {
 		t.Run(kernel, func(t *testing.T) { // at the end of which the memory is given back

@@ -3,7 +3,6 @@ package plugin
 import (
 	"encoding/json"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // Each shipped check is unfit for this configuration on the node of the test, and fit as it comes.
@@ -31,10 +31,7 @@ func TestShippedChecksWorkInTheHost(t *testing.T) {
 	node := &abi.CheckRequest{Node: "n1", Facts: abi.Facts{CPUs: 1, Load5: 1, AvailableMiB: ptr(uint64(500)), MemoryMiB: ptr(uint64(900))}}
 	for name, config := range shippedChecks {
 		t.Run(name, func(t *testing.T) {
-			module, err := buildGuest(filepath.Join(t.TempDir(), name+".wasm"), "../../plugins/check/"+name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			module := testguest.Module(t, "plugins/check/"+name)
 			p := load(t, module, Limits{})
 			if m := p.Manifest(); m.Name != name || len(m.Grants) > 0 || m.OnFailure != abi.OnFailureKeep {
 				t.Errorf("it describes itself as %+v", m)
@@ -56,10 +53,7 @@ func TestShippedChecksWorkInTheHost(t *testing.T) {
 }
 
 func TestShippedLimitsWorkInTheHost(t *testing.T) {
-	module, err := buildGuest(filepath.Join(t.TempDir(), "limits.wasm"), "../../plugins/admission/limits")
-	if err != nil {
-		t.Fatal(err)
-	}
+	module := testguest.Module(t, "plugins/admission/limits")
 	p := load(t, module, Limits{})
 	if m := p.Manifest(); m.Name != "limits" || len(m.Grants) > 0 || m.OnFailure != abi.OnFailureAllow {
 		t.Errorf("it describes itself as %+v", m)
@@ -87,10 +81,7 @@ func TestShippedLimitsWorkInTheHost(t *testing.T) {
 }
 
 func TestShippedRequireAccountWorksInTheHost(t *testing.T) {
-	module, err := buildGuest(filepath.Join(t.TempDir(), "require-account.wasm"), "../../plugins/admission/require-account")
-	if err != nil {
-		t.Fatal(err)
-	}
+	module := testguest.Module(t, "plugins/admission/require-account")
 	p := load(t, module, Limits{})
 	if m := p.Manifest(); m.Name != "require-account" || len(m.Grants) > 0 || m.OnFailure != abi.OnFailureDeny {
 		t.Errorf("it describes itself as %+v", m)
@@ -124,14 +115,7 @@ func TestShippedPoliciesWorkInTheHost(t *testing.T) {
 		"pack-gpu": {example(t, "pack-gpu"): true, `{"backfill":"none"}`: false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			module, err := Embedded(), error(nil)
-			if name != "backfill" {
-				module, err = buildGuest(filepath.Join(t.TempDir(), name+".wasm"), "../../plugins/policy/"+name)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			p := load(t, module, Limits{})
+			p := load(t, testguest.Module(t, "plugins/policy/"+name), Limits{})
 			if m := p.Manifest(); m.Name != name || m.Kind != abi.KindPolicy {
 				t.Errorf("it describes itself as %+v", m)
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // What the zoo does with a seed.
@@ -65,7 +66,7 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 		"endless loop":      {seedLoop, FaultDeadline, "no answer within"},
 		"endless log":       {seedLogForever, FaultDeadline, "no answer within"},
 	}
-	good := load(t, zooModule, zooLimits)
+	good := load(t, zooModule(t), zooLimits)
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			limits := zooLimits
@@ -75,7 +76,7 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 			if test.seed == seedRecursion {
 				limits.Memory = 48 << 20 // to be there sooner
 			}
-			bad := load(t, zooModule, limits)
+			bad := load(t, zooModule(t), limits)
 			began := time.Now()
 			_, err := bad.Cycle(t.Context(), picture(test.seed))
 			var fault *Fault
@@ -99,7 +100,7 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 }
 
 func TestFaultCostsWhatTheGuestRemembers(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	// The zoo skips the job of the row that counts its calls: 0, 1, and after the fault 0 again.
 	for i, seed := range []uint64{seedGood, seedGood, seedPanic, seedGood} {
 		plan, err := p.Cycle(t.Context(), picture(seed))
@@ -116,7 +117,7 @@ func TestFaultCostsWhatTheGuestRemembers(t *testing.T) {
 }
 
 func TestGoroutinesGoOnWhereTheyWere(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	for range 20 {
 		if _, err := p.Cycle(t.Context(), picture(seedLively)); err != nil {
 			t.Fatal(err)
@@ -128,7 +129,7 @@ func TestEndlessLogIsBounded(t *testing.T) {
 	log, said := recorder()
 	limits := zooLimits
 	limits.Deadline = 200 * time.Millisecond
-	p := loadWith(t, Config{CacheDir: sharedCache, Logger: log}, zooModule, limits)
+	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), limits)
 	if _, err := p.Cycle(t.Context(), picture(seedLogForever)); err == nil {
 		t.Fatal("no fault")
 	}
@@ -145,7 +146,7 @@ func TestEndlessLogIsBounded(t *testing.T) {
 
 func TestLogLinesBeyondTheBoundAreDroppedWithoutAFault(t *testing.T) {
 	log, said := recorder()
-	p := loadWith(t, Config{CacheDir: sharedCache, Logger: log}, zooModule, zooLimits)
+	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), zooLimits)
 	if _, err := p.Cycle(t.Context(), picture(seedChatter)); err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +162,7 @@ func TestOperatorBoundsAnswersAndLog(t *testing.T) {
 	log, said := recorder()
 	limits := zooLimits
 	limits.Answer, limits.LogLines, limits.LogBurst = 1<<20, 8, 5
-	p := loadWith(t, Config{CacheDir: sharedCache, Logger: log}, zooModule, limits)
+	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), limits)
 	for cycle, want := range []int{limits.LogBurst, limits.LogLines, limits.LogLines} {
 		if _, err := p.Cycle(t.Context(), picture(seedChatter)); err != nil {
 			t.Fatal(err)
@@ -179,7 +180,7 @@ func TestOperatorBoundsAnswersAndLog(t *testing.T) {
 
 func TestLogLineOutsideMemoryIsHarmless(t *testing.T) {
 	log, said := recorder()
-	p := loadWith(t, Config{CacheDir: sharedCache, Logger: log}, zooModule, zooLimits)
+	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), zooLimits)
 	if _, err := p.Cycle(t.Context(), picture(seedBadLog)); err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +191,7 @@ func TestLogLineOutsideMemoryIsHarmless(t *testing.T) {
 
 // A new leader starts an instance of a plugin that has worked elsewhere: it may not start here.
 func TestInstanceThatDoesNotStartAgainIsAFaultUntilItDoes(t *testing.T) {
-	p := load(t, zooModule, zooLimits)
+	p := load(t, zooModule(t), zooLimits)
 	limits := p.limits
 	p.limits.Memory = 1 << 20
 	_, _ = p.Cycle(t.Context(), picture(seedPanic)) // it loses its instance

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // fakeRoom has a policy at work by some activation, or none.
@@ -48,7 +49,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 }
 
 func TestShadowIsAskedWhenItHasTimeAndNeverInTheWay(t *testing.T) {
-	host, err := plugin.Open(t.Context(), plugin.Config{})
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,33 +3,18 @@ package simulation
 import (
 	"context"
 	"math"
-	"os"
-	"path/filepath"
 	"reflect"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/test/testguest"
 )
-
-// sharedCache keeps what was compiled from one test to the next.
-var sharedCache string
-
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "rowel-simulation-test")
-	if err != nil {
-		panic(err)
-	}
-	sharedCache = filepath.Join(dir, "cache")
-	code := m.Run()
-	_ = os.RemoveAll(dir)
-	os.Exit(code)
-}
 
 func backfill(t testing.TB, config string) *plugin.Plugin {
 	t.Helper()
-	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: sharedCache})
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,21 +17,16 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// compileC builds a plugin of sdk/c as its header says. Where the compiler is missing the test is
-// skipped, in CI it fails.
+// compileC builds a plugin of sdk/c as its header says.
 func compileC(t testing.TB, name string) []byte {
 	t.Helper()
-	_, noHeader := os.Stat("/usr/include/wasm32-wasi/stdlib.h")
-	_, noCompiler := exec.LookPath("clang")
-	_, noLinker := exec.LookPath("wasm-ld")
-	if noHeader != nil || noCompiler != nil || noLinker != nil {
-		const needs = "a plugin in C needs clang, lld, wasi-libc and libclang-rt-dev-wasm32"
-		if os.Getenv("CI") != "" {
-			t.Fatal(needs)
-		}
-		t.Skip(needs)
+	testenv.Program(t, "clang", "clang")
+	testenv.Program(t, "wasm-ld", "lld")
+	if _, err := os.Stat("/usr/include/wasm32-wasi/stdlib.h"); err != nil {
+		testenv.Missing(t, "the WASI C library (Debian packages wasi-libc and libclang-rt-dev-wasm32)")
 	}
 	to := filepath.Join(t.TempDir(), name+".wasm")
 	compile := exec.Command("clang", "--target=wasm32-wasi", "-O2", "-Wall", "-Wextra", "-Werror", "-mexec-model=reactor",
@@ -46,8 +41,7 @@ func compileC(t testing.TB, name string) []byte {
 	return module
 }
 
-// compileAssemblyScript builds a plugin of sdk/assemblyscript as its rowel.ts says. Where `npm ci` has not
-// been run there the test is skipped.
+// compileAssemblyScript builds a plugin of sdk/assemblyscript as its rowel.ts says.
 func compileAssemblyScript(t *testing.T, name string) []byte {
 	t.Helper()
 	asc, err := filepath.Abs("../../sdk/assemblyscript/node_modules/.bin/asc")
@@ -55,7 +49,7 @@ func compileAssemblyScript(t *testing.T, name string) []byte {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(asc); err != nil {
-		t.Skip("a plugin in AssemblyScript needs its compiler: run npm ci in sdk/assemblyscript")
+		testenv.Missing(t, "the AssemblyScript compiler (run npm ci in sdk/assemblyscript)")
 	}
 	to := filepath.Join(t.TempDir(), name+".wasm")
 	compile := exec.Command(asc, name+".ts", "-O3", "--runtime", "stub", "--use", "abort=rowel/failed", "-o", to)

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/recording"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // record asks a policy that has worked before about some clusters, and returns what a listener
@@ -84,7 +85,7 @@ func TestReplayOfTheSamePolicyIsExact(t *testing.T) {
 }
 
 func TestReplayOfFaultsIsExact(t *testing.T) {
-	module := build(t, "./testdata/wrong")
+	module := testguest.Module(t, "core/trial/testdata/wrong")
 	r := replay(t, module, "", record(t, module, plugin.Limits{}, `{"way":"trap"}`, 3))
 	if r.Calls != 3 || r.EqualPlans != 3 || r.EqualFuel != 3 {
 		t.Errorf("%+v", r)
@@ -102,7 +103,7 @@ func TestReplayOfAnotherPolicyTellsWhatDiffers(t *testing.T) {
 		t.Errorf("the difference is told as %+v", told)
 	}
 	from.Seek(0, io.SeekStart)
-	r = replay(t, build(t, "./testdata/wrong"), `{"way":"trap"}`, from)
+	r = replay(t, testguest.Module(t, "core/trial/testdata/wrong"), `{"way":"trap"}`, from)
 	if r.Same || r.Calls != 20 || len(r.Differences) == 0 || r.Differences[0].FaultNow != "trap" || r.Recorded[0].Calls != 20 {
 		t.Errorf("a policy that traps is replayed as %+v", r)
 	}

@@ -2,9 +2,6 @@ package trial
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,39 +9,12 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/test/testguest"
 )
-
-func build(t *testing.T, from string) []byte {
-	t.Helper()
-	to := filepath.Join(t.TempDir(), "guest.wasm")
-	run := exec.Command("go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "-o", to, from)
-	run.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if said, err := run.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
-	}
-	module, err := os.ReadFile(to)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return module
-}
-
-// sharedCache keeps what was compiled from one test to the next.
-var sharedCache string
-
-func TestMain(m *testing.M) {
-	var err error
-	if sharedCache, err = os.MkdirTemp("", "rowel-trial-test"); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	_ = os.RemoveAll(sharedCache)
-	os.Exit(code)
-}
 
 func config(t testing.TB) Config {
 	t.Helper()
-	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: sharedCache})
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +51,7 @@ func TestShippedPolicyBreaksNoRule(t *testing.T) {
 }
 
 func TestEachBrokenRuleIsTold(t *testing.T) {
-	module := build(t, "./testdata/wrong")
+	module := testguest.Module(t, "core/trial/testdata/wrong")
 	for way, want := range map[string]string{
 		"trap":     "wrong on purpose",
 		"fill":     "the core would refuse its plan: job",
@@ -135,7 +105,7 @@ func TestCheckAndAdmissionRuleAreAskedToo(t *testing.T) {
 		if guest == "admission/limits" {
 			c.Config = []byte(`{"max":{"nodes":4},"default":{"time_seconds":60}}`)
 		}
-		report, err := Check(t.Context(), guest, build(t, "../../plugins/"+guest), c)
+		report, err := Check(t.Context(), guest, testguest.Module(t, "plugins/"+guest), c)
 		if err != nil || len(report.Problems) > 0 || len(report.Calls) != 3 {
 			t.Fatalf("%s: %v, %+v", guest, err, report)
 		}
@@ -145,7 +115,7 @@ func TestCheckAndAdmissionRuleAreAskedToo(t *testing.T) {
 			}
 		}
 	}
-	if _, err := Bench(t.Context(), "memory", build(t, "../../plugins/check/memory"), config(t)); err == nil || !strings.Contains(err.Error(), "of kind check") {
+	if _, err := Bench(t.Context(), "memory", testguest.Module(t, "plugins/check/memory"), config(t)); err == nil || !strings.Contains(err.Error(), "of kind check") {
 		t.Errorf("got %v", err)
 	}
 }

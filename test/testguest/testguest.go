@@ -1,0 +1,84 @@
+// Package testguest builds WebAssembly plugins for tests and shares their machine code across tests, packages and
+// runs. Only tests import this package.
+package testguest
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// builds maps a package directory to a function that builds it once.
+var builds sync.Map
+
+// File builds the Go plugin in dir, a path from the root of the source tree such as "test/testdata/policies/mode",
+// and returns its .wasm file. Go links it again only if a source changed. Callers must not change the file or write
+// beside it.
+func File(t testing.TB, dir string) string {
+	t.Helper()
+	build, _ := builds.LoadOrStore(dir, sync.OnceValues(func() (string, error) {
+		return testenv.Build(filepath.Join("guests", dir+".wasm"), []string{"GOOS=wasip1", "GOARCH=wasm"},
+			"-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "./"+dir)
+	}))
+	file, err := build.(func() (string, error))()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// Module returns the contents of File.
+func Module(t testing.TB, dir string) []byte {
+	t.Helper()
+	module, err := os.ReadFile(File(t, dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return module
+}
+
+// maxCodeAge bounds the size of the code cache, which gains entries with every change to the SDK.
+const maxCodeAge = 7 * 24 * time.Hour
+
+var codeCache = sync.OnceValues(func() (string, error) {
+	root, err := testenv.CacheDir()
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(root, "machine-code")
+	entries, _ := os.ReadDir(dir) // absent in the first run
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > maxCodeAge {
+			_ = os.RemoveAll(filepath.Join(dir, entry.Name()))
+		}
+	}
+	return dir, os.MkdirAll(dir, 0o700)
+})
+
+// CodeCache returns the shared directory for plugin.Config.CacheDir. Tests of compilation or of the cache itself use
+// a directory of their own. So do agents, which delete the code of all modules but their own.
+func CodeCache(t testing.TB) string {
+	t.Helper()
+	dir, err := codeCache()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// LinkCodeCache makes path a symbolic link to CodeCache, unless it exists. A controller uses DATA_DIR/cache.
+func LinkCodeCache(t testing.TB, path string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(CodeCache(t), path); err != nil && !errors.Is(err, fs.ErrExist) {
+		t.Fatal(err)
+	}
+}
