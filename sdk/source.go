@@ -7,5 +7,5 @@ import "embed"
 // Source is the SDK itself, tests and all, by paths below this directory: so that a module
 // that uses it can be made where no copy can be fetched. Guests do not have it.
 //
-//go:embed *.go abi/*.go backfill/*.go cycle/*.go json/*.go sdktest/*.go
+//go:embed *.go abi/*.go backfill/*.go cycle/*.go json/*.go plancheck/*.go sdktest/*.go synthetic/*.go
 var Source embed.FS

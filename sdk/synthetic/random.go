@@ -1,4 +1,4 @@
-package sdktest
+package synthetic
 
 import (
 	"math/rand/v2"
