@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
 const (
@@ -160,7 +160,7 @@ func (s *Shadow) ask(ctx context.Context, policy *plugin.Plugin, cycle shown) ti
 		return 0
 	}
 	if err == nil {
-		if err = sdktest.Check(cycle.picture, plan); err != nil {
+		if err = plancheck.Check(cycle.picture, plan); err != nil {
 			policy.Strike(plugin.FaultMalformed, err)
 		}
 	}

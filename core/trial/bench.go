@@ -9,7 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/sdk/plancheck"
+	"github.com/rowelhq/rowel/sdk/synthetic"
 )
 
 // Comparison is a policy beside the embedded one, on one made-up cluster.
@@ -54,7 +55,7 @@ func Bench(ctx context.Context, name string, module []byte, config Config) ([]Co
 	defer embedded.close(ctx)
 	var compared []Comparison
 	for _, l := range loads {
-		picture := sdktest.Synthetic(seed, config.Nodes, config.Jobs, l.load)
+		picture := synthetic.Random(seed, config.Nodes, config.Jobs, l.load)
 		c := Comparison{Cluster: l.name, Mine: mine.figures(), Embedded: embedded.figures()}
 		var took, tookEmbedded []time.Duration
 		for began := time.Now(); len(took) < benchRounds || time.Since(began) < benchTime; {
@@ -87,7 +88,7 @@ func (t *trial) cycle(ctx context.Context, picture *abi.Picture, f *Figures, too
 	if err != nil {
 		return err
 	}
-	if err := sdktest.Check(picture, plan); err != nil {
+	if err := plancheck.Check(picture, plan); err != nil {
 		return fmt.Errorf("the core would refuse the plan of %s: %w", f.Policy, err)
 	}
 	f.Fuel = max(f.Fuel, t.plugin.Stats().LastFuel)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/sdk/synthetic"
 )
 
 // nodes are what a check is asked about.
@@ -29,7 +29,7 @@ func (t *trial) nodes() []question {
 
 func (t *trial) node(name string, facts abi.Facts) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
-		found, err := t.plugin.Check(ctx, &abi.CheckRequest{Node: "n1", Now: sdktest.Now, Facts: facts})
+		found, err := t.plugin.Check(ctx, &abi.CheckRequest{Node: "n1", Now: synthetic.Now, Facts: facts})
 		if err != nil || found.Fault != nil {
 			return nil, "", orFault(err, found.Fault)
 		}
@@ -60,7 +60,7 @@ func (t *trial) submissions() []question {
 
 func (t *trial) submission(name string, job abi.Submission) question {
 	request := &abi.AdmissionRequest{
-		Now: sdktest.Now, User: "ada", UID: 1000, GID: 1000, Job: job,
+		Now: synthetic.Now, User: "ada", UID: 1000, GID: 1000, Job: job,
 		Partitions: []abi.Partition{{Name: "default", Nodes: uint32(t.config.Nodes), InService: uint32(t.config.Nodes), CPUs: 64, Memory: 256_000}},
 	}
 	return question{name, func(ctx context.Context) ([]byte, string, error) {

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/sdk/plancheck"
+	"github.com/rowelhq/rowel/sdk/synthetic"
 )
 
 // How much of a made-up cluster is in use.
@@ -20,12 +21,12 @@ const seed = 1 // of what is made up: the same for everybody
 // clusters are what a policy is asked about.
 func (t *trial) clusters() []question {
 	questions := []question{
-		t.cluster("no nodes", sdktest.New().Queue(sdktest.Job{ID: 1}).Picture()),
-		t.cluster("no jobs", sdktest.New().Nodes(2, 8, 1000).Picture()),
+		t.cluster("no nodes", synthetic.New().Queue(synthetic.Job{ID: 1}).Picture()),
+		t.cluster("no jobs", synthetic.New().Nodes(2, 8, 1000).Picture()),
 		t.cluster("odd jobs", odd()),
 	}
 	for _, l := range loads {
-		questions = append(questions, t.cluster(l.name, sdktest.Synthetic(seed, t.config.Nodes, t.config.Jobs, l.load)))
+		questions = append(questions, t.cluster(l.name, synthetic.Random(seed, t.config.Nodes, t.config.Jobs, l.load)))
 	}
 	return questions
 }
@@ -36,7 +37,7 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 		if err != nil {
 			return nil, "", err
 		}
-		if err := sdktest.Check(picture, plan); err != nil {
+		if err := plancheck.Check(picture, plan); err != nil {
 			return nil, "", fmt.Errorf("the core would refuse its plan: %w", err)
 		}
 		answer := make([]byte, plan.Size())
@@ -53,18 +54,18 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 // odd is a small cluster with what real ones have now and then: a job that fits nowhere, or may
 // run nowhere, an array, one over several nodes, no limits, an overdue job, nodes in one corner.
 func odd() *abi.Picture {
-	return sdktest.New().Nodes(3, 8, 1000).Nodes(1, 1, 0).Nodes(70, 2, 100).Weigh(1, 5).
-		Run(sdktest.Job{ID: 1, CPUs: 8, Memory: 1000}, 0).
-		Run(sdktest.Job{ID: 2, CPUs: 1, Limit: -time.Minute}, 3).
+	return synthetic.New().Nodes(3, 8, 1000).Nodes(1, 1, 0).Nodes(70, 2, 100).Weigh(1, 5).
+		Run(synthetic.Job{ID: 1, CPUs: 8, Memory: 1000}, 0).
+		Run(synthetic.Job{ID: 2, CPUs: 1, Limit: -time.Minute}, 3).
 		Queue(
-			sdktest.Job{ID: 10, Priority: 1 << 31, CPUs: 9},
-			sdktest.Job{ID: 11, Nodes: 1000},
-			sdktest.Job{ID: 12, On: []int{}},
-			sdktest.Job{ID: 13, CPUs: 2, Count: 40, Limit: time.Hour},
-			sdktest.Job{ID: 14, Nodes: 3, CPUs: 8, Memory: 1000, Limit: time.Hour},
-			sdktest.Job{ID: 15, On: []int{73}, Memory: 100},
-			sdktest.Job{ID: 16, On: []int{3}},
-			sdktest.Job{ID: 5, Memory: 1 << 31},
+			synthetic.Job{ID: 10, Priority: 1 << 31, CPUs: 9},
+			synthetic.Job{ID: 11, Nodes: 1000},
+			synthetic.Job{ID: 12, On: []int{}},
+			synthetic.Job{ID: 13, CPUs: 2, Count: 40, Limit: time.Hour},
+			synthetic.Job{ID: 14, Nodes: 3, CPUs: 8, Memory: 1000, Limit: time.Hour},
+			synthetic.Job{ID: 15, On: []int{73}, Memory: 100},
+			synthetic.Job{ID: 16, On: []int{3}},
+			synthetic.Job{ID: 5, Memory: 1 << 31},
 		).Picture()
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
 // Subject is a compiled plugin that its own tests ask, over HTTP as package sdktest does.
@@ -29,9 +28,18 @@ func NewSubject(ctx context.Context, name string, module []byte, config Config) 
 // Close ends the plugin.
 func (s *Subject) Close(ctx context.Context) { s.trial.close(ctx) }
 
-// ServeHTTP answers one sdktest.Question.
+// HostVariable is the environment variable that gives a plugin's tests the URL of its Subject.
+const HostVariable = "ROWEL_PLUGIN_HOST"
+
+// testRequest is the JSON that package sdktest sends. Plugins vendor the SDK, so the format must not change.
+type testRequest struct {
+	Config  string `json:"config"`
+	Request []byte `json:"request"`
+}
+
+// ServeHTTP answers one request of package sdktest.
 func (s *Subject) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var q sdktest.Question
+	var q testRequest
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
 		http.Error(w, "this is no question: "+err.Error(), http.StatusBadRequest)
 		return
@@ -44,7 +52,7 @@ func (s *Subject) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer) // who does not hear it has failed
 }
 
-func (s *Subject) answer(ctx context.Context, q sdktest.Question) ([]byte, error) {
+func (s *Subject) answer(ctx context.Context, q testRequest) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if q.Config != "" {

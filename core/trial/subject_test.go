@@ -19,7 +19,7 @@ func TestCompiledPolicyAnswersItsTests(t *testing.T) {
 	defer subject.Close(context.Background())
 	server := httptest.NewServer(subject)
 	defer server.Close()
-	t.Setenv(sdktest.HostVariable, server.URL)
+	t.Setenv(HostVariable, server.URL)
 	native := sdk.Policy{Schedule: func(*sdk.Cycle) { panic("asked natively") }}
 	cluster := sdktest.New().Nodes(1, 8, 0).Nodes(1, 4, 0).Queue(sdktest.Job{ID: 1, CPUs: 2})
 	sdktest.Propose(t, cluster, native, `{"placement":"worst-fit"}`).Starts(1, 0)

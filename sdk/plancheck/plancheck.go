@@ -1,3 +1,5 @@
+// Package plancheck validates a plan against the scheduling input that it answers, without the cluster's state.
+// Shadow policies, the plugin tools and package sdktest all use it.
 package plancheck
 
 import (
@@ -6,9 +8,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Check returns an error if the core would refuse a start or a preemption of the plan: it names a
-// job too often, the wrong number of nodes, a node twice, outside the job's set or without room, or
-// somebody who makes way for nobody.
+// Check returns an error if the controller would reject the plan: it starts a job too often, on the wrong number of
+// nodes, twice on one node, on an ineligible node or on one without capacity, or it preempts a job that it may not.
 func Check(p *abi.Picture, plan *abi.Plan) error {
 	encoded := make([]byte, plan.Size())
 	plan.Encode(encoded)

@@ -20,7 +20,7 @@ func New() *Cluster { return synthetic.New() }
 
 // Synthetic returns a random cluster, the same for equal arguments. Load, from 0 to 1, is the share of CPUs in use.
 func Synthetic(seed uint64, nodes, jobs int, load float64) *abi.Picture {
-	return synthetic.Synthetic(seed, nodes, jobs, load)
+	return synthetic.Random(seed, nodes, jobs, load)
 }
 
 // Check returns an error if the controller would reject the plan. See [plancheck.Check].

@@ -1,3 +1,5 @@
+// Package synthetic builds scheduling inputs for synthetic clusters. The commands `rowel plugin check` and
+// `rowel plugin bench` use it directly, and plugin tests through package sdktest.
 package synthetic
 
 import (
@@ -9,11 +11,11 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Now is the time of every picture that this package builds, in Unix milliseconds.
+// Now is the time of every scheduling input that this package builds, in Unix milliseconds.
 const Now = int64(1_700_000_000_000)
 
-// Cluster builds a picture. Its methods return it, so that calls chain; a call that makes no
-// sense, such as a job on a node that does not exist, panics.
+// Cluster builds a scheduling input. Its methods return it, so that calls chain. An invalid
+// call, such as a job on a node that does not exist, panics.
 type Cluster struct {
 	picture abi.Picture
 	sets    [][]int // nil: every node
@@ -24,7 +26,7 @@ type Cluster struct {
 	limits           []string // by row
 }
 
-// Job is a job, pending or running. What is zero has a default.
+// Job is a job, pending or running. Zero fields take their defaults.
 type Job struct {
 	ID       uint64
 	Priority uint32
@@ -52,7 +54,7 @@ func New() *Cluster {
 	}
 }
 
-// Nodes adds so many equal nodes, numbered on from the last.
+// Nodes appends count identical nodes.
 func (c *Cluster) Nodes(count int, cpus, memory uint32) *Cluster {
 	nodes := &c.picture.Nodes
 	for range count {
@@ -70,7 +72,7 @@ func (c *Cluster) Weigh(node int, weight uint32) *Cluster {
 	return c
 }
 
-// Run adds a running job on the nodes, which lose what it holds.
+// Run adds a running job on the nodes, and allocates its resources there.
 func (c *Cluster) Run(j Job, on ...int) *Cluster {
 	j = j.withDefaults()
 	for _, n := range on {
@@ -132,7 +134,7 @@ func (c *Cluster) Promise(id uint64, in time.Duration, nodes ...int) *Cluster {
 	return c
 }
 
-// Picture returns the picture of the cluster as it is now.
+// Picture returns the scheduling input for the current state of the cluster.
 func (c *Cluster) Picture() *abi.Picture {
 	p := c.picture
 	c.addGres(&p)

@@ -7,10 +7,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Synthetic returns a busy cluster to measure with, the same for equal arguments: nodes
+// Random returns a busy cluster to measure with, the same for equal arguments: nodes
 // of 64 CPUs in three sizes of memory, of which load, from 0 to 1, is in use by jobs of mixed
 // shape and limit, and a queue of jobs of which one in twenty spans several nodes.
-func Synthetic(seed uint64, nodes, jobs int, load float64) *abi.Picture {
+func Random(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	c := New()
 	for range nodes {
@@ -19,7 +19,7 @@ func Synthetic(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 	id := uint64(1)
 	for n := range nodes {
 		for free := int(64*load + rng.Float64()); free > 0; id++ {
-			j := synthetic(rng, id)
+			j := randomJob(rng, id)
 			j.CPUs = min(j.CPUs, uint32(free))
 			j.Memory = min(j.Memory, 1500*j.CPUs)
 			c.Run(j, n)
@@ -27,7 +27,7 @@ func Synthetic(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 		}
 	}
 	for range jobs {
-		j := synthetic(rng, id)
+		j := randomJob(rng, id)
 		if rng.IntN(20) == 0 {
 			j.Nodes = 2 + rng.Uint32N(7)
 		}
@@ -37,7 +37,7 @@ func Synthetic(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 	return c.Picture()
 }
 
-func synthetic(rng *rand.Rand, id uint64) Job {
+func randomJob(rng *rand.Rand, id uint64) Job {
 	cpus := []uint32{1, 1, 2, 4, 8, 16, 32}[rng.IntN(7)]
 	return Job{
 		ID: id, Priority: rng.Uint32N(1000), CPUs: cpus, Memory: cpus * (500 + 250*rng.Uint32N(8)),

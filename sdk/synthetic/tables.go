@@ -38,15 +38,14 @@ func (c *Cluster) Offer(gres string, nodes ...int) *Cluster {
 	return c
 }
 
-// Limit adds a limit of which so much is left for what starts.
+// Limit adds a limit with the amount left for new jobs.
 func (c *Cluster) Limit(name string, left uint64) *Cluster {
 	c.limits = append(c.limits, name)
 	c.picture.Limits.Left = append(c.picture.Limits.Left, left)
 	return c
 }
 
-// addGres completes the picture with what nodes have, jobs hold and jobs need besides CPUs
-// and memory.
+// addGres fills in the generic resources of nodes, running jobs and pending jobs.
 func (c *Cluster) addGres(p *abi.Picture) {
 	kinds := map[string]string{} // with their names
 	note := func(list []item) {
@@ -66,7 +65,7 @@ func (c *Cluster) addGres(p *abi.Picture) {
 		p.Gres.Of = append(p.Gres.Of, uint32(slices.Index(names, kinds[name])))
 	}
 	p.StringEnds, p.StringBytes = c.picture.StringEnds, c.picture.StringBytes
-	// What somebody has of a type counts for the name as well.
+	// A typed resource (gpu:a100) also counts under its name (gpu).
 	counts := func(list []item) []uint32 {
 		row := make([]uint32, len(names))
 		for _, i := range list {
