@@ -12,12 +12,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager/signals"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/buildinfo"
 )
 
-// version is set by the linker.
-var version = "unknown"
+// version is set by the linker, or else by main.
+var version string
 
-func main() { os.Exit(run(os.Args)) }
+func main() {
+	version = buildinfo.Version(version)
+	os.Exit(run(os.Args))
+}
 
 func run(args []string) int {
 	app := &cli.App{
