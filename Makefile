@@ -15,16 +15,19 @@ FUZZTIME ?= 1m
 # For one package, on a slow machine: the tests in test/ take over ten minutes on two quiet cores.
 TESTLIMIT = 30m
 
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+# A source archive has no .git; `git archive` has written its version into archive.txt.
+VERSION := $(shell test -e .git && git describe --tags --always --dirty 2>/dev/null || \
+	tr ' ' '\n' <core/buildinfo/archive.txt | grep -m1 -x '[^%][^%]*' || echo dev)
 
 # A directory below plugins/KIND is one guest, and ships as bin/plugins/NAME.wasm. The policy that a controller falls
 # back to is embedded by core/plugin as well.
 EMBEDDED      := core/plugin/embedded/backfill.wasm
+CHECKSUMS     := core/plugin/embedded/SHA256SUMS
 guests         = $(patsubst plugins/$(1)/%/main.go,bin/plugins/%.wasm,$(wildcard plugins/$(1)/*/main.go))
 KINDS         := policy check admission
 SHIPPED       := $(foreach kind,$(KINDS),$(call guests,$(kind)))
 PACKAGES       = $(shell go list ./...)
-GUEST_SOURCES := go.mod $(shell find sdk plugins -type f \( -name '*.go' -o -name schema.json \) -not -name '*_test.go' 2>/dev/null)
+GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -type f \( -name '*.go' -o -name schema.json \) -not -name '*_test.go' -print)
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
@@ -36,7 +39,7 @@ help: ## list the targets
 # What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
 deb: REPRODUCIBLE = -trimpath
 
-build: plugins ## build bin/rowel with the shipped plugins embedded (what plain `make` does)
+build: plugins ## build bin/rowel and the shipped plugins (what plain `make` does)
 	go build $(REPRODUCIBLE) -ldflags '-X main.version=$(VERSION)' -o bin/rowel ./cmd/rowel
 
 # It is a Go module of its own: who builds or runs a controller fetches nothing of Kubernetes.
@@ -53,7 +56,8 @@ image: plugins ## build the container image rowel:VERSION with buildah
 
 # Debian wants a version that begins with a digit.
 deb: build ## build a Debian package, bin/rowel_VERSION_ARCH.deb
-	ARCH=$$(go env GOARCH) VERSION=$$(echo $(VERSION) | sed -E 's/^v//; /^[0-9]+\./!s/^/0~/') SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) \
+	ARCH=$$(go env GOARCH) VERSION=$$(echo $(VERSION) | sed -E 's/^v//; /^[0-9]+\./!s/^/0~/') \
+		SOURCE_DATE_EPOCH=$$(test -e .git && git log -1 --format=%ct || stat -c %Y go.mod) \
 		go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target bin/
 
 demo: build ## run examples/hello.sh as a job on a throw-away cluster in one process
@@ -129,7 +133,7 @@ proto: ## generate core/wire and docs/api.md from the .proto files, and what Kub
 	cd kubernetes && go run sigs.k8s.io/controller-tools/cmd/controller-gen@$(CONTROLLER) object \
 		crd:maxDescLen=200 paths=./api/... output:crd:dir=../deploy/kubernetes/operator
 
-plugins: $(SHIPPED) $(EMBEDDED) ## build the shipped plugins to WebAssembly
+plugins: $(SHIPPED) $(EMBEDDED) $(CHECKSUMS) ## build the shipped plugins to WebAssembly
 
 # A guest is known by the SHA-256 of its bytes: no paths and no commit in it, so that equal sources give equal bytes.
 $(foreach kind,$(KINDS),$(eval $(call guests,$(kind)): KIND = $(kind)))
@@ -142,5 +146,9 @@ $(EMBEDDED): bin/plugins/backfill.wasm
 	@mkdir -p $(@D)
 	cp $< $@
 
+# The binary uses a prebuilt module only if the module and its sources match these checksums.
+$(CHECKSUMS): $(SHIPPED) $(EMBEDDED)
+	@sha256sum $(sort $(filter-out go.mod,$(GUEST_SOURCES)) $(SHIPPED)) >$@
+
 clean: ## remove what was built
-	rm -rf bin $(EMBEDDED)
+	rm -rf bin $(EMBEDDED) $(CHECKSUMS)

@@ -54,5 +54,17 @@ func (r *Room) Deciding() *plugin.Plugin {
 
 // StandsBy reports whether a policy of this name is outside the state.
 func (r *Room) StandsBy(name string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	return slices.ContainsFunc(r.config.Standby, func(p *plugin.Plugin) bool { return p.Manifest().Name == name })
+}
+
+// ReplaceStandby puts next in the place of the standby policy old. It closes neither: old may be in a call.
+func (r *Room) ReplaceStandby(old, next *plugin.Plugin) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if i := slices.Index(r.config.Standby, old); i >= 0 {
+		r.config.Standby[i] = next
+		r.tell()
+	}
 }

@@ -42,7 +42,7 @@ type Config struct {
 
 // Room looks after the plugins of one controller. It is safe for concurrent use.
 type Room struct {
-	config Config
+	config Config // the elements of Standby are guarded by mu
 	log    hclog.Logger
 	turn   chan struct{} // holds a token while nobody loads or rehearses, which takes a core
 
@@ -62,6 +62,7 @@ type Room struct {
 
 // New returns a room; Run keeps it.
 func New(config Config) *Room {
+	config.Standby = slices.Clone(config.Standby)
 	r := &Room{
 		config: config, log: config.Logger, turn: make(chan struct{}, 1),
 		seats: map[place]*seat{}, changed: make(chan struct{}), rulings: map[Verdict]uint64{},

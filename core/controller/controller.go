@@ -61,7 +61,7 @@ type Controller struct {
 	plugins   *plugin.Host
 	room      *activation.Room
 	loaded    []*plugin.Plugin
-	fallback  policy
+	fallback  defaultPolicy
 	audience  audience
 	scheduler *scheduler.Scheduler
 	health    *health.Monitor
@@ -207,7 +207,7 @@ func (c *Controller) openRooms(context.Context) error {
 	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member},
 		view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch},
-		view, c.door(), policies{c.room, &c.audience}, followed{c.fallback, &c.audience}, time.Now, c.log.Named("scheduler"))
+		view, c.door(), policies{c.room, &c.audience}, &c.fallback, time.Now, c.log.Named("scheduler"))
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
 		Insecure:       c.config.Insecure,
@@ -238,7 +238,8 @@ func (c *Controller) openRooms(context.Context) error {
 	})
 	c.mail = mail.New(mail.Config{Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster}, view, c.log.Named("mail"))
 	c.seeder = &seeder{
-		name: c.config.Name, seeds: c.config.Seeds, view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"),
+		name: c.config.Name, seeds: c.config.Seeds, shipped: c.shipped(),
+		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"),
 	}
 	return nil
 }
@@ -269,6 +270,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	defer stop()
 	parts.AddTask("membership", func(ctx context.Context) error { return c.leaveWhenRemoved(ctx, stop) })
 	parts.AddTask("space", c.space.run)
+	parts.AddTask("default policy", c.buildDefaultPolicy)
 	parts.AddTask("plugins", c.room.Run)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", func(ctx context.Context) error { return c.history.Mend(ctx, c.otherHistories) })

@@ -83,10 +83,10 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if c.fallback, err = c.load(ctx, "the embedded policy", plugin.Embedded()); err != nil {
+	if err := c.openDefaultPolicy(ctx); err != nil {
 		return err
 	}
-	standby := []*plugin.Plugin{c.fallback.Plugin}
+	standby := []*plugin.Plugin{c.fallback.current.Load()}
 	if path := c.config.Plugins.Policy; path != "" {
 		wasm, err := os.ReadFile(path)
 		if err != nil {
@@ -96,7 +96,7 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		standby = []*plugin.Plugin{configured.Plugin, c.fallback.Plugin}
+		standby = []*plugin.Plugin{configured.Plugin, c.fallback.current.Load()}
 	}
 	trusted, err := c.config.Plugins.Keys()
 	if err != nil {

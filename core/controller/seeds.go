@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -25,6 +27,7 @@ const seedRetry = 5 * time.Second
 type seeder struct {
 	name     string // of this controller
 	seeds    []config.Seed
+	shipped  plugin.Shipped
 	view     func() *state.View
 	api      *api.Server
 	proposer proposer
@@ -75,6 +78,9 @@ func (s *seeder) sow(ctx context.Context) error {
 // plant installs and activates one plugin. Repeating it changes nothing.
 func (s *seeder) plant(ctx context.Context, seed config.Seed, by string) error {
 	module, err := readBounded(seed.File, core.MaxPluginBytes)
+	if errors.Is(err, os.ErrNotExist) && slices.Contains(plugin.ShippedNames(), seed.File) {
+		module, err = s.shipped.Module(ctx, seed.File)
+	}
 	if err != nil {
 		return err
 	}

@@ -8,14 +8,15 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// shipped is a plugin's file that every build has.
-const shipped = "../plugin/embedded/backfill.wasm"
+// shipped names a shipped plugin in place of a file.
+const shipped = "backfill"
 
 func TestNewClusterHasThePluginsOfItsConfiguration(t *testing.T) {
 	replica, client := run(t, func(c *config.Config) {
-		c.Seeds = []config.Seed{{Name: "backfill", File: shipped, Config: `{"placement":"worst-fit"}`}}
+		c.Seeds = []config.Seed{{Name: "backfill", File: testguest.File(t, "plugins/policy/backfill"), Config: `{"placement":"worst-fit"}`}}
 	})
 	until(t, "the cluster is seeded", func() bool { return replica.store.View().PluginsSeeded() })
 	list, err := client.Plugins(t.Context())

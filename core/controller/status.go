@@ -76,7 +76,7 @@ func (c *Controller) status() *wire.StatusResponse {
 // pluginWarnings says which plugins do not do what they were activated for. Only a
 // leader asks policies and rules, and so only there a circuit matters.
 func (c *Controller) pluginWarnings(leading bool) []string {
-	var warnings []string
+	warnings := c.fallback.warnings()
 	decides := policy{c.room.Deciding()}.Name()
 	for _, s := range c.room.Standings() {
 		rule := s.Kind == core.PluginAdmission
@@ -88,7 +88,7 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 		case s.State != activation.StandingOpen || !leading:
 		case s.Slot == core.ShadowSlot:
 			warnings = append(warnings, fmt.Sprintf("policy %s, which is only tried, has failed too often and is not asked any more: rowel plugin shadow report", s.PluginRef))
-		case s.Index == 0 && s.SHA256 == c.fallback.SHA256():
+		case s.Index == 0 && s.SHA256 == c.fallback.current.Load().SHA256():
 			warnings = append(warnings, "the embedded policy has failed too often: report this with the log of this controller")
 		case rule:
 			warnings = append(warnings, fmt.Sprintf("admission rule %s has failed too often and is not asked any more: its on_failure decides; mend it, then rowel plugin reset %s", s.PluginRef, s.Name))

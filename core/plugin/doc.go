@@ -12,6 +12,8 @@
 // the last two a failure is answered with what their manifest says of it. Configure gives a
 // plugin its configuration, judged by its JSON Schema, and what an operator grants it.
 //
+// Shipped provides the modules of the plugins that come with Rowel, and Host.LoadNative the default policy without one.
+//
 // A guest has no network, environment, argument or clock, no file but the public ones
 // below directories that a check is granted, and equal random numbers in every instance: equal
 // pictures give equal plans.

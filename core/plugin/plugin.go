@@ -26,11 +26,13 @@ type Plugin struct {
 	breaker  *breaker
 	ledger   ledger
 	schema   *jsonschema.Schema // nil: it takes no configuration
+	native   *nativePolicy      // nil: a WebAssembly guest
 	stale    atomic.Bool        // the next call throws the instance away first
 
 	turn    chan struct{} // holds a token while nobody calls; who has it owns what is below
-	engine  *engine       // nil: closed
-	current *instance     // nil: the next call starts one
+	closed  bool
+	engine  *engine   // nil: native or closed
+	current *instance // nil: the next call starts one
 	output  output
 	tank    tank
 
@@ -84,7 +86,7 @@ func (p *Plugin) introduce(ctx context.Context) error {
 // Manifest returns how the plugin describes itself.
 func (p *Plugin) Manifest() abi.Manifest { return p.manifest }
 
-// SHA256 returns the hexadecimal digest of the module's bytes, by which it is known.
+// SHA256 returns the hexadecimal digest of the module's bytes, by which it is known. It is empty for native code.
 func (p *Plugin) SHA256() string { return p.sha256 }
 
 // Limits returns the bounds of the plugin.
@@ -100,7 +102,11 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	}
 	var plan *abi.Plan
 	err := p.work(ctx, func(ctx context.Context, i *instance) (err error) {
-		plan, err = i.plan(ctx, picture, p.limits.Answer)
+		if p.Native() {
+			plan, err = p.native.plan(ctx, picture, p.settings.Config, p.limits)
+		} else {
+			plan, err = i.plan(ctx, picture, p.limits.Answer)
+		}
 		return err
 	})
 	if err != nil {
@@ -120,15 +126,14 @@ func (p *Plugin) work(ctx context.Context, f func(context.Context, *instance) er
 		p.discard(ctx)
 	}
 	began := time.Now()
-	var pages uint32
-	err := p.guarded(ctx, func(ctx context.Context, i *instance) error {
-		err := f(ctx, i)
-		pages = uint32(i.memory.usable / pageSize)
-		return err
-	})
+	err := p.guarded(ctx, f)
 	took := time.Since(began)
-	if err == nil && p.isBloated() {
-		p.discard(ctx)
+	var pages uint32
+	if err == nil && !p.Native() {
+		pages = uint32(p.current.memory.usable / pageSize)
+		if p.isBloated() {
+			p.discard(ctx)
+		}
 	}
 	p.ledger.change(func(s *Stats) {
 		s.Cycles++
@@ -156,6 +161,9 @@ func (p *Plugin) isBloated() bool {
 // guarded runs f on the current instance, or a fresh one, within the limits of fuel and
 // time, and throws the instance away after any error. Only who has the turn may call it.
 func (p *Plugin) guarded(ctx context.Context, f func(context.Context, *instance) error) error {
+	if p.Native() {
+		return f(ctx, nil) // native code has no instance
+	}
 	p.output.reset()
 	defer p.output.finish()
 	p.tank.begin(ctx, p.limits)
@@ -250,8 +258,10 @@ func (p *Plugin) Close(ctx context.Context) error {
 	}
 	defer p.release()
 	p.discard(ctx)
-	p.engine.close(ctx)
-	p.engine = nil
+	if !p.Native() {
+		p.engine.close(ctx)
+	}
+	p.engine, p.closed = nil, true
 	return nil
 }
 
@@ -261,7 +271,7 @@ func (p *Plugin) acquire(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if p.engine == nil {
+	if p.closed {
 		p.release()
 		return ErrClosed
 	}

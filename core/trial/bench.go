@@ -48,7 +48,11 @@ func Bench(ctx context.Context, name string, module []byte, config Config) ([]Co
 		return nil, core.Errorf(core.Invalid, "%s %s is of kind %s: there is an embedded policy only to compare with", m.Name, m.Version, m.Kind)
 	}
 	config.Config, config.Grant = nil, false
-	embedded, err := open(ctx, "embedded", plugin.Embedded(), config)
+	baseline, err := plugin.Shipped{}.Module(ctx, plugin.DefaultPolicy) // native code would be no fair comparison
+	if err != nil {
+		return nil, err
+	}
+	embedded, err := open(ctx, "embedded", baseline, config)
 	if err != nil {
 		return nil, err
 	}

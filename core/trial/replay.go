@@ -64,7 +64,16 @@ type Difference struct {
 // if it is not empty, is the policy's configuration instead of the recorded one, which only
 // counts for a policy of the same name. An error means that there is nothing to compare.
 func Replayed(ctx context.Context, host *plugin.Host, name string, module []byte, config json.RawMessage, from io.ReadSeeker) (*Replay, error) {
-	r := replayer{host: host, name: name, module: module, config: config}
+	open := func(limits plugin.Limits) (*plugin.Plugin, error) { return host.Load(ctx, name, module, limits) }
+	return (&replayer{open: open, config: config}).run(ctx, from)
+}
+
+// ReplayedNatively is Replayed for the default policy as native code, which uses no fuel.
+func ReplayedNatively(ctx context.Context, host *plugin.Host, config json.RawMessage, from io.ReadSeeker) (*Replay, error) {
+	return (&replayer{open: host.LoadNative, config: config}).run(ctx, from)
+}
+
+func (r *replayer) run(ctx context.Context, from io.ReadSeeker) (*Replay, error) {
 	err := each(from, func(call *wire.RecordedCycle) error { return r.survey(call) })
 	if damage := (*damaged)(nil); errors.As(err, &damage) && len(r.report.Recorded) > 0 {
 		r.report.CutShort, err = damage.err, nil
@@ -120,9 +129,7 @@ func each(from io.Reader, f func(*wire.RecordedCycle) error) error {
 
 // replayer asks one policy again.
 type replayer struct {
-	host   *plugin.Host
-	name   string
-	module []byte
+	open   func(plugin.Limits) (*plugin.Plugin, error)
 	config json.RawMessage
 	report Replay
 
@@ -166,7 +173,7 @@ func (r *replayer) identify(ctx context.Context) error {
 }
 
 func (r *replayer) load(ctx context.Context, limits plugin.Limits) error {
-	loaded, err := r.host.Load(ctx, r.name, r.module, limits)
+	loaded, err := r.open(limits)
 	if err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}

@@ -1,0 +1,98 @@
+package plugin
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/sdk/json"
+)
+
+// nativePolicy runs the default policy as part of this binary. Only the holder of the plugin's turn calls it.
+type nativePolicy struct {
+	schedule func(*sdk.Cycle, backfill.Options)
+	running  chan struct{} // full during a call, also one that was abandoned at its deadline
+}
+
+// LoadNative returns the default policy as native code, for when its module is unavailable. It takes the same
+// configuration and returns the same plans. A panic or a missed deadline is a *Fault, as in a guest, but fuel and
+// memory are neither limited nor counted. Its SHA256 is empty.
+func (h *Host) LoadNative(limits Limits) (*Plugin, error) {
+	limits, err := limits.withDefaults()
+	if err != nil {
+		return nil, err
+	}
+	p := newPlugin("", limits, h.log.With("plugin", DefaultPolicy))
+	p.native = &nativePolicy{schedule: backfill.Schedule, running: make(chan struct{}, 1)}
+	p.manifest = abi.Manifest{ // a test compares it with the module's
+		ABI: abi.Major, Kind: abi.KindPolicy, Name: DefaultPolicy, Version: "0.2.0",
+		Description:  "Priority order, best fit, EASY backfill.",
+		ConfigSchema: string(shippedSources()["plugins/policy/backfill/schema.json"]),
+	}
+	if p.schema, err = compileSchema(p.manifest.ConfigSchema); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// Native reports whether the plugin came from LoadNative and runs outside the WebAssembly sandbox.
+func (p *Plugin) Native() bool { return p.native != nil }
+
+// plan runs one cycle. Native code cannot be interrupted, so it works on a copy of the input in a goroutine that plan
+// can abandon. At most one such goroutine exists.
+func (n *nativePolicy) plan(ctx context.Context, picture *abi.Picture, config []byte, limits Limits) (*abi.Plan, error) {
+	late := &Fault{FaultDeadline, fmt.Errorf("no answer within %v", limits.Deadline.Round(time.Millisecond))}
+	ctx, cancel := context.WithTimeoutCause(ctx, limits.Deadline, late)
+	defer cancel()
+	input := make([]byte, picture.Size())
+	picture.Encode(input)
+	select {
+	case n.running <- struct{}{}:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	var output []byte
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		output, err = n.call(input, config)
+		<-n.running
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if err != nil {
+			return nil, err
+		}
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if int64(len(output)) > limits.Answer {
+		return nil, &Fault{FaultOutput, fmt.Errorf("the plan has %d bytes, the limit is %d", len(output), limits.Answer)}
+	}
+	plan, err := abi.DecodePlan(output, picture)
+	if err != nil {
+		return nil, &Fault{FaultMalformed, err}
+	}
+	return plan, nil
+}
+
+func (n *nativePolicy) call(input, config []byte) (output []byte, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = &Fault{FaultTrap, fmt.Errorf("panic: %v", r)}
+		}
+	}()
+	var options backfill.Options
+	if len(config) > 0 {
+		value, err := json.Parse(config)
+		if err != nil {
+			return nil, &Fault{FaultConfig, err}
+		}
+		options = backfill.FromConfig(value)
+	}
+	return sdk.Work(sdk.Policy{Schedule: func(c *sdk.Cycle) { n.schedule(c, options) }}, input), nil
+}
