@@ -1,22 +1,20 @@
 package activation
 
 import (
-	"time"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
-// StandingState is how a plugin does.
-type StandingState string
+// StandingState is the runtime state of a plugin.
+type StandingState = core.PluginState
 
 // The states of a plugin on one controller.
 const (
-	StandingActive   StandingState = "active"   // at work
-	StandingOpen     StandingState = "open"     // at work, but its circuit is open: it is not asked
-	StandingStarting StandingState = "starting" // about to be
-	StandingFailed   StandingState = "failed"   // does not start here: what worked before goes on
-	StandingStandby  StandingState = "standby"  // ready, and another one decides
+	StandingActive   = core.PluginStateActive
+	StandingOpen     = core.PluginStateOpen
+	StandingStarting = core.PluginStateStarting
+	StandingFailed   = core.PluginStateFailed
+	StandingStandby  = core.PluginStateStandby
 )
 
 // StandingStates returns every state.
@@ -24,23 +22,8 @@ func StandingStates() []StandingState {
 	return []StandingState{StandingActive, StandingOpen, StandingStarting, StandingFailed, StandingStandby}
 }
 
-// Standing is how one plugin does on one controller.
-type Standing struct {
-	core.PluginRef
-	Kind    core.PluginKind
-	Slot    string // the slot's name
-	Index   uint64 // of the activation; 0: the policy is outside the state
-	SHA256  string
-	State   StandingState
-	Calls   uint64
-	Strikes uint64
-	Fault   string // the last one, or why it does not start; empty: none
-	FaultAt time.Time
-	Total   time.Duration // of all calls
-	Last    time.Duration // of the last call
-	Fuel    int64         // of the last call
-	Memory  int64         // bytes, of its instance after the last good call
-}
+// Standing is the status of one plugin on one controller.
+type Standing = core.PluginStatus
 
 // Standings says how the plugins of this controller do: those of the state by slot, then
 // the policies outside it.
@@ -63,7 +46,7 @@ func (r *Room) Standings() []Standing {
 		if i == 0 && deciding[nil] {
 			s.State = StandingActive
 		}
-		s.read(policy)
+		readStats(&s, policy)
 		all = append(all, s)
 	}
 	return all
@@ -81,15 +64,15 @@ func (r *Room) standingOf(slot *core.PluginSlot, deciding map[*guest]bool) Stand
 		if slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot && !deciding[at.guest] {
 			s.State = StandingStandby
 		}
-		s.read(at.guest.plugin)
+		readStats(&s, at.guest.plugin)
 	case at.failed.holds(slot):
 		s.State, s.Fault, s.FaultAt = StandingFailed, at.failed.err.Error(), at.failed.at
 	}
 	return s
 }
 
-// read takes a plugin's figures.
-func (s *Standing) read(p *plugin.Plugin) {
+// readStats takes a plugin's figures.
+func readStats(s *Standing, p *plugin.Plugin) {
 	stats := p.Stats()
 	manifest := p.Manifest()
 	s.PluginRef = core.PluginRef{Name: manifest.Name, Version: manifest.Version}

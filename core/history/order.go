@@ -10,9 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Mark is a place in the order in which jobs ended. It means the same on every replica, and
-// sorts as the order does. nil is before the first.
-type Mark []byte
+// Mark is a position in the order in which jobs ended.
+type Mark = core.HistoryCursor
 
 // After returns the records behind a mark, at most so many, and the mark of the last. It gives
 // only what no later record can come before, and no records and the same mark once there are

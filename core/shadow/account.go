@@ -9,42 +9,11 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Report compares a policy that is tried with the one that decides. Each picture shows the cluster as the latter has
-// made it: what would have come of the other's decisions in the end, only a simulation tells.
-type Report struct {
-	Policy core.PluginRef // empty: none is tried
-	Since  time.Time      // on this leader
+// Report compares a shadow policy with the active policy.
+type Report = core.ShadowReport
 
-	Cycles    uint64 // that both decided
-	Skipped   uint64 // that came while the shadow was busy, or its circuit open
-	Faults    uint64
-	LastFault string
-
-	SameJobs  uint64 // cycles in which both start the same jobs
-	SameNodes uint64 // and on the same nodes
-
-	// Jobs that the policy that decides has started.
-	Same      uint64        // the other would have in the same cycle
-	Earlier   uint64        // it would have in a cycle before
-	EarlierBy time.Duration // the sum of the time between
-	Later     uint64        // it would have waited on, nobody knows how long
-	Unjudged  uint64        // started in a cycle that was skipped
-
-	Ahead uint64 // jobs that still wait and that it would have started by now
-
-	Deciding, Shadow Side
-}
-
-// Side is one policy's part of the cycles that both decided.
-type Side struct {
-	Busy float64       // mean part of the CPUs in use once the cycle is applied
-	Took time.Duration // mean
-	Fuel int64         // mean
-
-	// Waited is the mean time from submission to the start, of the jobs that were started but the unjudged ones. The
-	// shadow would have kept those waiting for longer that it would have started later: they count until they started.
-	Waited time.Duration
-}
+// Side holds one policy's means over the cycles of a Report.
+type Side = core.PolicyStats
 
 // account keeps count.
 type account struct {
@@ -92,8 +61,8 @@ func (a *account) compare(cycle shown, plan *abi.Plan, took time.Duration, fuel 
 			r.SameNodes++
 		}
 	}
-	r.Deciding.add(cycle.picture, cycle.started, cycle.took, cycle.fuel)
-	r.Shadow.add(cycle.picture, would, took, fuel)
+	addCycle(&r.Deciding, cycle.picture, cycle.started, cycle.took, cycle.fuel)
+	addCycle(&r.Shadow, cycle.picture, would, took, fuel)
 	waiting := make(map[uint64][]turn, len(a.ahead))
 	for _, id := range cycle.picture.Jobs.ID { // what is in no queue any more is nobody's
 		if turns := a.ahead[id]; turns != nil {
@@ -151,8 +120,8 @@ func (a *account) wait(s start, started, would int64) {
 	a.shadowWaited += max(would-s.submitted, 0)
 }
 
-// add sums up one cycle of a side.
-func (s *Side) add(picture *abi.Picture, started []start, took time.Duration, fuel int64) {
+// addCycle adds one cycle to the sums of a side.
+func addCycle(s *Side, picture *abi.Picture, started []start, took time.Duration, fuel int64) {
 	all, busy := uint64(0), uint64(0)
 	for n, cpus := range picture.Nodes.CPUs {
 		all += uint64(cpus)
