@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -28,8 +29,8 @@ type accessService struct{ *Server }
 // CreateToken makes a token.
 func (s accessService) CreateToken(ctx context.Context, request *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
-			return l.access.CreateToken
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
+			return l.Access.CreateToken
 		}, s.createToken)
 }
 
@@ -46,8 +47,8 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	} else if life == 0 {
 		life = enrolmentLife
 	}
-	made := newSecret(pki.Fingerprint(s.config.Credentials.Root()))
-	token.ID, token.Hash, token.ExpiresAt = made.id, made.hash(), time.Now().Add(life).UTC().Truncate(time.Second)
+	made := rpc.NewToken(pki.Fingerprint(s.config.Credentials.Root()))
+	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), time.Now().Add(life).UTC().Truncate(time.Second)
 	if _, err := s.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
 	}
@@ -112,8 +113,8 @@ func toldToken(t *core.Token) *wire.Token {
 // ListTokens lists tokens.
 func (s accessService) ListTokens(ctx context.Context, request *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
 	return read(ctx, s.Server, false, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
-			return l.access.ListTokens
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
+			return l.Access.ListTokens
 		},
 		func(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
 			answer := &wire.ListTokensResponse{}
@@ -135,8 +136,8 @@ func ownAlone(id identity) string {
 // RevokeToken makes a token worth nothing.
 func (s accessService) RevokeToken(ctx context.Context, request *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
-			return l.access.RevokeToken
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
+			return l.Access.RevokeToken
 		},
 		func(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
 			_, err := s.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
@@ -147,8 +148,8 @@ func (s accessService) RevokeToken(ctx context.Context, request *connect.Request
 // Enrol gives a machine its certificate.
 func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-			return l.access.Enrol
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
+			return l.Access.Enrol
 		}, s.enrol)
 }
 
@@ -170,7 +171,7 @@ func (s accessService) enrol(ctx context.Context, _ identity, q *wire.EnrolReque
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the request for a certificate cannot be read: %w", err)
 	}
-	result, err := s.config.Replica.Propose(ctx, core.RedeemToken{ID: shown.id, Hash: shown.hash()})
+	result, err := s.config.Replica.Propose(ctx, core.RedeemToken{ID: shown.ID, Hash: shown.Hash()})
 	if err != nil {
 		return nil, err
 	}
@@ -194,8 +195,8 @@ const (
 // ListEvents tells who did what.
 func (s accessService) ListEvents(ctx context.Context, request *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
 	return read(ctx, s.Server, false, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
-			return l.access.ListEvents
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
+			return l.Access.ListEvents
 		},
 		func(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
 			since, limit := moment(q.GetSince()), int(q.GetLimit())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -84,7 +85,7 @@ func TestTokensThatDoNotCount(t *testing.T) {
 	if _, err := r.bearing(joins).Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rowel join") {
 		t.Errorf("a machine's: %v", err)
 	}
-	if _, err := parseSecret("rowel_a_b_c"); core.KindOf(err) != core.Denied {
+	if _, err := rpc.ParseToken("rowel_a_b_c"); core.KindOf(err) != core.Denied {
 		t.Errorf("half a token: %v", err)
 	}
 	_, _, err := alone(t, false).local().CreateToken(t.Context(), NewToken{})
@@ -189,18 +190,6 @@ func TestFloodOfDenialsIsFewEvents(t *testing.T) {
 		}
 		if len(events) != maxWaitingEvents+1 || times != 100_000 {
 			t.Errorf("%d events of %d denials", len(events), times)
-		}
-	})
-}
-
-// FuzzParseSecret: a token is read before anybody knows who shows it.
-func FuzzParseSecret(f *testing.F) {
-	f.Add(newSecret(strings.Repeat("ab", 32)).String())
-	f.Add("rowel_a_b_c")
-	f.Add("____")
-	f.Fuzz(func(t *testing.T, text string) {
-		if s, err := parseSecret(text); err == nil && s.String() != strings.TrimSpace(text) {
-			t.Errorf("%q is read as %q", text, s)
 		}
 	})
 }

@@ -9,19 +9,24 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // AgentDialer returns what opens an agent's stream to the controller at an address, each on a
 // connection of its own that ends with the stream.
 func AgentDialer(options ...Option) agent.Dialer {
+	var o rpc.Options
+	for _, option := range options {
+		option(&o)
+	}
 	return func(ctx context.Context, address string) (agent.Stream, error) {
-		client, err := NewClient([]string{address}, 0, options...)
+		conn, err := rpc.NewConn(address, o)
 		if err != nil {
 			return nil, err
 		}
-		context.AfterFunc(ctx, client.Close)
-		return &agentStream{client.stubs[0].agents.Connect(ctx)}, nil
+		context.AfterFunc(ctx, conn.Close)
+		return &agentStream{conn.Agents.Connect(ctx)}, nil
 	}
 }
 
@@ -38,15 +43,15 @@ func (s *agentStream) Send(message *wire.AgentMessage) error {
 	if errors.Is(err, io.EOF) {
 		return io.EOF
 	}
-	return fromWire(err)
+	return rpc.FromStatus(err)
 }
 
 // Receive returns the next message, or why the stream ended.
 func (s *agentStream) Receive() (*wire.ControllerMessage, error) {
 	message, err := s.clientStream.Receive()
 	var refusal *connect.Error
-	if errors.As(err, &refusal) && kindOfStatus(refusal) == core.NotLeader {
-		return nil, &agent.NotLeaderError{Leader: refusal.Meta().Get(leaderHeader)}
+	if errors.As(err, &refusal) && rpc.KindOfStatus(refusal) == core.NotLeader {
+		return nil, &agent.NotLeaderError{Leader: refusal.Meta().Get(rpc.LeaderHeader)}
 	}
-	return message, fromWire(err)
+	return message, rpc.FromStatus(err)
 }

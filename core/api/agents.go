@@ -8,11 +8,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// leaderHeader carries the leader's API address to an agent that asked another replica.
-const leaderHeader = "Rowel-Leader"
 
 // agentService answers rowel.v1.AgentService; see core/wire/agent.proto for the
 // contract.
@@ -22,9 +20,9 @@ type agentService struct{ *Server }
 func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
 	if leader := s.config.Leader(); !leader.Self {
 		refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s does not lead", s.config.Name))
-		refusal.Meta().Set(kindHeader, core.NotLeader.String())
+		refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
 		if leader.APIAddress != "" {
-			refusal.Meta().Set(leaderHeader, leader.APIAddress)
+			refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
 		}
 		return refusal
 	}

@@ -11,25 +11,16 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-func TestErrorKindsAndSentencesCrossTheWire(t *testing.T) {
-	for kind := range codes {
-		sent := core.Errorf(kind, "a sentence about %s", kind)
-		got := fromWire(toWire(sent))
-		if core.KindOf(got) != kind || got.Error() != sent.Error() {
-			t.Errorf("%s arrives as %s: %v", kind, core.KindOf(got), got)
-		}
-	}
-}
 
 // TestRequestCutShortByAStopMayBeDone: a client must try it again elsewhere, with the
 // same key.
 func TestRequestCutShortByAStopMayBeDone(t *testing.T) {
 	for _, cut := range []error{context.Canceled, context.DeadlineExceeded} {
-		if got := fromWire(toWire(fmt.Errorf("propose: %w", cut))); core.KindOf(got) != core.Unknown {
+		if got := rpc.FromStatus(rpc.ToStatus(fmt.Errorf("propose: %w", cut))); core.KindOf(got) != core.Unknown {
 			t.Errorf("%v arrives as %s: %v", cut, core.KindOf(got), got)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -229,6 +230,9 @@ func (s *Server) tell(ctx context.Context) error {
 	}
 }
 
+// recordRetryDelay is the wait before events are sent again while there is no leader.
+const recordRetryDelay = 150 * time.Millisecond
+
 // record hands events to the leader.
 func (s *Server) record(ctx context.Context, events []core.AuditEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, tellEvery)
@@ -238,7 +242,7 @@ func (s *Server) record(ctx context.Context, events []core.AuditEvent) error {
 		if kind := core.KindOf(err); kind != core.Unavailable && kind != core.NotLeader {
 			return err
 		}
-		if !retry.Sleep(ctx, maxPause) {
+		if !retry.Sleep(ctx, recordRetryDelay) {
 			return err
 		}
 	}
@@ -253,6 +257,6 @@ func (s *Server) recordNow(ctx context.Context, events []core.AuditEvent) error 
 		_, err = s.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
 		return err
 	}
-	_, err = leader.access.RecordEvents(ctx, connect.NewRequest(&wire.RecordEventsRequest{Events: wire.FromAuditEvents(events)}))
-	return fromWire(err)
+	_, err = leader.Access.RecordEvents(ctx, connect.NewRequest(&wire.RecordEventsRequest{Events: wire.FromAuditEvents(events)}))
+	return rpc.FromStatus(err)
 }

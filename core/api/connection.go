@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -48,7 +49,7 @@ func withConnection(ctx context.Context, conn net.Conn) context.Context {
 		conn = c.guest.Conn
 	}
 	if c.credentials = credentialsOf(conn); c.credentials != nil {
-		c.user = userName(c.credentials.Uid)
+		c.user = rpc.UserName(c.credentials.Uid)
 	}
 	return context.WithValue(ctx, connectionKey{}, c)
 }

@@ -1,12 +1,10 @@
 package api
 
 import (
-	"cmp"
 	"context"
 
 	"connectrpc.com/connect"
 
-	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -27,7 +25,7 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 		return err
 	}
 	if leader != nil {
-		return passStream(ctx, s.Server, leader.cycles.Record, request.Msg, stream)
+		return passStream(ctx, s.Server, leader.Cycles.Record, request.Msg, stream)
 	}
 	ctx, release := s.whileLeading(ctx)
 	defer release()
@@ -35,40 +33,4 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 	return s.config.Cycles.Follow(ctx, func(cycle *wire.RecordedCycle) error {
 		return stream.Send(&wire.RecordCyclesResponse{Cycle: cycle})
 	})
-}
-
-// RecordCycles gives each the calls of the leader's policies as they end, through changes of
-// leader, until ctx is done, which is no error. began is called when a leader begins to tell: what is
-// called from then on is recorded. An error of either ends the recording and is returned.
-func (c *Client) RecordCycles(ctx context.Context, began func() error, each func(*wire.RecordedCycle) error) error {
-	var refused error // by one of them: nothing to try again
-	for {
-		told := false
-		err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-			stream, err := s.cycles.Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{}))
-			if err != nil {
-				return err
-			}
-			defer stream.Close()
-			for stream.Receive() {
-				if cycle := stream.Msg().GetCycle(); cycle != nil {
-					refused = each(cycle)
-				} else {
-					refused = began()
-				}
-				if told = true; refused != nil {
-					return nil
-				}
-			}
-			return stream.Err()
-		})
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case refused != nil || !told:
-			return cmp.Or(refused, err)
-		case !retry.Sleep(ctx, maxPause): // until there is another leader
-			return nil
-		}
-	}
 }

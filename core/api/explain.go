@@ -6,6 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -22,8 +23,8 @@ type Forecast interface {
 // Explain says why a job waits.
 func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
-			return l.jobs.Explain
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
+			return l.Jobs.Explain
 		},
 		func(ctx context.Context, _ identity, q *wire.ExplainRequest) (*wire.ExplainResponse, error) {
 			if err := s.config.Replica.Barrier(ctx); err != nil {
@@ -54,8 +55,8 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 // Expected lists the starts that the last plan expects.
 func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
-			return l.jobs.Expected
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
+			return l.Jobs.Expected
 		},
 		func(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
 			answer, view, sight := &wire.ExpectedResponse{}, s.config.View(), s.sightOf(ctx)
@@ -67,52 +68,4 @@ func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.
 			}
 			return answer, nil
 		})
-}
-
-// Explain returns why a job waits: of an array, its first record that does.
-func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
-	var explanation core.Explanation
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.jobs.Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
-		if err == nil {
-			explanation, err = wire.ToExplanation(answer)
-		}
-		return err
-	})
-	return explanation, err
-}
-
-// TestSubmission returns when a job could start, and what admission rules tell who submits it. It queues nothing.
-func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (forecast core.Explanation, notes []string, err error) {
-	request := &wire.SubmitRequest{TestOnly: true, Jobs: []*wire.Submission{wire.FromSubmission(job)}}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.jobs.Submit(ctx, connect.NewRequest(request)))
-		if err == nil {
-			notes = answer.GetNotes()
-			forecast, err = wire.ToExplanation(answer.GetForecast())
-		}
-		return err
-	})
-	return forecast, notes, err
-}
-
-// Expected returns when and where the leader expects pending jobs to start: the first few.
-func (c *Client) Expected(ctx context.Context) ([]core.ExpectedStart, error) {
-	var starts []core.ExpectedStart
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.jobs.Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
-		if err != nil {
-			return err
-		}
-		starts = starts[:0]
-		for _, m := range answer.GetStarts() {
-			start, err := wire.ToExpectedStart(m)
-			if err != nil {
-				return err
-			}
-			starts = append(starts, start)
-		}
-		return nil
-	})
-	return starts, err
 }

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -18,8 +19,8 @@ const maxWait = 60 * time.Second
 // Wait answers when a job is over.
 func (s jobService) Wait(ctx context.Context, request *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
-			return l.jobs.Wait
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
+			return l.Jobs.Wait
 		}, s.wait)
 }
 
@@ -98,7 +99,7 @@ func (s jobService) Logs(ctx context.Context, request *connect.Request[wire.Logs
 		return err
 	}
 	if leader != nil {
-		return passStream(ctx, s.Server, leader.jobs.Logs, request.Msg, stream)
+		return passStream(ctx, s.Server, leader.Jobs.Logs, request.Msg, stream)
 	}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return err

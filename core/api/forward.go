@@ -8,24 +8,21 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
-
-// forwardedHeader names the controller that passed a request on. A request is passed on
-// once: a second time would mean that two controllers take each other for the leader.
-const forwardedHeader = "Rowel-Forwarded-By"
 
 // leaderClients keeps the client to the current leader.
 type leaderClients struct {
 	mu      sync.Mutex
-	address string  // guarded by mu
-	client  *Client // guarded by mu
+	address string    // guarded by mu
+	client  *rpc.Conn // guarded by mu
 }
 
-func (l *leaderClients) stubs(address string, options ...Option) (*stubs, error) {
+func (l *leaderClients) stubs(address string, options rpc.Options) (*rpc.Conn, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.address != address {
-		client, err := NewClient([]string{address}, 0, options...)
+		client, err := rpc.NewConn(address, options)
 		if err != nil {
 			return nil, err
 		}
@@ -34,7 +31,7 @@ func (l *leaderClients) stubs(address string, options ...Option) (*stubs, error)
 		}
 		l.address, l.client = address, client
 	}
-	return &l.client.stubs[0], nil
+	return l.client, nil
 }
 
 func (l *leaderClients) close() {
@@ -65,7 +62,7 @@ func (s *Server) whileLeading(ctx context.Context) (context.Context, context.Can
 }
 
 // leaderStubs returns nil where this replica leads, otherwise the way to who does.
-func (s *Server) leaderStubs(header http.Header) (*stubs, error) {
+func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 	leader := s.config.Leader()
 	switch {
 	case leader.Self:
@@ -74,21 +71,21 @@ func (s *Server) leaderStubs(header http.Header) (*stubs, error) {
 		return nil, core.Errorf(core.Unavailable, "no leader is elected at the moment")
 	case leader.Name == s.config.Name:
 		return nil, core.Errorf(core.Unavailable, "controller %s was just elected and is still applying its log", leader.Name)
-	case header.Get(forwardedHeader) != "":
+	case header.Get(rpc.ForwardedHeader) != "":
 		return nil, core.Errorf(core.NotLeader, "controller %s does not lead any more", s.config.Name)
 	case leader.APIAddress == "":
 		return nil, core.Errorf(core.Unavailable, "leader %s has not announced its API address yet", leader.Name)
 	}
 	if s.config.Credentials == nil {
-		return s.leader.stubs(leader.APIAddress)
+		return s.leader.stubs(leader.APIAddress, rpc.Options{})
 	}
-	return s.leader.stubs(leader.APIAddress, WithTLS(s.config.Credentials.Client()))
+	return s.leader.stubs(leader.APIAddress, rpc.Options{TLS: s.config.Credentials.Client()})
 }
 
 // onLeader answers a call here if this replica leads, otherwise passes it on.
 func onLeader[Q, A any](
 	ctx context.Context, s *Server, request *connect.Request[Q],
-	remote func(*stubs) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
+	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
 	here func(context.Context, identity, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	return onLeaderWithin(ctx, s, s.whileLeading, request, remote, here)
@@ -98,7 +95,7 @@ func onLeader[Q, A any](
 // they are passed on to.
 func onLeaderWithin[Q, A any](
 	ctx context.Context, s *Server, bound func(context.Context) (context.Context, context.CancelFunc), request *connect.Request[Q],
-	remote func(*stubs) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
+	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
 	here func(context.Context, identity, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	id := callerOf(ctx)
@@ -128,7 +125,7 @@ func onLeaderWithin[Q, A any](
 // where this replica leads and after a barrier, else by the leader.
 func read[Q, A any](
 	ctx context.Context, s *Server, stale bool, request *connect.Request[Q],
-	remote func(*stubs) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
+	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
 	here func(context.Context, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	if stale {
@@ -177,8 +174,8 @@ func fromLeader(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); core.KindOf(cause) == core.Unknown {
 		return cause
 	}
-	if notConnected(err) {
+	if rpc.IsDialError(err) {
 		return core.Errorf(core.Unavailable, "the leader does not answer: %w", err)
 	}
-	return fromWire(err)
+	return rpc.FromStatus(err)
 }

@@ -8,6 +8,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
 // gate stands before everything that reads a request: who may not make a call is refused by
@@ -23,45 +25,49 @@ func (s *Server) gate(next http.Handler) http.Handler {
 		if r.ProtoMajor == 1 { // the last answer on the connection may have left a deadline
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
 		}
-		ctx, visit, err := s.admit(r.Context(), call, r.Header)
-		defer visit.end()
+		ctx, request, err := s.admit(r.Context(), call, r.Header)
+		defer request.End()
 		if err != nil {
 			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() {
 				w.Header().Set("Connection", "close") // the next one may show the next certificate
 			}
-			err = toWire(err)
+			err = rpc.ToStatus(err)
 			(&guard{s}).answered(call, time.Time{}, &err)
 			_ = refusals.Write(w, r, err) // whoever is gone need not know
 			return
 		}
-		visit.serve(next, w, r.WithContext(ctx))
+		if callerOf(ctx).agent != "" { // its streams are long-lived, and core/dispatch limits them
+			next.ServeHTTP(w, r.WithContext(ctx))
+			return
+		}
+		request.Serve(next, w, r.WithContext(ctx))
 	})
 }
 
 // admit finds out who makes a call and refuses who may not, or who asks too much. Handlers
-// find the caller in the context that it returns. The visit has to be ended in any case.
-func (s *Server) admit(ctx context.Context, call string, header http.Header) (context.Context, *visit, error) {
+// find the caller in the context that it returns. The request has to be ended in any case.
+func (s *Server) admit(ctx context.Context, call string, header http.Header) (context.Context, *ratelimit.Request, error) {
 	if err := s.config.Refuse(call); err != nil {
 		return ctx, nil, err
 	}
 	conn, _ := ctx.Value(connectionKey{}).(*connection)
 	id, err := s.identify(ctx, header)
-	visit, tooMuch := s.visitors.begin(id, conn)
+	request, tooMuch := s.limit(id, conn)
 	if tooMuch != nil {
-		return ctx, visit, tooMuch
+		return ctx, request, tooMuch
 	}
 	if err == nil {
 		err = allow(call, id)
 	}
 	if err != nil && core.KindOf(err) != core.Denied {
-		return ctx, visit, err
+		return ctx, request, err
 	}
 	if err != nil {
 		event := eventOf(call, id)
 		event.Denied, event.Refused = true, err.Error()
 		s.trail.add(event)
-		return ctx, visit, err
+		return ctx, request, err
 	}
 	id.attempt = s.newAttempt(call, id)
-	return context.WithValue(ctx, callerKey{}, id), visit, nil
+	return context.WithValue(ctx, callerKey{}, id), request, nil
 }

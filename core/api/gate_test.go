@@ -8,15 +8,11 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"connectrpc.com/connect"
-	"golang.org/x/time/rate"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
@@ -122,25 +118,25 @@ func TestWhoAsksTooMuchIsToldSo(t *testing.T) {
 		{"in measure", true, 5000, time.Millisecond, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var v visitors
+			s := NewServer(Config{})
 			told := ""
 			for range tc.times {
-				visit, err := v.begin(bob, nil)
+				visit, err := s.limit(bob, nil)
 				if err != nil {
 					told = err.Error()
 				}
 				if tc.ends {
-					visit.end()
+					visit.End()
 				}
 				time.Sleep(tc.pauses)
 			}
 			if (told == "") != (tc.want == "") || !strings.Contains(told, tc.want) {
 				t.Errorf("%s: told %q, want %q", tc.name, told, tc.want)
 			}
-			if _, err := v.begin(ann, nil); err != nil {
+			if _, err := s.limit(ann, nil); err != nil {
 				t.Errorf("%s: somebody else is told %v", tc.name, err)
 			}
-			if _, err := v.begin(identity{User: "bob", Role: core.RoleAdmin}, nil); err != nil {
+			if _, err := s.limit(identity{User: "bob", Role: core.RoleAdmin}, nil); err != nil {
 				t.Errorf("%s: an admin is told %v", tc.name, err)
 			}
 		})
@@ -152,8 +148,7 @@ func TestUserCannotTakeEveryConnection(t *testing.T) {
 	s := newSite(t)
 	r := s.secured("ctl-1", state.New(), &sync.Mutex{})
 	bob := s.as(pki.User, "bob", time.Now())
-	who := &visitor{name: "user bob", allowed: allowance{rate: rate.Inf, requests: 9, connections: 2, bytes: 1 << 20}, pace: rate.NewLimiter(rate.Inf, 1)}
-	r.server.visitors.known = map[string]*visitor{who.name: who}
+	r.server.userLimits.Connections = 2
 	ask := func(c *Client) error {
 		_, err := c.Jobs(t.Context(), JobFilter{})
 		return err
@@ -170,26 +165,7 @@ func TestUserCannotTakeEveryConnection(t *testing.T) {
 	}
 	first.Close()
 	for ask(third) != nil { // the server hears of it a moment later
-		runtime.Gosched()
-	}
-}
-
-// TestRequestsUnderWayAreBoundedInSize: many large ones at once would fill the memory.
-func TestRequestsUnderWayAreBoundedInSize(t *testing.T) {
-	v := &visitors{}
-	visit, err := v.begin(identity{User: "bob", Role: core.RoleUser}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := visit.arrived(forCallers.bytes); err != nil {
-		t.Errorf("what is allowed: %v", err)
-	}
-	if err := visit.arrived(1); connect.CodeOf(err) != connect.CodeResourceExhausted {
-		t.Errorf("a byte more: %v", err)
-	}
-	visit.end()
-	if took := visit.visitor.took; took != (allowance{}) {
-		t.Errorf("afterwards %+v is held", took)
+		time.Sleep(time.Millisecond)
 	}
 }
 

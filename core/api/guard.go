@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
 // guard stands around every call that the gate let in: it gives every error its status, keeps
@@ -24,7 +25,7 @@ func (g *guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		defer g.recover(request.Spec().Procedure, &err)
 		response, err = next(ctx, request)
 		g.server.conclude(callerOf(ctx), err)
-		return response, toWire(err)
+		return response, rpc.ToStatus(err)
 	}
 }
 
@@ -40,7 +41,7 @@ func (g *guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.
 			err = ended
 		}
 		g.server.conclude(callerOf(ctx), err)
-		return toWire(err)
+		return rpc.ToStatus(err)
 	}
 }
 
@@ -100,6 +101,6 @@ func (g *guard) answered(procedure string, began time.Time, err *error) {
 func (g *guard) recover(procedure string, err *error) {
 	if panicked := recover(); panicked != nil {
 		g.server.log.Error("call panicked", "call", procedure, "error", panicked, "stack", string(debug.Stack()))
-		*err = toWire(core.Errorf(core.Internal, "the controller failed at %s; its log says where", procedure))
+		*err = rpc.ToStatus(core.Errorf(core.Internal, "the controller failed at %s; its log says where", procedure))
 	}
 }

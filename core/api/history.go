@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -22,8 +23,8 @@ const (
 // History returns jobs of now and before.
 func (s jobService) History(ctx context.Context, request *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
-			return l.jobs.History
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
+			return l.Jobs.History
 		}, s.history)
 }
 

@@ -14,22 +14,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
-)
-
-// Headers in which a client on an unauthenticated connection says who it is.
-const (
-	userHeader = "Rowel-User"
-	uidHeader  = "Rowel-Uid"
-)
-
-// callerHeader is in which a controller that passes a request on says whom it is from.
-const callerHeader = "Rowel-Caller"
-
-// A token is shown as RFC 6750 has it.
-const (
-	tokenHeader = "Authorization"
-	tokenScheme = "Bearer "
 )
 
 // noID is the user or group of somebody who has none on this machine: no process can run
@@ -97,7 +83,7 @@ func (s *Server) remoteIdentity(ctx context.Context, conn *connection, header ht
 		id.From = conn.from()
 		return id, err
 	}
-	if holder.Role == pki.Controller && header.Get(forwardedHeader) != "" {
+	if holder.Role == pki.Controller && header.Get(rpc.ForwardedHeader) != "" {
 		return carried(header), nil
 	}
 	id, err := s.shown(ctx, holder, header)
@@ -116,8 +102,8 @@ func (s *Server) shown(ctx context.Context, holder pki.Holder, header http.Heade
 	case pki.User:
 		id = s.person(holder.Name)
 	default:
-		if token, ok := strings.CutPrefix(header.Get(tokenHeader), tokenScheme); ok {
-			if s.config.IDToken != nil && !strings.HasPrefix(token, secretPrefix+"_") {
+		if token, ok := strings.CutPrefix(header.Get(rpc.TokenHeader), rpc.TokenScheme); ok {
+			if s.config.IDToken != nil && !strings.HasPrefix(token, rpc.TokenPrefix+"_") {
 				return s.signedIn(ctx, token)
 			}
 			return s.bearer(token)
@@ -137,6 +123,9 @@ func (s *Server) person(name string) identity {
 // accountLife is how long the IDs of an account are not asked for again: directories answer
 // slowly.
 const accountLife = time.Minute
+
+// maxAccounts limits the cache of user accounts.
+const maxAccounts = 10_000
 
 // accounts remembers which IDs users have on this machine.
 type accounts struct {
@@ -163,7 +152,7 @@ func (a *accounts) find(name string) (uid, gid uint32) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.known == nil || len(a.known) >= maxVisitors {
+	if a.known == nil || len(a.known) >= maxAccounts {
 		a.known = map[string]account{}
 	}
 	a.known[name] = known
@@ -219,7 +208,7 @@ func (s *Server) signedIn(ctx context.Context, token string) (identity, error) {
 // carried returns whom another controller says a request is from.
 func carried(header http.Header) identity {
 	id := identity{}
-	if json.Unmarshal([]byte(header.Get(callerHeader)), &id) != nil {
+	if json.Unmarshal([]byte(header.Get(rpc.CallerHeader)), &id) != nil {
 		return stranger
 	}
 	return id
@@ -227,14 +216,14 @@ func carried(header http.Header) identity {
 
 // claimed returns whom a client says it is, where the configuration says that this is enough.
 func claimed(header http.Header) identity {
-	if header.Get(callerHeader) != "" {
+	if header.Get(rpc.CallerHeader) != "" {
 		return carried(header)
 	}
 	id := stranger
-	if name := header.Get(userHeader); name != "" {
+	if name := header.Get(rpc.UserHeader); name != "" {
 		id.User = name
 	}
-	id.UID, id.Role, id.Anybody, id.controller = toID(header.Get(uidHeader)), core.RoleAdmin, true, true
+	id.UID, id.Role, id.Anybody, id.controller = toID(header.Get(rpc.UIDHeader)), core.RoleAdmin, true, true
 	return id
 }
 
@@ -248,8 +237,8 @@ func (s *Server) carry(id identity, header http.Header) {
 	if err != nil {
 		panic(fmt.Sprintf("an identity cannot be written: %v", err))
 	}
-	header.Set(forwardedHeader, s.config.Name)
-	header.Set(callerHeader, string(text))
+	header.Set(rpc.ForwardedHeader, s.config.Name)
+	header.Set(rpc.CallerHeader, string(text))
 }
 
 func toID(text string) uint32 {
@@ -257,14 +246,6 @@ func toID(text string) uint32 {
 		return uint32(id)
 	}
 	return noID
-}
-
-func userName(uid uint32) string {
-	text := strconv.FormatUint(uint64(uid), 10)
-	if account, err := user.LookupId(text); err == nil {
-		return account.Username
-	}
-	return text
 }
 
 // sign makes a job that of who submits it, whatever it says of itself: agents that run as

@@ -6,14 +6,15 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Cancel ends jobs.
 func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
-			return l.jobs.Cancel
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
+			return l.Jobs.Cancel
 		},
 		func(ctx context.Context, id identity, q *wire.CancelRequest) (*wire.CancelResponse, error) {
 			jobs, err := s.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
@@ -29,8 +30,8 @@ func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.Ca
 // unless they want it otherwise.
 func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Hold
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Hold
 		},
 		func(ctx context.Context, id identity, q *wire.HoldRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
@@ -48,8 +49,8 @@ func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.Hold
 // Release undoes holds.
 func (s jobService) Release(ctx context.Context, request *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Release
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Release
 		},
 		func(ctx context.Context, id identity, q *wire.ReleaseRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
@@ -63,8 +64,8 @@ func (s jobService) Release(ctx context.Context, request *connect.Request[wire.R
 // Requeue ends running jobs and queues them again.
 func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Requeue
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Requeue
 		},
 		func(ctx context.Context, id identity, q *wire.RequeueRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
@@ -85,8 +86,8 @@ func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.R
 // Update changes what jobs ask for.
 func (s jobService) Update(ctx context.Context, request *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Update
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Update
 		},
 		func(ctx context.Context, id identity, q *wire.UpdateRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())

@@ -6,14 +6,15 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Suspend stops the processes of running jobs.
 func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Suspend
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Suspend
 		},
 		func(ctx context.Context, id identity, q *wire.SuspendJobsRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
@@ -27,8 +28,8 @@ func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.S
 // Resume lets suspended jobs run on.
 func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Resume
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Resume
 		},
 		func(ctx context.Context, id identity, q *wire.ResumeJobsRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
@@ -42,8 +43,8 @@ func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.Re
 // Signal sends a signal to the processes of running jobs. Nothing of it is replicated.
 func (s jobService) Signal(ctx context.Context, request *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.jobs.Signal
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
+			return l.Jobs.Signal
 		},
 		func(_ context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())

@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -20,22 +21,22 @@ type jobService struct{ *Server }
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
-			return l.jobs.Submit
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
+			return l.Jobs.Submit
 		}, s.submit)
 }
 
 // SubmitEach queues the jobs of several requests.
 func (s jobService) SubmitEach(ctx context.Context, request *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
-			return l.jobs.SubmitEach
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
+			return l.Jobs.SubmitEach
 		}, s.submitEach)
 }
 
 func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitEachRequest) (*wire.SubmitEachResponse, error) {
-	if n := len(q.GetRequests()); n > maxJoint {
-		return nil, core.Errorf(core.Invalid, "%d submissions in one request, the most is %d", n, maxJoint)
+	if n := len(q.GetRequests()); n > rpc.MaxBatch {
+		return nil, core.Errorf(core.Invalid, "%d submissions in one request, the most is %d", n, rpc.MaxBatch)
 	}
 	outcomes := make([]*wire.SubmitOutcome, len(q.GetRequests()))
 	commands, drafted := make([]core.Command, 0, len(outcomes)), make([]int, 0, len(outcomes))
@@ -66,7 +67,7 @@ func (s jobService) draftSafely(ctx context.Context, id identity, q *wire.Submit
 // outcomeOf gives an answer, or an error, its place beside those of others.
 func outcomeOf(response *wire.SubmitResponse, err error) *wire.SubmitOutcome {
 	if err != nil {
-		err = fromWire(toWire(err))
+		err = rpc.FromStatus(rpc.ToStatus(err))
 		return &wire.SubmitOutcome{Error: err.Error(), Kind: core.KindOf(err).String()}
 	}
 	return &wire.SubmitOutcome{Response: response}
@@ -87,7 +88,7 @@ func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitReque
 
 // accept notes in an answer what became of the jobs.
 func accept(response *wire.SubmitResponse, submitted core.Submitted) {
-	response.Ids, response.Duplicate = ids(submitted.Jobs), submitted.Duplicate
+	response.Ids, response.Duplicate = rpc.FromJobIDs(submitted.Jobs), submitted.Duplicate
 }
 
 // draft returns the command that a request comes to, and the answer but for what becomes of the
@@ -183,8 +184,8 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 // List lists jobs.
 func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-			return l.jobs.List
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
+			return l.Jobs.List
 		}, s.list)
 }
 
@@ -253,8 +254,8 @@ func matches(job *core.Job, states []wire.JobState, users []string) bool {
 // Get returns one job or array.
 func (s jobService) Get(ctx context.Context, request *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
-			return l.jobs.Get
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
+			return l.Jobs.Get
 		}, s.get)
 }
 

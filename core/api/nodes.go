@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -20,8 +21,8 @@ type nodeService struct{ *Server }
 // List lists nodes.
 func (s nodeService) List(ctx context.Context, request *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
-			return l.nodes.List
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
+			return l.Nodes.List
 		},
 		func(context.Context, *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
 			answer := &wire.ListNodesResponse{}
@@ -35,8 +36,8 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 // Get returns one node.
 func (s nodeService) Get(ctx context.Context, request *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
-			return l.nodes.Get
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
+			return l.Nodes.Get
 		}, s.get)
 }
 
@@ -58,8 +59,8 @@ func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.Get
 // Drain takes nodes out of service.
 func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
-			return l.nodes.Drain
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
+			return l.Nodes.Drain
 		},
 		func(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
 			if q.GetReason() == "" {
@@ -72,8 +73,8 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 // Resume puts nodes back into service.
 func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
-			return l.nodes.Resume
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
+			return l.Nodes.Resume
 		},
 		func(ctx context.Context, id identity, q *wire.ResumeRequest) (*wire.ResumeResponse, error) {
 			if err := s.setDrain(ctx, id, q.GetNames(), false, ""); err != nil {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -33,7 +34,7 @@ func (r *replica) followEvents(ctx context.Context, conn *connection, token stri
 	request := httptest.NewRequestWithContext(ctx, http.MethodPost, wireconnect.ClusterServiceEventsProcedure, bytes.NewReader(body))
 	request.ProtoMajor, request.ProtoMinor = 2, 0
 	request.Header.Set("Content-Type", "application/connect+proto")
-	request.Header.Set(tokenHeader, tokenScheme+token)
+	request.Header.Set(rpc.TokenHeader, rpc.TokenScheme+token)
 	answer := httptest.NewRecorder()
 	r.server.Handler().ServeHTTP(answer, request)
 	return answer.Body.String()
@@ -42,14 +43,14 @@ func (r *replica) followEvents(ctx context.Context, conn *connection, token stri
 // TestStreamsEndWithWhatTheyWereGivenFor: they may last for months.
 func TestStreamsEndWithWhatTheyWereGivenFor(t *testing.T) {
 	credentials := newSite(t).credentials("ctl-1")
-	secret := newSecret(strings.Repeat("ab", 32))
+	secret := rpc.NewToken(strings.Repeat("ab", 32))
 	for name, tc := range map[string]struct {
 		holder pki.Holder // none: a token is shown
 		ends   func(r *replica, conn *connection)
 		want   string
 	}{
 		"a token that is revoked": {
-			ends: func(r *replica, _ *connection) { r.must(core.RevokeToken{ID: secret.id, By: "root"}) },
+			ends: func(r *replica, _ *connection) { r.must(core.RevokeToken{ID: secret.ID, By: "root"}) },
 			want: "was revoked",
 		},
 		"a token that expires": {
@@ -75,7 +76,7 @@ func TestStreamsEndWithWhatTheyWereGivenFor(t *testing.T) {
 				r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 				r.server.config.Credentials = credentials
 				r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{Operators: []string{"ann"}}}})
-				r.must(core.CreateToken{Token: core.Token{ID: secret.id, Hash: secret.hash(), Role: core.TokenUser, Name: "ann", ExpiresAt: time.Now().Add(time.Hour)}})
+				r.must(core.CreateToken{Token: core.Token{ID: secret.ID, Hash: secret.Hash(), Role: core.TokenUser, Name: "ann", ExpiresAt: time.Now().Add(time.Hour)}})
 				conn, said := r.shows(tc.holder), make(chan string, 1)
 				go func() { said <- r.followEvents(t.Context(), conn, secret.String()) }()
 				time.Sleep(30 * time.Minute)

@@ -6,6 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -16,8 +17,8 @@ import (
 // Activate puts a plugin to work.
 func (s pluginService) Activate(ctx context.Context, request *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
-			return l.plugins.Activate
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
+			return l.Plugins.Activate
 		}, s.activate)
 }
 
@@ -52,8 +53,8 @@ func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 // Deactivate takes a plugin out of its slot.
 func (s pluginService) Deactivate(ctx context.Context, request *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
-			return l.plugins.Deactivate
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
+			return l.Plugins.Deactivate
 		},
 		func(ctx context.Context, id identity, q *wire.DeactivatePluginRequest) (*wire.DeactivatePluginResponse, error) {
 			_, err := s.config.Replica.Propose(ctx, core.DeactivatePlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
@@ -64,8 +65,8 @@ func (s pluginService) Deactivate(ctx context.Context, request *connect.Request[
 // Rollback undoes the last activation or deactivation of a plugin's slot.
 func (s pluginService) Rollback(ctx context.Context, request *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
-			return l.plugins.Rollback
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
+			return l.Plugins.Rollback
 		}, s.rollback)
 }
 
@@ -97,8 +98,8 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 // Reset closes a plugin's circuit wherever it runs.
 func (s pluginService) Reset(ctx context.Context, request *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
-			return l.plugins.Reset
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
+			return l.Plugins.Reset
 		},
 		func(ctx context.Context, id identity, q *wire.ResetPluginRequest) (*wire.ResetPluginResponse, error) {
 			name := q.GetName()

@@ -12,12 +12,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// moduleChunk is how much of a module one message carries.
-const moduleChunk = 256 << 10
 
 // Install takes a module in. A controller that does not lead takes all of it before it
 // passes it on: it need not know by then who leads at the end.
@@ -46,9 +44,9 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 	}
 	passed, release := s.whileLeading(ctx)
 	defer release()
-	onward := leader.plugins.Install(passed)
+	onward := leader.Plugins.Install(passed)
 	s.carry(id, onward.RequestHeader())
-	answer, err := sendModule(onward, header, module, nil)
+	answer, err := rpc.SendModule(onward, header, module, nil)
 	if err != nil {
 		return nil, fromLeader(passed, err)
 	}
@@ -86,33 +84,6 @@ func receiveModule(stream *connect.ClientStream[wire.InstallPluginRequest]) (*wi
 func digest(module []byte) string {
 	sum := sha256.Sum256(module)
 	return hex.EncodeToString(sum[:])
-}
-
-// moduleSender is the sending end of an Install call.
-type moduleSender interface {
-	Send(*wire.InstallPluginRequest) error
-	CloseAndReceive() (*connect.Response[wire.InstallPluginResponse], error)
-}
-
-// sendModule sends a module and returns the answer. sent, if it is not nil, hears how
-// many bytes are on their way.
-func sendModule(stream moduleSender, header *wire.InstallPluginHeader, module []byte, sent func(int)) (*wire.InstallPluginResponse, error) {
-	err := stream.Send(&wire.InstallPluginRequest{Part: &wire.InstallPluginRequest_Header{Header: header}})
-	total := 0
-	for chunk := range slices.Chunk(module, moduleChunk) {
-		if err != nil {
-			break // refused already: the answer says why
-		}
-		err = stream.Send(&wire.InstallPluginRequest{Part: &wire.InstallPluginRequest_Data{Data: chunk}})
-		if total += len(chunk); err == nil && sent != nil {
-			sent(total)
-		}
-	}
-	response, err := stream.CloseAndReceive()
-	if err != nil {
-		return nil, err
-	}
-	return response.Msg, nil
 }
 
 // InstallPlugin puts a module into the state as Install does, on the leader and for the

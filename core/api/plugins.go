@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -34,8 +35,8 @@ type pluginService struct{ *Server }
 // Remove forgets a plugin.
 func (s pluginService) Remove(ctx context.Context, request *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
-			return l.plugins.Remove
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
+			return l.Plugins.Remove
 		},
 		func(ctx context.Context, id identity, q *wire.RemovePluginRequest) (*wire.RemovePluginResponse, error) {
 			_, err := s.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
@@ -46,8 +47,8 @@ func (s pluginService) Remove(ctx context.Context, request *connect.Request[wire
 // List lists what is installed and what is active.
 func (s pluginService) List(ctx context.Context, request *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
 	return read(ctx, s.Server, false, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
-			return l.plugins.List
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
+			return l.Plugins.List
 		},
 		func(context.Context, *wire.ListPluginsRequest) (*wire.ListPluginsResponse, error) {
 			answer := &wire.ListPluginsResponse{}
@@ -60,7 +61,7 @@ func (s pluginService) List(ctx context.Context, request *connect.Request[wire.L
 					answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
 				}
 			}
-			answer.Standings = fromStandings(s.config.Plugins.Standings())
+			answer.Standings = rpc.FromPluginStatuses(s.config.Plugins.Standings())
 			return answer, nil
 		})
 }
@@ -70,8 +71,8 @@ var pluginKinds = []core.PluginKind{core.PluginPolicy, core.PluginAdmission, cor
 // Show returns all that is known of a plugin.
 func (s pluginService) Show(ctx context.Context, request *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
 	return read(ctx, s.Server, false, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
-			return l.plugins.Show
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
+			return l.Plugins.Show
 		}, s.show)
 }
 
@@ -99,7 +100,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 	}
 	for _, standing := range s.config.Plugins.Standings() {
 		if standing.Name == q.GetName() {
-			answer.Standings = append(answer.Standings, fromStanding(standing))
+			answer.Standings = append(answer.Standings, rpc.FromPluginStatus(standing))
 		}
 	}
 	return answer, nil
@@ -126,8 +127,8 @@ const (
 // History tells who did what to plugins.
 func (s pluginService) History(ctx context.Context, request *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
 	return read(ctx, s.Server, false, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
-			return l.plugins.History
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
+			return l.Plugins.History
 		},
 		func(_ context.Context, q *wire.PluginHistoryRequest) (*wire.PluginHistoryResponse, error) {
 			limit := int(q.GetLimit())

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -35,8 +36,8 @@ func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 // Priorities says what the priority of jobs that wait is made of.
 func (s jobService) Priorities(ctx context.Context, request *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
-			return l.jobs.Priorities
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
+			return l.Jobs.Priorities
 		}, s.priorities)
 }
 
@@ -78,56 +79,11 @@ func fromFactors(f cluster.Factors) *wire.Factors {
 	}
 }
 
-func toFactors(m *wire.Factors) cluster.Factors {
-	return cluster.Factors{
-		Base: m.GetBase(), Age: m.GetAge(), FairShare: m.GetFairShare(), JobSize: m.GetJobSize(), Partition: m.GetPartition(), QOS: m.GetQos(), Nice: m.GetNice(),
-	}
-}
-
-// JobPriority is a job that waits, and what its priority is made of.
-type JobPriority struct {
-	Job     *core.Job
-	Factors cluster.Factors
-}
-
-// PriorityFilter narrows what Priorities returns; what is empty narrows nothing.
-type PriorityFilter struct {
-	IDs        []core.JobID
-	Users      []string
-	Partitions []string
-	Stale      bool
-}
-
-// Priorities returns what the priorities of jobs that wait are made of, the first of the queue
-// first, and the most that each factor adds.
-func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []JobPriority, weights cluster.Factors, err error) {
-	request := &wire.PrioritiesRequest{Users: filter.Users, Partitions: filter.Partitions, Stale: filter.Stale}
-	for _, id := range filter.IDs {
-		request.Ids = append(request.Ids, uint64(id))
-	}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.jobs.Priorities(ctx, connect.NewRequest(request)))
-		if err != nil {
-			return err
-		}
-		jobs, weights = nil, toFactors(answer.GetWeights())
-		for _, m := range answer.GetJobs() {
-			job, err := wire.ToJob(m.GetJob())
-			if err != nil {
-				return unreadable(err)
-			}
-			jobs = append(jobs, JobPriority{job, toFactors(m.GetFactors())})
-		}
-		return nil
-	})
-	return jobs, weights, err
-}
-
 // Shares says how accounts and users stand in fair share.
 func (s specService) Shares(ctx context.Context, request *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
-			return l.spec.Shares
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
+			return l.Spec.Shares
 		},
 		func(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
 			view, sight, answer := s.config.View(), s.sightOf(ctx), &wire.SharesResponse{}
@@ -142,24 +98,4 @@ func (s specService) Shares(ctx context.Context, request *connect.Request[wire.S
 			}
 			return answer, nil
 		})
-}
-
-// Shares returns how accounts and users stand in fair share, each account before what is in it.
-func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, error) {
-	var shares []cluster.FairShare
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.spec.Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
-		if err != nil {
-			return err
-		}
-		shares = nil
-		for _, m := range answer.GetShares() {
-			shares = append(shares, cluster.FairShare{
-				Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()}, Depth: m.GetDepth(), Shares: m.GetShares(), Part: m.GetPart(),
-				Cost: m.GetCost(), PartUsed: m.GetPartUsed(), Factor: m.GetFactor(),
-			})
-		}
-		return nil
-	})
-	return shares, err
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -15,8 +16,8 @@ import (
 // Report sums up what jobs took in a span of time.
 func (s jobService) Report(ctx context.Context, request *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
-			return l.jobs.Report
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
+			return l.Jobs.Report
 		}, s.report)
 }
 

@@ -13,6 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/lobby"
@@ -116,12 +118,13 @@ type Server struct {
 	trail  trail
 	log    hclog.Logger
 
-	visitors  visitors
-	accounts  accounts
-	strangers int           // maxStrangers, but in tests
-	installs  chan struct{} // a token for each module that is being taken in
-	updates   chan struct{} // a token for the job update that is being judged and applied
-	restores  chan struct{} // a token for the snapshot that is being taken in
+	limiter    ratelimit.Limiter
+	userLimits ratelimit.Limits // of each user and agent; tests lower them
+	accounts   accounts
+	strangers  int           // maxStrangers, but in tests
+	installs   chan struct{} // a token for each module that is being taken in
+	updates    chan struct{} // a token for the job update that is being judged and applied
+	restores   chan struct{} // a token for the snapshot that is being taken in
 }
 
 // NewServer returns a server; Serve runs it.
@@ -129,10 +132,14 @@ func NewServer(config Config) *Server {
 	config.Replica = witnessed{config.Replica}
 	return &Server{
 		config: config, self: uint32(os.Getuid()), log: config.Logger,
-		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers,
+		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers, userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}
 }
+
+// compressFrom is the size from which answers are compressed: below it gzip costs more
+// than it saves, and most answers are a few bytes.
+const compressFrom = 16 << 10
 
 // Handler returns the API's HTTP handler.
 func (s *Server) Handler() http.Handler {
@@ -164,6 +171,7 @@ const (
 	headerTimeout  = 10 * time.Second
 	idleTimeout    = 5 * time.Minute
 	maxHeaderBytes = 64 << 10
+	maxStrangers   = 1024 // unauthenticated connections per listener
 	maxStreams     = 4096 // requests at once on one connection
 )
 
@@ -185,9 +193,9 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{InferLevels: false, ForceLevel: hclog.Debug}),
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: maxStreams,
-			SendPingTimeout:      pingAfter,
-			PingTimeout:          pingTimeout,
-			WriteByteTimeout:     slowest,
+			SendPingTimeout:      rpc.PingInterval,
+			PingTimeout:          rpc.PingTimeout,
+			WriteByteTimeout:     ratelimit.IOTimeout,
 		},
 	}
 	group, serving := errgroup.WithContext(ctx)

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"slices"
 
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -39,9 +39,9 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 	}
 	passed, release := s.whileLeading(ctx)
 	defer release()
-	onward := leader.snapshots.Restore(passed)
+	onward := leader.Snapshots.Restore(passed)
 	s.carry(id, onward.RequestHeader())
-	answer, err := sendRestore(onward, header, snapshot, nil)
+	answer, err := rpc.SendSnapshot(onward, header, snapshot, nil)
 	if err != nil {
 		return nil, fromLeader(passed, err)
 	}
@@ -63,33 +63,6 @@ func receiveRestore(stream *connect.ClientStream[wire.RestoreSnapshotRequest]) (
 		snapshot = append(snapshot, data...)
 	}
 	return header, snapshot, stream.Err()
-}
-
-// restoreSender is the sending end of a Restore call.
-type restoreSender interface {
-	Send(*wire.RestoreSnapshotRequest) error
-	CloseAndReceive() (*connect.Response[wire.RestoreSnapshotResponse], error)
-}
-
-// sendRestore sends a snapshot and returns the answer. sent, if it is not nil, hears how
-// many bytes are on their way.
-func sendRestore(stream restoreSender, header *wire.RestoreSnapshotHeader, snapshot []byte, sent func(int)) (*wire.RestoreSnapshotResponse, error) {
-	err := stream.Send(&wire.RestoreSnapshotRequest{Part: &wire.RestoreSnapshotRequest_Header{Header: header}})
-	total := 0
-	for chunk := range slices.Chunk(snapshot, snapshotChunk) {
-		if err != nil {
-			break // refused already: the answer says why
-		}
-		err = stream.Send(&wire.RestoreSnapshotRequest{Part: &wire.RestoreSnapshotRequest_Data{Data: chunk}})
-		if total += len(chunk); err == nil && sent != nil {
-			sent(total)
-		}
-	}
-	response, err := stream.CloseAndReceive()
-	if err != nil {
-		return nil, err
-	}
-	return response.Msg, nil
 }
 
 // restore checks a snapshot, sends its state through the log and has it applied. Until

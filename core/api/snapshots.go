@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -32,9 +33,6 @@ type UnpackedSnapshot struct {
 // contract.
 type snapshotService struct{ *Server }
 
-// snapshotChunk is how much of a snapshot one message carries.
-const snapshotChunk = 256 << 10
-
 // Save sends a snapshot.
 func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
 	id := callerOf(ctx)
@@ -44,7 +42,7 @@ func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire
 			return err
 		}
 		if leader != nil {
-			return passStream(ctx, s.Server, leader.snapshots.Save, request.Msg, stream)
+			return passStream(ctx, s.Server, leader.Snapshots.Save, request.Msg, stream)
 		}
 		if err := s.config.Replica.Barrier(ctx); err != nil {
 			return err
@@ -63,7 +61,7 @@ func sendSnapshot(stream *connect.ServerStream[wire.SaveSnapshotResponse], snaps
 	if err := stream.Send(&wire.SaveSnapshotResponse{Part: &wire.SaveSnapshotResponse_Size{Size: uint64(size)}}); err != nil {
 		return err
 	}
-	chunk := make([]byte, snapshotChunk)
+	chunk := make([]byte, rpc.ChunkBytes)
 	for {
 		n, err := io.ReadFull(snapshot, chunk)
 		if n > 0 {

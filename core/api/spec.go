@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -19,8 +20,8 @@ type specService struct{ *Server }
 // Get returns the cluster's specification.
 func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
-			return l.spec.Get
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
+			return l.Spec.Get
 		},
 		func(context.Context, *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 			spec, index := s.config.View().Spec()
@@ -32,8 +33,8 @@ func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetS
 // Replace gives the cluster another specification.
 func (s specService) Replace(ctx context.Context, request *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
-			return l.spec.Replace
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
+			return l.Spec.Replace
 		}, s.replace)
 }
 
@@ -99,8 +100,8 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 // Limits says what is taken of each limit.
 func (s specService) Limits(ctx context.Context, request *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
-			return l.spec.Limits
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
+			return l.Spec.Limits
 		},
 		func(ctx context.Context, _ *wire.LimitsRequest) (*wire.LimitsResponse, error) {
 			answer, sight := &wire.LimitsResponse{}, s.sightOf(ctx)

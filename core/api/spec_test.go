@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -72,7 +73,7 @@ func TestLimitsSayWhatIsTaken(t *testing.T) {
 	}
 	want := []LimitUsage{
 		{cluster.Count{Scope: cluster.OfQOS, Name: "debug", Measure: cluster.CPUs}, 0, 3},
-		{cluster.Count{Scope: cluster.OfQOS, Name: "debug", User: userName(mine.Spec.UID), Measure: cluster.Submitted}, 1, 3},
+		{cluster.Count{Scope: cluster.OfQOS, Name: "debug", User: rpc.UserName(mine.Spec.UID), Measure: cluster.Submitted}, 1, 3},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("who submits is counted, whatever the job says:\n%s", diff)

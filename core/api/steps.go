@@ -6,14 +6,15 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // PostSteps passes messages on to the hosts of a job's tasks.
 func (s jobService) PostSteps(ctx context.Context, request *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error) {
 	return onLeader(ctx, s.Server, request,
-		func(l *stubs) func(context.Context, *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error) {
-			return l.jobs.PostSteps
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error) {
+			return l.Jobs.PostSteps
 		},
 		func(ctx context.Context, id identity, q *wire.PostStepsRequest) (*wire.PostStepsResponse, error) {
 			for _, m := range q.GetMessages() {
@@ -33,7 +34,7 @@ func (s jobService) FollowSteps(ctx context.Context, request *connect.Request[wi
 		return err
 	}
 	if leader != nil {
-		return passStream(ctx, s.Server, leader.jobs.FollowSteps, request.Msg, stream)
+		return passStream(ctx, s.Server, leader.Jobs.FollowSteps, request.Msg, stream)
 	}
 	id := callerOf(ctx)
 	if id.UID == noID {

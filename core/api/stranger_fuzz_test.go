@@ -10,6 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -23,11 +25,11 @@ func FuzzStrangersRequest(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	token := newSecret(strings.Repeat("ab", 32)).String()
+	token := rpc.NewToken(strings.Repeat("ab", 32)).String()
 	for _, content := range []string{"application/proto", "application/json", "application/grpc", "application/grpc-web+proto", "application/connect+proto"} {
 		f.Add(wireconnect.AccessServiceEnrolProcedure, content, "", "", enrol)
-		f.Add(wireconnect.AccessServiceEnrolProcedure, content, "gzip", tokenScheme+token, []byte("\x1f\x8b"))
-		f.Add(wireconnect.JobServiceListProcedure, content, "", tokenScheme+token, []byte(`{"secret":"x"}`))
+		f.Add(wireconnect.AccessServiceEnrolProcedure, content, "gzip", rpc.TokenScheme+token, []byte("\x1f\x8b"))
+		f.Add(wireconnect.JobServiceListProcedure, content, "", rpc.TokenScheme+token, []byte(`{"secret":"x"}`))
 	}
 	r := unserved(nil, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.config.Credentials = newSite(f).credentials("ctl-1")
@@ -38,8 +40,8 @@ func FuzzStrangersRequest(f *testing.F) {
 		request.Header.Set("Content-Type", content)
 		request.Header.Set("Content-Encoding", encoding)
 		request.Header.Set("Grpc-Encoding", encoding)
-		request.Header.Set(tokenHeader, token)
-		r.server.visitors.known = nil // it may ask as often as it likes
+		request.Header.Set(rpc.TokenHeader, token)
+		r.server.limiter = ratelimit.Limiter{} // it may ask as often as it likes
 		answer := httptest.NewRecorder()
 		handler.ServeHTTP(answer, request.WithContext(context.WithValue(t.Context(), connectionKey{}, conn)))
 		if said := answer.Body.String() + answer.Header().Get("Grpc-Message"); strings.Contains(said, "the controller failed") {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
@@ -134,9 +135,9 @@ func TestRemoteCallersAreWhomTheirCertificatesName(t *testing.T) {
 		{"nobody", WithTLS(s.trust.Client(nil)), "nobody vouches for who you are"},
 		{"an operator of another cluster", test.as(pki.User, "ann", now), "and this is cluster prod"},
 		{"an operator of yesterday", s.as(pki.User, "ann", now.Add(-24*time.Hour)), "has expired on"},
-		{"an operator by another authority", func(m *manner) {
+		{"an operator by another authority", func(m *rpc.Options) {
 			stranger.as(pki.User, "ann", now)(m)
-			m.secure.VerifyConnection = nil // it is the server that judges here
+			m.TLS.VerifyConnection = nil // it is the server that judges here
 		}, "signed by no authority that is trusted"},
 	} {
 		err := r.clientAs(tc.as).Drain(t.Context(), []string{"n1"}, "test")

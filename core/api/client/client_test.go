@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -22,7 +23,7 @@ type bereft struct {
 
 func (b *bereft) Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	if b.calls.Add(1) == 1 {
-		return nil, toWire(core.Errorf(core.Unknown, "leadership moved on"))
+		return nil, rpc.ToStatus(core.Errorf(core.Unknown, "leadership moved on"))
 	}
 	return connect.NewResponse(&wire.SubmitResponse{Ids: []uint64{7}}), nil
 }
@@ -41,7 +42,7 @@ func TestWhoLostTheLeaderIsAskedAgain(t *testing.T) {
 		defer server.Close()
 		addresses = append(addresses, server.Listener.Addr().String())
 	}
-	client, err := NewClient(addresses, 0)
+	client, err := New(addresses)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -8,13 +8,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Bounds of one joint request. What is larger than maxJointBytes goes alone.
 const (
-	maxJoint      = 256      // submissions
 	maxJointBytes = 32 << 10 // of each
 	maxFlights    = 2        // to one controller at once, so that one is prepared while the other waits for the disk; who comes then is joined
 )
@@ -84,7 +84,7 @@ func (j *joint) land() {
 func (j *joint) fly() {
 	for {
 		j.mu.Lock()
-		n := min(len(j.waiting), maxJoint)
+		n := min(len(j.waiting), rpc.MaxBatch)
 		if n == 0 {
 			j.flights--
 			j.mu.Unlock()
@@ -121,7 +121,7 @@ func (j *joint) together(seats []*seated) bool {
 		request.Requests[i] = seat.request
 	}
 	response, err := j.jobs.SubmitEach(ctx, connect.NewRequest(request))
-	switch kind := core.KindOf(fromWire(err)); {
+	switch kind := core.KindOf(rpc.FromStatus(err)); {
 	case err == nil && len(response.Msg.GetOutcomes()) != len(seats):
 		return false
 	case err != nil && kind != core.Unavailable && kind != core.NotLeader && kind != core.Unknown:
@@ -141,7 +141,7 @@ func fromOutcome(o *wire.SubmitOutcome) (*wire.SubmitResponse, error) {
 	if o.GetResponse() != nil {
 		return o.GetResponse(), nil
 	}
-	kind, known := kindNamed(o.GetKind())
+	kind, known := rpc.ParseKind(o.GetKind())
 	if !known {
 		kind = core.Unknown
 	}

@@ -1,55 +1,39 @@
-package api
+package client_test
 
 import (
 	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // answer is what a caller of Submit got.
 type answer struct {
-	Submitted
+	client.Submitted
 	err error
 }
 
 // submitAside submits one job and gives the answer when it comes.
-func submitAside(ctx context.Context, client *Client, job core.Submission) <-chan answer {
+func submitAside(ctx context.Context, c *client.Client, job core.Submission) <-chan answer {
 	got := make(chan answer, 1)
 	go func() {
-		submitted, err := client.Submit(ctx, NewRequestKey(), []core.Submission{job})
+		submitted, err := c.Submit(ctx, client.NewRequestKey(), []core.Submission{job})
 		got <- answer{submitted, err}
 	}()
 	return got
 }
 
-// await waits until so many requests are under way and so many submissions wait to be joined.
-func (j *joint) await(t *testing.T, flights, waiting int) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
-		j.mu.Lock()
-		nowFlights, nowWaiting := j.flights, len(j.waiting)
-		j.mu.Unlock()
-		if nowFlights == flights && nowWaiting == waiting {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%d requests are under way and %d submissions wait, want %d and %d", nowFlights, nowWaiting, flights, waiting)
-		}
-	}
-}
-
 func TestSubmissionsThatWaitTogetherAreJoinedAndGetTheirOwnAnswers(t *testing.T) {
-	r := alone(t, true)
-	r.hangs = make(chan struct{})
-	client := r.client(r.address)
-	joint := client.stubs[0].joint
+	r := start(&controller{blocked: make(chan struct{})})
+	defer r.stop()
+	c := must(client.New([]string{r.address}))
+	defer c.Close()
 	var busy, joined []<-chan answer
-	for i := range maxFlights {
-		busy = append(busy, submitAside(t.Context(), client, sleepJob(0)))
-		joint.await(t, i+1, 0)
+	for i := range client.MaxInFlight {
+		busy = append(busy, submitAside(t.Context(), c, sleepJob(0)))
+		c.AwaitBatcher(t, i+1, 0)
 	}
 	const wrong, impatient = 3, 7
 	ctx, giveUp := context.WithCancel(t.Context())
@@ -61,14 +45,14 @@ func TestSubmissionsThatWaitTogetherAreJoinedAndGetTheirOwnAnswers(t *testing.T)
 		case impatient:
 			until = ctx
 		}
-		joined = append(joined, submitAside(until, client, job))
+		joined = append(joined, submitAside(until, c, job))
 	}
-	joint.await(t, maxFlights, len(joined))
+	c.AwaitBatcher(t, client.MaxInFlight, len(joined))
 	giveUp()
 	if got := <-joined[impatient]; core.KindOf(got.err) != core.Unknown {
 		t.Errorf("who gave up got %v", got.err)
 	}
-	close(r.hangs)
+	close(r.blocked)
 	for i, caller := range joined {
 		if i == impatient {
 			continue
@@ -95,21 +79,23 @@ func TestSubmissionsThatWaitTogetherAreJoinedAndGetTheirOwnAnswers(t *testing.T)
 }
 
 func TestJoinedSubmissionsGoToAnotherControllerAndAreNotDoneTwice(t *testing.T) {
-	r := alone(t, true)
-	old := newReplica(t, "ctl-2", r.store, r.apply, true)
-	old.hangs = make(chan struct{})
-	client := r.client(old.address, r.address)
+	r := start(&controller{})
+	defer r.stop()
+	old := start(&controller{store: r.store, blocked: make(chan struct{})})
+	defer old.stop()
+	c := must(client.New([]string{old.address, r.address}))
+	defer c.Close()
 	var callers []<-chan answer
-	for i := range maxFlights {
-		callers = append(callers, submitAside(t.Context(), client, sleepJob(0)))
-		client.stubs[0].joint.await(t, i+1, 0)
+	for i := range client.MaxInFlight {
+		callers = append(callers, submitAside(t.Context(), c, sleepJob(0)))
+		c.AwaitBatcher(t, i+1, 0)
 	}
 	for range 20 {
-		callers = append(callers, submitAside(t.Context(), client, sleepJob(0)))
+		callers = append(callers, submitAside(t.Context(), c, sleepJob(0)))
 	}
-	client.stubs[0].joint.await(t, maxFlights, 20)
-	old.leads.Store(false)
-	close(old.hangs)
+	c.AwaitBatcher(t, client.MaxInFlight, 20)
+	old.deposed.Store(true)
+	close(old.blocked)
 	for _, caller := range callers {
 		if got := <-caller; got.err != nil {
 			t.Error(got.err)

@@ -1,12 +1,17 @@
-package api
+package client
 
 import (
+	"bytes"
+	"compress/flate"
 	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
 
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -17,7 +22,7 @@ import (
 func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, sent func(int)) (plugin *core.Plugin, duplicate bool, err error) {
 	header := &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}
 	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := sendModule(s.plugins.Install(ctx), header, module, sent)
+		answer, err := rpc.SendModule(s.Plugins.Install(ctx), header, module, sent)
 		if err != nil {
 			return err
 		}
@@ -31,7 +36,7 @@ func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signa
 // RemovePlugin forgets a plugin that is not active.
 func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
 	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.plugins.Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
+		_, err := s.Plugins.Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
 		return err
 	})
 }
@@ -44,7 +49,7 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
 	}
 	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.plugins.Activate(ctx, connect.NewRequest(request))
+		response, err := s.Plugins.Activate(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -58,7 +63,7 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 // DeactivatePlugin takes a plugin out of its slot; partition is a policy's.
 func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) error {
 	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.plugins.Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
+		_, err := s.Plugins.Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
 		return err
 	})
 }
@@ -67,7 +72,7 @@ func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) e
 // returns what is at work there now, nil for nothing.
 func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (at *core.Activation, err error) {
 	err = c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		response, err := s.plugins.Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
+		response, err := s.Plugins.Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
 		if err != nil || response.Msg.GetActivation() == nil {
 			return err
 		}
@@ -80,7 +85,7 @@ func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (at
 // ResetPlugin closes a plugin's circuit wherever it runs.
 func (c *Client) ResetPlugin(ctx context.Context, name string) error {
 	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		_, err := s.plugins.Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
+		_, err := s.Plugins.Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
 		return err
 	})
 }
@@ -97,7 +102,7 @@ func toActivation(message *wire.Activation) (*core.Activation, error) {
 func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 	var list *PluginList
 	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.plugins.List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
+		response, err := s.Plugins.List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
 		if err != nil {
 			return err
 		}
@@ -112,7 +117,7 @@ func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList, error) {
 	var list *PluginList
 	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.plugins.Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
+		response, err := s.Plugins.Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
 		if err != nil {
 			return err
 		}
@@ -127,7 +132,7 @@ func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList,
 func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*core.PluginEvent, error) {
 	var events []*core.PluginEvent
 	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.plugins.History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
+		response, err := s.Plugins.History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err
 		}
@@ -150,7 +155,7 @@ type PluginList struct {
 	Slots   []*core.PluginSlot // policies, then admissions and checks in their order
 	// Standings say how those do on the leader that the state has active, and the policies
 	// outside the state.
-	Standings []activation.Standing
+	Standings []core.PluginStatus
 }
 
 // pluginLists are the answers that tell of plugins.
@@ -170,7 +175,7 @@ func toPluginList(answer pluginLists) (*PluginList, error) {
 		list.Plugins = append(list.Plugins, plugin)
 	}
 	for _, message := range answer.GetStandings() {
-		list.Standings = append(list.Standings, toStanding(message))
+		list.Standings = append(list.Standings, rpc.ToPluginStatus(message))
 	}
 	for _, message := range answer.GetSlots() {
 		slot, err := wire.ToPluginSlot(message)
@@ -182,6 +187,27 @@ func toPluginList(answer pluginLists) (*PluginList, error) {
 	return list, nil
 }
 
-func unreadable(err error) error {
-	return core.Errorf(core.Internal, "the controller's answer cannot be read: %w", err)
+// FetchPlugin returns the module of an installed plugin.
+func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, error) {
+	var packed bytes.Buffer
+	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+		packed.Reset()
+		stream, err := s.Plugins.Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
+		if err != nil {
+			return err
+		}
+		defer stream.Close()
+		for stream.Receive() {
+			packed.Write(stream.Msg().GetData())
+		}
+		return stream.Err()
+	})
+	if err != nil {
+		return nil, err
+	}
+	module, err := io.ReadAll(io.LimitReader(flate.NewReader(&packed), core.MaxPluginBytes+1))
+	if err != nil || fmt.Sprintf("%x", sha256.Sum256(module)) != plugin.SHA256 {
+		return nil, core.Errorf(core.Internal, "the controller sent other bytes than those of plugin %s", plugin.Ref())
+	}
+	return module, nil
 }

@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 // Spec returns the cluster's specification and the index to plan a change on.
 func (c *Client) Spec(ctx context.Context) (spec *core.ClusterSpec, index uint64, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.spec.Get(ctx, connect.NewRequest(&wire.GetSpecRequest{}))
+		response, err := s.Spec.Get(ctx, connect.NewRequest(&wire.GetSpecRequest{}))
 		if err != nil {
 			return err
 		}
@@ -36,7 +36,7 @@ func (c *Client) ReplaceSpec(ctx context.Context, spec *core.ClusterSpec, seen u
 	}
 	var replaced core.SpecReplaced
 	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.spec.Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{Spec: text, Seen: seen, DryRun: dryRun}))
+		response, err := s.Spec.Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{Spec: text, Seen: seen, DryRun: dryRun}))
 		if err == nil {
 			replaced = core.SpecReplaced{Index: response.Msg.GetIndex(), Unchanged: response.Msg.GetUnchanged()}
 		}
@@ -55,7 +55,7 @@ type LimitUsage struct {
 func (c *Client) Limits(ctx context.Context, stale bool) ([]LimitUsage, error) {
 	var limits []LimitUsage
 	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.spec.Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale}))
+		response, err := s.Spec.Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}

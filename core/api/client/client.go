@@ -1,6 +1,7 @@
-package api
+package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -12,13 +13,13 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/retry"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// DefaultPatience is how long a call goes on trying the controllers it knows while none
+// DefaultRetryTimeout is how long a call goes on trying the controllers it knows while none
 // of them can answer: long enough for an election.
-const DefaultPatience = 15 * time.Second
+const DefaultRetryTimeout = 15 * time.Second
 
 // maxPause bounds the wait between two rounds of asking every controller: an election
 // takes about a second, and who waits for it should not oversleep.
@@ -27,80 +28,48 @@ const maxPause = 150 * time.Millisecond
 // Client talks to a cluster through any of its controllers. When the one it uses stops
 // answering or cannot serve, it tries the others in turn. Safe for concurrent use.
 type Client struct {
-	endpoints []*endpoint
-	stubs     []stubs
-	current   atomic.Uint32
-	patience  time.Duration
+	stubs    []stubs
+	current  atomic.Uint32
+	patience time.Duration
 }
 
 // Remote reports whether a controller may know the caller by TLS alone: every job that it submits is then its own.
 func (c *Client) Remote() bool {
-	return slices.ContainsFunc(c.endpoints, func(e *endpoint) bool { return strings.HasPrefix(e.baseURL, "https:") })
+	return slices.ContainsFunc(c.stubs, stubs.TLS)
 }
 
 // stubs are the generated clients of one endpoint.
 type stubs struct {
-	jobs      wireconnect.JobServiceClient
-	joint     *joint // for submissions
-	nodes     wireconnect.NodeServiceClient
-	cluster   wireconnect.ClusterServiceClient
-	agents    wireconnect.AgentServiceClient
-	plugins   wireconnect.PluginServiceClient
-	members   wireconnect.MemberServiceClient
-	snapshots wireconnect.SnapshotServiceClient
-	cycles    wireconnect.CycleServiceClient
-	spec      wireconnect.SpecServiceClient
-	access    wireconnect.AccessServiceClient
+	*rpc.Conn
+	joint *joint
 }
 
 // NewClient returns a client for controllers at these addresses ("host:port" or
 // "unix:/path"), tried in this order. It connects when first used. patience bounds how
-// long a call looks for a controller that can answer; 0 means DefaultPatience.
-func NewClient(addresses []string, patience time.Duration, options ...Option) (*Client, error) {
+// long a call looks for a controller that can answer; 0 means DefaultRetryTimeout.
+func New(addresses []string, options ...Option) (*Client, error) {
 	if len(addresses) == 0 {
 		return nil, core.Errorf(core.Invalid, "no controller address is given")
 	}
-	c := &Client{patience: patience}
-	if c.patience == 0 {
-		c.patience = DefaultPatience
+	o := rpc.Options{FastFailover: len(addresses) > 1}
+	for _, option := range options {
+		option(&o)
 	}
-	// Pictures come as they are: who leads has better things to do than to compress them.
-	plain := connect.WithAcceptCompression("gzip", nil, nil)
-	manner := mannerOf(options)
-	manner.restless = len(addresses) > 1
+	c := &Client{patience: cmp.Or(o.RetryTimeout, DefaultRetryTimeout)}
 	for _, address := range addresses {
-		e, err := newEndpoint(strings.TrimSpace(address), manner)
+		conn, err := rpc.NewConn(address, o)
 		if err != nil {
 			return nil, err
 		}
-		options := []connect.ClientOption{
-			connect.WithInterceptors(newCaller(e.token)),
-			connect.WithReadMaxBytes(MaxMessageBytes),
-			connect.WithSendMaxBytes(MaxMessageBytes),
-		}
-		c.endpoints = append(c.endpoints, e)
-		jobs := wireconnect.NewJobServiceClient(e.client, e.baseURL, options...)
-		c.stubs = append(c.stubs, stubs{
-			jobs:      jobs,
-			joint:     &joint{jobs: jobs},
-			nodes:     wireconnect.NewNodeServiceClient(e.client, e.baseURL, options...),
-			cluster:   wireconnect.NewClusterServiceClient(e.client, e.baseURL, options...),
-			agents:    wireconnect.NewAgentServiceClient(e.client, e.baseURL, options...),
-			plugins:   wireconnect.NewPluginServiceClient(e.client, e.baseURL, options...),
-			members:   wireconnect.NewMemberServiceClient(e.client, e.baseURL, options...),
-			snapshots: wireconnect.NewSnapshotServiceClient(e.client, e.baseURL, options...),
-			cycles:    wireconnect.NewCycleServiceClient(e.client, e.baseURL, append(options, plain)...),
-			spec:      wireconnect.NewSpecServiceClient(e.client, e.baseURL, options...),
-			access:    wireconnect.NewAccessServiceClient(e.client, e.baseURL, options...),
-		})
+		c.stubs = append(c.stubs, stubs{conn, &joint{jobs: conn.Jobs}})
 	}
 	return c, nil
 }
 
 // Close drops the client's connections.
 func (c *Client) Close() {
-	for _, e := range c.endpoints {
-		e.close()
+	for _, e := range c.stubs {
+		e.Close()
 	}
 }
 
@@ -121,12 +90,12 @@ func (c *Client) call(ctx context.Context, repeatable bool, do func(context.Cont
 		if ctx.Err() != nil {
 			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", context.Cause(ctx))
 		}
-		unreachable := notConnected(err)
-		kind := core.KindOf(fromWire(err))
+		unreachable := rpc.IsDialError(err)
+		kind := core.KindOf(rpc.FromStatus(err))
 		perhapsDone = perhapsDone || kind == core.Unknown && !unreachable
 		again := unreachable || kind == core.Unavailable || kind == core.NotLeader || (repeatable && kind == core.Unknown)
 		if !again {
-			return fromWire(err)
+			return rpc.FromStatus(err)
 		}
 		if kind == core.Unknown && connect.IsWireError(err) && !asked {
 			asked = true // it has lost the leader, is there to say so, and knows the next one first; that may not be so of others
@@ -150,15 +119,15 @@ func (c *Client) call(ctx context.Context, repeatable bool, do func(context.Cont
 // stays maybe done, whatever the last one was told.
 func (c *Client) exhausted(err error, unreachable, perhapsDone bool) error {
 	var addresses []string
-	for _, e := range c.endpoints {
-		addresses = append(addresses, e.address)
+	for _, e := range c.stubs {
+		addresses = append(addresses, e.Address())
 	}
 	if perhapsDone {
 		hint := ""
-		if slices.ContainsFunc(c.endpoints, func(e *endpoint) bool { return e.open }) {
+		if slices.ContainsFunc(c.stubs, stubs.Plaintext) {
 			hint = " (if it speaks TLS: rowel login)"
 		}
-		return core.Errorf(core.Unknown, "no controller at %s says what became of the request, which may be done: %w%s", strings.Join(addresses, ", "), fromWire(err), hint)
+		return core.Errorf(core.Unknown, "no controller at %s says what became of the request, which may be done: %w%s", strings.Join(addresses, ", "), rpc.FromStatus(err), hint)
 	}
 	if unreachable && core.KindOf(err) == core.Denied {
 		return core.Errorf(core.Unavailable, "what answers at %s is no controller to trust: %s. Compare the address with the cluster that the certificates or the token are of",
@@ -168,13 +137,7 @@ func (c *Client) exhausted(err error, unreachable, perhapsDone bool) error {
 		return core.Errorf(core.Unavailable, "no controller answers at %s (%s): is one running? Set --address or ROWEL_ADDR to reach another",
 			strings.Join(addresses, ", "), rootCause(err))
 	}
-	return core.Errorf(core.Unavailable, "no controller at %s can serve now: %w", strings.Join(addresses, ", "), fromWire(err))
-}
-
-// notConnected reports whether the request never reached a controller.
-func notConnected(err error) bool {
-	var op *net.OpError
-	return errors.As(err, &op) && op.Op == "dial"
+	return core.Errorf(core.Unavailable, "no controller at %s can serve now: %w", strings.Join(addresses, ", "), rpc.FromStatus(err))
 }
 
 func rootCause(err error) string {

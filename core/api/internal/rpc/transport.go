@@ -1,4 +1,4 @@
-package api
+package rpc
 
 import (
 	"context"
@@ -15,43 +15,26 @@ import (
 // environment and room to spare.
 const MaxMessageBytes = 16 << 20
 
-// compressFrom is the size from which answers are compressed: below it gzip costs more
-// than it saves, and most answers are a few bytes.
-const compressFrom = 16 << 10
+// MaxBatch is the most submissions in one SubmitEach request.
+const MaxBatch = 256
 
 const (
 	dialTimeout      = 2 * time.Second
 	handshakeTimeout = 5 * time.Second
-	pingAfter        = 2 * time.Second // of silence on a connection
-	pingTimeout      = 2 * time.Second
+	PingInterval     = 2 * time.Second // of silence on a connection
+	PingTimeout      = 2 * time.Second
 
 	// Of a client that can ask somebody else: a controller that stands still is not the leader for much longer.
 	restlessPingAfter   = 400 * time.Millisecond
 	restlessPingTimeout = 500 * time.Millisecond
 )
 
-// Option changes how a client speaks to controllers over TCP. A Unix socket needs none.
-type Option func(*manner)
-
-// manner is how a client speaks over TCP.
-type manner struct {
-	secure   *tls.Config // nil: in the clear
-	token    string      // empty: none
-	restless bool        // there is another controller to ask
-}
-
-// WithTLS makes a client speak TLS: see pki's Credentials.Client and Trust.Client.
-func WithTLS(config *tls.Config) Option { return func(m *manner) { m.secure = config } }
-
-// WithToken makes a client show a token, and only where the connection is encrypted.
-func WithToken(token string) Option { return func(m *manner) { m.token = token } }
-
-func mannerOf(options []Option) manner {
-	var m manner
-	for _, option := range options {
-		option(&m)
-	}
-	return m
+// Options configure a client. TLS and Token apply to TCP addresses only.
+type Options struct {
+	TLS          *tls.Config   // nil means plaintext
+	Token        string        // bearer token, sent only over TLS
+	FastFailover bool          // another controller is available, so give up sooner on a silent one
+	RetryTimeout time.Duration // used by package client; a Conn does not retry
 }
 
 // endpoint is one controller as a client reaches it.
@@ -65,27 +48,27 @@ type endpoint struct {
 
 // newEndpoint accepts "host:port", "unix:/path/to/rowel.sock", and "http://host:port" for a
 // controller that is spoken to in the clear whatever the manner.
-func newEndpoint(address string, m manner) (*endpoint, error) {
+func newEndpoint(address string, o Options) (*endpoint, error) {
 	e := &endpoint{address: address}
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		e.baseURL = "http://rowel.sock"
 		e.client = newHTTPClient(func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", path)
-		}, nil, m.restless)
+		}, nil, o.FastFailover)
 		return e, nil
 	}
 	host, plain := strings.CutPrefix(address, "http://")
 	if plain {
-		m.secure = nil
+		o.TLS = nil
 	}
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		return nil, core.Errorf(core.Invalid, "address %q is neither host:port nor unix:/path", address)
 	}
-	e.baseURL, e.open = "http://"+host, m.secure == nil
-	if m.secure != nil {
-		e.baseURL, e.token = "https://"+host, m.token
+	e.baseURL, e.open = "http://"+host, o.TLS == nil
+	if o.TLS != nil {
+		e.baseURL, e.token = "https://"+host, o.Token
 	}
-	e.client = newHTTPClient((&net.Dialer{Timeout: dialTimeout}).DialContext, m.secure, m.restless)
+	e.client = newHTTPClient((&net.Dialer{Timeout: dialTimeout}).DialContext, o.TLS, o.FastFailover)
 	return e, nil
 }
 
@@ -94,7 +77,7 @@ type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 // newHTTPClient speaks HTTP/2 over one kept connection, and notices within four seconds, or one if
 // it is restless, that the other end is gone without a word.
 func newHTTPClient(dial dialer, secure *tls.Config, restless bool) *http.Client {
-	pings := &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout}
+	pings := &http.HTTP2Config{SendPingTimeout: PingInterval, PingTimeout: PingTimeout}
 	if restless {
 		pings = &http.HTTP2Config{SendPingTimeout: restlessPingAfter, PingTimeout: restlessPingTimeout}
 	}
@@ -133,5 +116,3 @@ func (d dialer) secured(config *tls.Config) dialer {
 		return conn, nil
 	}
 }
-
-func (e *endpoint) close() { e.client.CloseIdleConnections() }

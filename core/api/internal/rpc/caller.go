@@ -1,9 +1,10 @@
-package api
+package rpc
 
 import (
 	"context"
 	"net/http"
 	"os"
+	"os/user"
 	"strconv"
 
 	"connectrpc.com/connect"
@@ -17,16 +18,16 @@ var _ connect.Interceptor = (*caller)(nil)
 
 func newCaller(token string) *caller {
 	uid := uint32(os.Getuid())
-	return &caller{user: userName(uid), uid: strconv.FormatUint(uint64(uid), 10), token: token}
+	return &caller{user: UserName(uid), uid: strconv.FormatUint(uint64(uid), 10), token: token}
 }
 
 func (c *caller) sign(header http.Header) {
-	if header.Get(userHeader) == "" {
-		header.Set(userHeader, c.user)
-		header.Set(uidHeader, c.uid)
+	if header.Get(UserHeader) == "" {
+		header.Set(UserHeader, c.user)
+		header.Set(UIDHeader, c.uid)
 	}
 	if c.token != "" {
-		header.Set(tokenHeader, tokenScheme+c.token)
+		header.Set(TokenHeader, TokenScheme+c.token)
 	}
 }
 
@@ -50,4 +51,12 @@ func (c *caller) WrapStreamingClient(next connect.StreamingClientFunc) connect.S
 // WrapStreamingHandler leaves servers as they are.
 func (c *caller) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return next
+}
+
+func UserName(uid uint32) string {
+	text := strconv.FormatUint(uint64(uid), 10)
+	if account, err := user.LookupId(text); err == nil {
+		return account.Username
+	}
+	return text
 }

@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -15,7 +16,7 @@ import (
 // the first controller that answers instead, which knows less.
 func (c *Client) Members(ctx context.Context, stale bool) (members []*wire.MemberStatus, at time.Time, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.members.List(ctx, connect.NewRequest(&wire.ListMembersRequest{Stale: stale}))
+		response, err := s.Members.List(ctx, connect.NewRequest(&wire.ListMembersRequest{Stale: stale}))
 		if err == nil {
 			members, at = response.Msg.GetMembers(), response.Msg.GetAt().AsTime()
 		}
@@ -28,7 +29,7 @@ func (c *Client) Members(ctx context.Context, stale bool) (members []*wire.Membe
 func (c *Client) AddMember(ctx context.Context, raftAddress string) (*wire.MemberStatus, error) {
 	var member *wire.MemberStatus
 	err := c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		response, err := s.members.Add(ctx, connect.NewRequest(&wire.AddMemberRequest{RaftAddress: raftAddress}))
+		response, err := s.Members.Add(ctx, connect.NewRequest(&wire.AddMemberRequest{RaftAddress: raftAddress}))
 		if err == nil {
 			member = response.Msg.GetMember()
 		}
@@ -41,7 +42,7 @@ func (c *Client) AddMember(ctx context.Context, raftAddress string) (*wire.Membe
 // address, here and below.
 func (c *Client) PromoteMember(ctx context.Context, server string) error {
 	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.members.Promote(ctx, connect.NewRequest(&wire.PromoteMemberRequest{Server: server}))
+		_, err := s.Members.Promote(ctx, connect.NewRequest(&wire.PromoteMemberRequest{Server: server}))
 		return err
 	})
 }
@@ -49,7 +50,7 @@ func (c *Client) PromoteMember(ctx context.Context, server string) error {
 // DemoteMember takes a controller's vote. It stays a member.
 func (c *Client) DemoteMember(ctx context.Context, server string) error {
 	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.members.Demote(ctx, connect.NewRequest(&wire.DemoteMemberRequest{Server: server}))
+		_, err := s.Members.Demote(ctx, connect.NewRequest(&wire.DemoteMemberRequest{Server: server}))
 		return err
 	})
 }
@@ -60,8 +61,8 @@ func (c *Client) DemoteMember(ctx context.Context, server string) error {
 func (c *Client) RemoveMember(ctx context.Context, server string) error {
 	perhapsDone := false
 	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		_, err := s.members.Remove(ctx, connect.NewRequest(&wire.RemoveMemberRequest{Server: server}))
-		kind := core.KindOf(fromWire(err))
+		_, err := s.Members.Remove(ctx, connect.NewRequest(&wire.RemoveMemberRequest{Server: server}))
+		kind := core.KindOf(rpc.FromStatus(err))
 		if perhapsDone && kind == core.NotFound {
 			return nil
 		}
@@ -74,11 +75,24 @@ func (c *Client) RemoveMember(ctx context.Context, server string) error {
 // log, and returns the name of who leads then.
 func (c *Client) TransferLeadership(ctx context.Context, server string) (leader string, err error) {
 	err = c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		response, err := s.members.Transfer(ctx, connect.NewRequest(&wire.TransferLeadershipRequest{Server: server}))
+		response, err := s.Members.Transfer(ctx, connect.NewRequest(&wire.TransferLeadershipRequest{Server: server}))
 		if err == nil {
 			leader = response.Msg.GetLeader()
 		}
 		return err
 	})
 	return leader, err
+}
+
+// Status returns what the first controller that answers says of itself and the cluster.
+func (c *Client) Status(ctx context.Context) (*wire.StatusResponse, error) {
+	var status *wire.StatusResponse
+	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+		response, err := s.Cluster.Status(ctx, connect.NewRequest(&wire.StatusRequest{}))
+		if err == nil {
+			status = response.Msg
+		}
+		return err
+	})
+	return status, err
 }

@@ -1,19 +1,16 @@
-package api
+package rpc
 
 import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"strings"
 
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
 )
-
-// kindHeader carries the kind of an error beside its status code: several kinds share
-// a code, and a client must tell "not done" from "maybe done".
-const kindHeader = "Rowel-Error-Kind"
 
 var codes = map[core.Kind]connect.Code{
 	core.Internal:    connect.CodeInternal,
@@ -27,8 +24,8 @@ var codes = map[core.Kind]connect.Code{
 	core.Exhausted:   connect.CodeResourceExhausted,
 }
 
-// toWire turns an error into the status that a client gets.
-func toWire(err error) error {
+// ToStatus turns an error into the status that a client gets.
+func ToStatus(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -41,13 +38,13 @@ func toWire(err error) error {
 		kind = core.Unknown
 	}
 	status := connect.NewError(codes[kind], errors.New(strings.ToValidUTF8(err.Error(), "\uFFFD")))
-	status.Meta().Set(kindHeader, kind.String())
+	status.Meta().Set(KindHeader, kind.String())
 	return status
 }
 
-// fromWire turns a status back into an error with its kind and its sentence. That a
+// FromStatus turns a status back into an error with its kind and its sentence. That a
 // connection broke is no answer: a request that was on its way may have been served.
-func fromWire(err error) error {
+func FromStatus(err error) error {
 	var status *connect.Error
 	if !errors.As(err, &status) {
 		return err
@@ -55,7 +52,7 @@ func fromWire(err error) error {
 	if isBroken(status) {
 		return core.Errorf(core.Unknown, "the connection to the controller broke, and what was asked for may be done: %s", status.Message())
 	}
-	kind := kindOfStatus(status)
+	kind := KindOfStatus(status)
 	if kind == core.Internal && status.Message() == "" {
 		return core.Errorf(kind, "the controller answered %s", status.Code())
 	}
@@ -68,12 +65,12 @@ func isBroken(status *connect.Error) bool {
 	if errors.Is(status, io.ErrUnexpectedEOF) && !connect.IsWireError(status) {
 		return true
 	}
-	return status.Code() == connect.CodeUnavailable && status.Meta().Get(kindHeader) == "" &&
-		!connect.IsWireError(status) && !notConnected(status)
+	return status.Code() == connect.CodeUnavailable && status.Meta().Get(KindHeader) == "" &&
+		!connect.IsWireError(status) && !IsDialError(status)
 }
 
-// kindNamed returns the kind that String gives a name.
-func kindNamed(name string) (core.Kind, bool) {
+// ParseKind returns the kind that String gives a name.
+func ParseKind(name string) (core.Kind, bool) {
 	for kind := range codes {
 		if kind.String() == name {
 			return kind, true
@@ -82,8 +79,8 @@ func kindNamed(name string) (core.Kind, bool) {
 	return 0, false
 }
 
-func kindOfStatus(status *connect.Error) core.Kind {
-	if kind, known := kindNamed(status.Meta().Get(kindHeader)); known {
+func KindOfStatus(status *connect.Error) core.Kind {
+	if kind, known := ParseKind(status.Meta().Get(KindHeader)); known {
 		return kind
 	}
 	switch status.Code() {
@@ -105,4 +102,10 @@ func kindOfStatus(status *connect.Error) core.Kind {
 		return core.Internal
 	}
 	return core.Internal
+}
+
+// IsDialError reports whether the request never reached a controller.
+func IsDialError(err error) bool {
+	var op *net.OpError
+	return errors.As(err, &op) && op.Op == "dial"
 }

@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -46,7 +46,7 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 	go w.send(ctx)
 	for {
 		err := w.client.call(ctx, true, func(ctx context.Context, s *stubs) error {
-			stream, err := s.jobs.FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
+			stream, err := s.Jobs.FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
 			if err != nil {
 				return err
 			}
@@ -87,7 +87,7 @@ func (w *StepWay) send(ctx context.Context) {
 		}
 		bounded, cancel := context.WithTimeout(ctx, postTimeout)
 		_ = w.client.call(bounded, true, func(ctx context.Context, s *stubs) error { // who sent them repeats what was lost
-			_, err := s.jobs.PostSteps(ctx, connect.NewRequest(request))
+			_, err := s.Jobs.PostSteps(ctx, connect.NewRequest(request))
 			return err
 		})
 		cancel()

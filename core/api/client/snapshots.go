@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -18,7 +19,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size i
 	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		from, err := s.snapshots.Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
+		from, err := s.Snapshots.Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -70,7 +71,7 @@ func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o Restore
 	var restored core.Restored
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
 	err := c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		answer, err := sendRestore(s.snapshots.Restore(ctx), header, snapshot, sent)
+		answer, err := rpc.SendSnapshot(s.Snapshots.Restore(ctx), header, snapshot, sent)
 		if err != nil {
 			return err
 		}

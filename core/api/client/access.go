@@ -1,4 +1,4 @@
-package api
+package client
 
 import (
 	"context"
@@ -10,17 +10,17 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// NewToken says what a token is to be: see core.Token. An empty name is the caller's own.
-type NewToken struct {
+// TokenRequest says what a token is to be: see core.Token. An empty name is the caller's own.
+type TokenRequest struct {
 	Role, Name, Most, Comment string
 	Life                      time.Duration // 0: as usual for its role
 }
 
 // CreateToken makes a token and returns its secret, which nobody can ask for again.
-func (c *Client) CreateToken(ctx context.Context, t NewToken) (token core.Token, secret string, err error) {
+func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.Token, secret string, err error) {
 	request := &wire.CreateTokenRequest{Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, LifeSeconds: uint64(max(t.Life, 0) / time.Second)}
 	err = c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.access.CreateToken(ctx, connect.NewRequest(request)))
+		answer, err := message(s.Access.CreateToken(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func (c *Client) CreateToken(ctx context.Context, t NewToken) (token core.Token,
 func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 	var tokens []core.Token
 	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.access.ListTokens(ctx, connect.NewRequest(&wire.ListTokensRequest{})))
+		answer, err := message(s.Access.ListTokens(ctx, connect.NewRequest(&wire.ListTokensRequest{})))
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 // RevokeToken makes a token worth nothing.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
 	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.access.RevokeToken(ctx, connect.NewRequest(&wire.RevokeTokenRequest{Id: id}))
+		_, err := s.Access.RevokeToken(ctx, connect.NewRequest(&wire.RevokeTokenRequest{Id: id}))
 		return err
 	})
 }
@@ -64,7 +64,7 @@ func (c *Client) RevokeToken(ctx context.Context, id string) error {
 func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wire.EnrolResponse, error) {
 	var enrolled *wire.EnrolResponse
 	err := c.call(ctx, false, func(ctx context.Context, s *stubs) (err error) {
-		enrolled, err = message(s.access.Enrol(ctx, connect.NewRequest(&wire.EnrolRequest{Secret: secret, Request: request})))
+		enrolled, err = message(s.Access.Enrol(ctx, connect.NewRequest(&wire.EnrolRequest{Secret: secret, Request: request})))
 		return err
 	})
 	return enrolled, err
@@ -83,7 +83,7 @@ func (c *Client) Audit(ctx context.Context, f AuditFilter) ([]core.AuditEvent, e
 	request := &wire.ListEventsRequest{Users: f.Users, Since: timestamp(f.Since), Denied: f.Denied, Limit: uint32(max(f.Limit, 0))}
 	var events []core.AuditEvent
 	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.access.ListEvents(ctx, connect.NewRequest(request)))
+		answer, err := message(s.Access.ListEvents(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,112 @@
+package client_test
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// controller is the real API server and state machine on a loopback port, without Raft, a scheduler or nodes.
+type controller struct {
+	store       *state.Store     // nil means a new one
+	credentials *pki.Credentials // nil means plaintext, trusting every client
+	blocked     chan struct{}    // if set, proposals wait until it is closed
+	deposed     atomic.Bool      // it is no longer the leader
+
+	address string
+	stop    func()
+	apply   sync.Mutex
+}
+
+func start(c *controller) *controller {
+	if c.store == nil {
+		c.store = state.New()
+	}
+	server := api.NewServer(api.Config{
+		Name: "ctl-1", Insecure: c.credentials == nil, Credentials: c.credentials, MaxScriptBytes: 1 << 20,
+		Replica: c, View: c.store.View, Plugins: noPlugins{}, Logger: hclog.NewNullLogger(),
+		Leader:   func() api.Leader { return api.Leader{Self: !c.deposed.Load()} },
+		Admit:    func() error { return nil },
+		Refuse:   func(string) error { return nil },
+		Answered: func(string, string, time.Duration) {},
+	})
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- server.Serve(ctx, listener) }()
+	c.address = listener.Addr().String()
+	c.stop = func() {
+		cancel()
+		check(<-done)
+	}
+	return c
+}
+
+func (c *controller) Propose(ctx context.Context, command core.Command) (core.Result, error) {
+	result := c.ProposeEach(ctx, []core.Command{command})[0]
+	if err, failed := result.(error); failed {
+		return nil, err
+	}
+	return result, nil
+}
+
+func (c *controller) ProposeEach(ctx context.Context, commands []core.Command) []core.Result {
+	if c.blocked != nil {
+		<-c.blocked
+	}
+	if err := c.Barrier(ctx); err != nil {
+		return slices.Repeat([]core.Result{err}, len(commands))
+	}
+	var encoded [][]byte
+	for _, command := range commands {
+		encoded = append(encoded, must(wire.EncodeCommand(command)))
+	}
+	c.apply.Lock()
+	defer c.apply.Unlock()
+	return must(c.store.Apply(c.store.View().Index()+1, time.Now(), encoded))
+}
+
+func (c *controller) Barrier(context.Context) error {
+	if c.deposed.Load() {
+		return core.Errorf(core.NotLeader, "not the leader")
+	}
+	return nil
+}
+
+// noPlugins admits every job.
+type noPlugins struct{ api.Plugins }
+
+func (noPlugins) Admit(context.Context, string, *core.Submission) ([]string, error) { return nil, nil }
+
+func sleepJob(uid uint32) core.Submission {
+	return core.Submission{
+		Spec: core.JobSpec{
+			Name: "sleep", User: "alice", UID: uid, Partition: core.DefaultPartition,
+			Nodes: 1, Tasks: 1, CPUsPerTask: 1, WorkDir: "/tmp",
+		},
+		Payload: core.Payload{Argv: []string{"sleep", "1"}},
+	}
+}
+
+// check panics on an error, because examples have no testing.T.
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}

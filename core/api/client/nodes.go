@@ -1,0 +1,81 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Nodes lists nodes by name.
+func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
+	var nodes []*core.Node
+	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+		response, err := s.Nodes.List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
+		if err != nil {
+			return err
+		}
+		nodes, err = toNodes(response.Msg.GetNodes())
+		return err
+	})
+	return nodes, err
+}
+
+// NodeDetail is one node with the jobs on it.
+type NodeDetail struct {
+	Node *core.Node
+	Jobs []*core.Job
+	core.Vitals
+	HeardAt time.Time // zero: not since the leader started, and nothing is in Vitals
+}
+
+// Node returns one node.
+func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail, error) {
+	var detail *NodeDetail
+	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+		response, err := s.Nodes.Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
+		if err != nil {
+			return err
+		}
+		nodes, err := toNodes([]*wire.Node{response.Msg.GetNode()})
+		if err != nil {
+			return err
+		}
+		jobs, err := toJobs(response.Msg.GetJobs())
+		if err != nil {
+			return err
+		}
+		detail = &NodeDetail{Node: nodes[0], Jobs: jobs, Vitals: core.Vitals{
+			Load: response.Msg.GetLoadAverage(), ClockSkew: response.Msg.GetClockSkew().AsDuration(), Lacks: response.Msg.GetLacks(),
+			Checks: wire.ToCheckReports(response.Msg.GetChecks(), time.Now()),
+		}}
+		if at := response.Msg.GetHeardAt(); at != nil {
+			detail.HeardAt = at.AsTime()
+		}
+		return nil
+	})
+	return detail, err
+}
+
+// Drain takes nodes out of service for new jobs.
+func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
+	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+		_, err := s.Nodes.Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
+		return err
+	})
+}
+
+// Resume puts drained nodes back into service.
+func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
+	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+		response, err := s.Nodes.Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
+		if err == nil {
+			notes = response.Msg.GetNotes()
+		}
+		return err
+	})
+	return notes, err
+}

@@ -1,0 +1,65 @@
+package rpc
+
+import (
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// Conn holds the generated clients for one controller. It is safe for concurrent use, and does not retry.
+type Conn struct {
+	*endpoint
+	Jobs      wireconnect.JobServiceClient
+	Nodes     wireconnect.NodeServiceClient
+	Cluster   wireconnect.ClusterServiceClient
+	Agents    wireconnect.AgentServiceClient
+	Plugins   wireconnect.PluginServiceClient
+	Members   wireconnect.MemberServiceClient
+	Snapshots wireconnect.SnapshotServiceClient
+	Cycles    wireconnect.CycleServiceClient
+	Spec      wireconnect.SpecServiceClient
+	Access    wireconnect.AccessServiceClient
+}
+
+// NewConn returns a Conn that connects on first use. The address is "host:port", "unix:/path", or
+// "http://host:port" for plaintext regardless of the options. Any other address gives an Invalid error.
+func NewConn(address string, o Options) (*Conn, error) {
+	e, err := newEndpoint(strings.TrimSpace(address), o)
+	if err != nil {
+		return nil, err
+	}
+	options := connect.WithClientOptions(
+		connect.WithInterceptors(newCaller(e.token)),
+		connect.WithReadMaxBytes(MaxMessageBytes),
+		connect.WithSendMaxBytes(MaxMessageBytes),
+	)
+	// Compressing recorded cycles would take CPU time from the leader's scheduler.
+	uncompressed := connect.WithAcceptCompression("gzip", nil, nil)
+	return &Conn{
+		endpoint:  e,
+		Jobs:      wireconnect.NewJobServiceClient(e.client, e.baseURL, options),
+		Nodes:     wireconnect.NewNodeServiceClient(e.client, e.baseURL, options),
+		Cluster:   wireconnect.NewClusterServiceClient(e.client, e.baseURL, options),
+		Agents:    wireconnect.NewAgentServiceClient(e.client, e.baseURL, options),
+		Plugins:   wireconnect.NewPluginServiceClient(e.client, e.baseURL, options),
+		Members:   wireconnect.NewMemberServiceClient(e.client, e.baseURL, options),
+		Snapshots: wireconnect.NewSnapshotServiceClient(e.client, e.baseURL, options),
+		Cycles:    wireconnect.NewCycleServiceClient(e.client, e.baseURL, options, uncompressed),
+		Spec:      wireconnect.NewSpecServiceClient(e.client, e.baseURL, options),
+		Access:    wireconnect.NewAccessServiceClient(e.client, e.baseURL, options),
+	}, nil
+}
+
+// Address returns the address given to NewConn.
+func (c *Conn) Address() string { return c.address }
+
+// TLS reports whether the connection is encrypted.
+func (c *Conn) TLS() bool { return strings.HasPrefix(c.baseURL, "https:") }
+
+// Plaintext reports whether the connection is TCP without TLS.
+func (c *Conn) Plaintext() bool { return c.open }
+
+// Close closes the connection if it is idle.
+func (c *Conn) Close() { c.client.CloseIdleConnections() }

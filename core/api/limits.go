@@ -1,0 +1,33 @@
+package api
+
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
+)
+
+// Unauthenticated clients share their limits per machine, and the lobby limits their connections.
+var (
+	anonymousLimits     = ratelimit.Limits{Rate: 100, Requests: 64, Bytes: 1 << 20}
+	authenticatedLimits = ratelimit.Limits{Rate: 1000, Requests: 4096, Connections: 1024, Bytes: 256 << 20}
+)
+
+// limit counts a request against its caller's limits, and returns an Exhausted error if it exceeds one.
+// Operators, admins and controllers have no limits. The request must be ended even after an error.
+func (s *Server) limit(id identity, conn *connection) (*ratelimit.Request, error) {
+	if id.Role >= core.RoleOperator || conn.ofController() {
+		conn.letIn(nil)
+	}
+	name, limits := "user "+id.User, s.userLimits
+	switch {
+	case id.Role >= core.RoleOperator:
+		return nil, nil
+	case id.agent != "":
+		name = "the agent of node " + id.agent
+	case id.User == stranger.User:
+		name, limits = "somebody at "+id.From, anonymousLimits
+	}
+	if conn == nil || conn.known.Load() {
+		return s.limiter.Begin(name, limits, nil)
+	}
+	return s.limiter.Begin(name, limits, conn.letIn)
+}

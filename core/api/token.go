@@ -1,0 +1,31 @@
+package api
+
+import (
+	"crypto/subtle"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+)
+
+// TokenPin returns by what the holder of a token knows the cluster's controllers: see pki.Trust.
+func TokenPin(token string) (string, error) {
+	s, err := rpc.ParseToken(token)
+	return s.Pin, err
+}
+
+// tokenOf returns the token that a secret is of, if it counts.
+func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
+	shown, err := rpc.ParseToken(text)
+	if err != nil {
+		return nil, shown, err
+	}
+	token := s.config.View().Token(shown.ID)
+	if token == nil || subtle.ConstantTimeCompare([]byte(token.Hash), []byte(shown.Hash())) != 1 {
+		return nil, shown, core.Errorf(core.Denied, "the token does not count: it was revoked, used, or never made here")
+	}
+	if !token.ExpiresAt.After(time.Now()) {
+		return nil, shown, core.Errorf(core.Denied, "the token has expired on %s", token.ExpiresAt.Format(time.RFC3339))
+	}
+	return token, shown, nil
+}
