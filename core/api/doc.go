@@ -1,8 +1,8 @@
-// Package api is the wire between Rowel and everyone else: the server that a controller
-// runs on :6817 and on its Unix socket, and the client that the CLI, agents and other
-// controllers use. Both stand here so that the wire is defined once, in core/wire's
-// schema, spoken over Connect: gRPC, gRPC-Web and plain JSON over HTTP.
+// Package api is the API server that a controller runs on port 6817 and on its Unix socket. It serves core/wire's
+// schema over Connect, gRPC and gRPC-Web: it authenticates and authorizes callers, and forwards requests to the leader.
 //
-// It declares what it needs of the rest (a proposer, a view, a way to the leader) and
-// does not know how things are stored, scheduled or replicated.
+// It declares its dependencies as interfaces and knows nothing of storage, scheduling or replication.
+//
+// Programs that call a cluster should import [github.com/rowelhq/rowel/core/api/client], which has far fewer
+// dependencies. [Client] and its related types are aliases for that package's.
 package api

@@ -10,40 +10,43 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// TokenRequest says what a token is to be: see core.Token. An empty name is the caller's own.
+// TokenRequest describes a token to create.
 type TokenRequest struct {
-	Role, Name, Most, Comment string
-	Life                      time.Duration // 0: as usual for its role
+	Role    string // core.TokenUser, or the certificate role of a join token
+	Name    string // user or machine; empty means the caller
+	Most    string // highest role that the token grants; empty means the user's role
+	Comment string
+	Life    time.Duration // 0 means the default for the role
 }
 
-// CreateToken makes a token and returns its secret, which nobody can ask for again.
+// CreateToken creates a token and returns its secret, which cannot be retrieved later.
 func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.Token, secret string, err error) {
 	request := &wire.CreateTokenRequest{Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, LifeSeconds: uint64(max(t.Life, 0) / time.Second)}
-	err = c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Access.CreateToken(ctx, connect.NewRequest(request)))
+	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Access.CreateToken(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
 		}
-		secret = answer.GetSecret()
-		token, err = wire.ToToken(answer.GetToken())
+		secret = response.GetSecret()
+		token, err = wire.ToToken(response.GetToken())
 		return err
 	})
 	return token, secret, err
 }
 
-// Tokens lists the caller's tokens, everybody's for an admin.
+// Tokens lists the caller's tokens, or all tokens if the caller is an admin.
 func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 	var tokens []core.Token
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Access.ListTokens(ctx, connect.NewRequest(&wire.ListTokensRequest{})))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Access.ListTokens(ctx, connect.NewRequest(&wire.ListTokensRequest{})))
 		if err != nil {
 			return err
 		}
 		tokens = tokens[:0]
-		for _, m := range answer.GetTokens() {
+		for _, m := range response.GetTokens() {
 			token, err := wire.ToToken(m)
 			if err != nil {
-				return unreadable(err)
+				return decodeError(err)
 			}
 			tokens = append(tokens, token)
 		}
@@ -52,43 +55,44 @@ func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 	return tokens, err
 }
 
-// RevokeToken makes a token worth nothing.
+// RevokeToken revokes the token with the given ID.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
-	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.Access.RevokeToken(ctx, connect.NewRequest(&wire.RevokeTokenRequest{Id: id}))
+	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Access.RevokeToken(ctx, connect.NewRequest(&wire.RevokeTokenRequest{Id: id}))
 		return err
 	})
 }
 
-// Enrol uses a token up for a certificate of the key that signed request, a PKCS #10 in DER.
+// Enrol exchanges a single-use join token for a certificate. The request is a DER-encoded PKCS #10 certificate
+// signing request.
 func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wire.EnrolResponse, error) {
 	var enrolled *wire.EnrolResponse
-	err := c.call(ctx, false, func(ctx context.Context, s *stubs) (err error) {
-		enrolled, err = message(s.Access.Enrol(ctx, connect.NewRequest(&wire.EnrolRequest{Secret: secret, Request: request})))
+	err := c.call(ctx, false, func(ctx context.Context, e *endpoint) (err error) {
+		enrolled, err = message(e.Access.Enrol(ctx, connect.NewRequest(&wire.EnrolRequest{Secret: secret, Request: request})))
 		return err
 	})
 	return enrolled, err
 }
 
-// AuditFilter narrows the audit trail. The zero value asks for the newest 100.
+// AuditFilter selects entries of the audit log. The zero value selects the newest 100.
 type AuditFilter struct {
 	Users  []string
 	Since  time.Time
-	Denied bool // these alone
+	Denied bool // only denied requests
 	Limit  int
 }
 
-// Audit returns who did what, the newest first.
+// Audit returns entries of the audit log, newest first.
 func (c *Client) Audit(ctx context.Context, f AuditFilter) ([]core.AuditEvent, error) {
 	request := &wire.ListEventsRequest{Users: f.Users, Since: timestamp(f.Since), Denied: f.Denied, Limit: uint32(max(f.Limit, 0))}
 	var events []core.AuditEvent
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Access.ListEvents(ctx, connect.NewRequest(request)))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Access.ListEvents(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
 		}
-		if events, err = wire.ToAuditEvents(answer.GetEvents()); err != nil {
-			return unreadable(err)
+		if events, err = wire.ToAuditEvents(response.GetEvents()); err != nil {
+			return decodeError(err)
 		}
 		return nil
 	})

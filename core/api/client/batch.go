@@ -13,24 +13,24 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Bounds of one joint request. What is larger than maxJointBytes goes alone.
+// Limits of batching.
 const (
-	maxJointBytes = 32 << 10 // of each
-	maxFlights    = 2        // to one controller at once, so that one is prepared while the other waits for the disk; who comes then is joined
+	maxBatchedBytes = 32 << 10 // a larger submission is sent alone
+	maxInFlight     = 2        // requests per controller: one is prepared while the other waits for the disk
 )
 
-// joint sends the submissions that wait at the same time to one controller in one request, as group commit does: with many
-// clients it is requests that cost, not the disk. Who is alone waits for nobody. Each gets its own answer or error.
-type joint struct {
+// batcher combines concurrent submissions to one controller into one request, like group commit: under load, requests
+// cost more than the disk. A lone submission is sent at once. Each submission gets its own result.
+type batcher struct {
 	jobs wireconnect.JobServiceClient
 
-	mu      sync.Mutex
-	flights int       // guarded by mu
-	waiting []*seated // guarded by mu
+	mu       sync.Mutex
+	inFlight int             // guarded by mu
+	waiting  []*queuedSubmit // guarded by mu
 }
 
-// seated is one submission on its way.
-type seated struct {
+// queuedSubmit is a submission that waits for its result.
+type queuedSubmit struct {
 	ctx      context.Context
 	request  *wire.SubmitRequest
 	response *wire.SubmitResponse // like err: set before done is closed
@@ -38,101 +38,101 @@ type seated struct {
 	done     chan struct{}
 }
 
-// submit sends a request, by itself or with others. An error is what the call would have returned if it had been alone.
-func (j *joint) submit(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
-	if proto.Size(request) > maxJointBytes {
-		return j.alone(ctx, request)
+// submit sends a request alone or in a batch. The result is the same either way.
+func (b *batcher) submit(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
+	if proto.Size(request) > maxBatchedBytes {
+		return b.sendOne(ctx, request)
 	}
-	j.mu.Lock()
-	if j.flights < maxFlights { // then nobody waits
-		j.flights++
-		j.mu.Unlock()
-		defer j.land()
-		return j.alone(ctx, request)
+	b.mu.Lock()
+	if b.inFlight < maxInFlight { // so the queue is empty
+		b.inFlight++
+		b.mu.Unlock()
+		defer b.release()
+		return b.sendOne(ctx, request)
 	}
-	seat := &seated{ctx: ctx, request: request, done: make(chan struct{})}
-	j.waiting = append(j.waiting, seat)
-	j.mu.Unlock()
+	item := &queuedSubmit{ctx: ctx, request: request, done: make(chan struct{})}
+	b.waiting = append(b.waiting, item)
+	b.mu.Unlock()
 	select {
-	case <-seat.done:
-		return seat.response, seat.err
+	case <-item.done:
+		return item.response, item.err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-func (j *joint) alone(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
-	response, err := j.jobs.Submit(ctx, connect.NewRequest(request))
+func (b *batcher) sendOne(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
+	response, err := b.jobs.Submit(ctx, connect.NewRequest(request))
 	if err != nil {
 		return nil, err
 	}
 	return response.Msg, nil
 }
 
-// land ends the flight of somebody who was alone, or lets those have it who wait.
-func (j *joint) land() {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if len(j.waiting) == 0 {
-		j.flights--
+// release frees an in-flight slot, or hands it to the queue.
+func (b *batcher) release() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.waiting) == 0 {
+		b.inFlight--
 	} else {
-		go j.fly()
+		go b.drain()
 	}
 }
 
-// fly sends what waits until nothing does.
-func (j *joint) fly() {
+// drain sends queued submissions until there are none, then frees its in-flight slot.
+func (b *batcher) drain() {
 	for {
-		j.mu.Lock()
-		n := min(len(j.waiting), rpc.MaxBatch)
+		b.mu.Lock()
+		n := min(len(b.waiting), rpc.MaxBatch)
 		if n == 0 {
-			j.flights--
-			j.mu.Unlock()
+			b.inFlight--
+			b.mu.Unlock()
 			return
 		}
-		seats := j.waiting[:n:n]
-		j.waiting = j.waiting[n:]
-		j.mu.Unlock()
-		if n == 1 || !j.together(seats) {
-			j.apart(seats)
+		batch := b.waiting[:n:n]
+		b.waiting = b.waiting[n:]
+		b.mu.Unlock()
+		if n == 1 || !b.sendBatch(batch) {
+			b.sendEach(batch)
 		}
 	}
 }
 
-// apart sends each request by itself.
-func (j *joint) apart(seats []*seated) {
+// sendEach sends each submission in its own request.
+func (b *batcher) sendEach(batch []*queuedSubmit) {
 	var group sync.WaitGroup
-	for _, seat := range seats {
+	for _, item := range batch {
 		group.Go(func() {
-			seat.response, seat.err = j.alone(seat.ctx, seat.request)
-			close(seat.done)
+			item.response, item.err = b.sendOne(item.ctx, item.request)
+			close(item.done)
 		})
 	}
 	group.Wait()
 }
 
-// together sends several requests as one and gives each seat its part of the answer. It reports false, and has answered
-// nobody, where the controller refuses them as a whole, which says nothing of any: an older one does not know the call.
-func (j *joint) together(seats []*seated) bool {
-	ctx, release := whileAnyWaits(seats)
+// sendBatch sends the submissions in one request and completes each. It returns false and completes none if the
+// controller rejects the whole request, as one without SubmitEach does.
+func (b *batcher) sendBatch(batch []*queuedSubmit) bool {
+	ctx, release := batchContext(batch)
 	defer release()
-	request := &wire.SubmitEachRequest{Requests: make([]*wire.SubmitRequest, len(seats))}
-	for i, seat := range seats {
-		request.Requests[i] = seat.request
+	request := &wire.SubmitEachRequest{Requests: make([]*wire.SubmitRequest, len(batch))}
+	for i, item := range batch {
+		request.Requests[i] = item.request
 	}
-	response, err := j.jobs.SubmitEach(ctx, connect.NewRequest(request))
+	response, err := b.jobs.SubmitEach(ctx, connect.NewRequest(request))
 	switch kind := core.KindOf(rpc.FromStatus(err)); {
-	case err == nil && len(response.Msg.GetOutcomes()) != len(seats):
+	case err == nil && len(response.Msg.GetOutcomes()) != len(batch):
 		return false
 	case err != nil && kind != core.Unavailable && kind != core.NotLeader && kind != core.Unknown:
 		return false
 	}
-	for i, seat := range seats {
-		seat.err = err
+	for i, item := range batch {
+		item.err = err
 		if err == nil {
-			seat.response, seat.err = fromOutcome(response.Msg.GetOutcomes()[i])
+			item.response, item.err = fromOutcome(response.Msg.GetOutcomes()[i])
 		}
-		close(seat.done)
+		close(item.done)
 	}
 	return true
 }
@@ -148,14 +148,14 @@ func fromOutcome(o *wire.SubmitOutcome) (*wire.SubmitResponse, error) {
 	return nil, core.Errorf(kind, "%s", o.GetError())
 }
 
-// whileAnyWaits returns a context that ends when nobody waits for the answer any more.
-func whileAnyWaits(seats []*seated) (context.Context, func()) {
+// batchContext returns a context that ends when the contexts of all submissions have ended.
+func batchContext(batch []*queuedSubmit) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var mu sync.Mutex
-	left := len(seats)
-	stops := make([]func() bool, len(seats))
-	for i, seat := range seats {
-		stops[i] = context.AfterFunc(seat.ctx, func() {
+	left := len(batch)
+	stops := make([]func() bool, len(batch))
+	for i, item := range batch {
+		stops[i] = context.AfterFunc(item.ctx, func() {
 			mu.Lock()
 			defer mu.Unlock()
 			if left--; left == 0 {

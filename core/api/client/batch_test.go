@@ -9,56 +9,56 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// answer is what a caller of Submit got.
-type answer struct {
+// result holds the return values of Submit.
+type result struct {
 	client.Submitted
 	err error
 }
 
-// submitAside submits one job and gives the answer when it comes.
-func submitAside(ctx context.Context, c *client.Client, job core.Submission) <-chan answer {
-	got := make(chan answer, 1)
+// submitAsync submits one job in the background.
+func submitAsync(ctx context.Context, c *client.Client, job core.Submission) <-chan result {
+	got := make(chan result, 1)
 	go func() {
 		submitted, err := c.Submit(ctx, client.NewRequestKey(), []core.Submission{job})
-		got <- answer{submitted, err}
+		got <- result{submitted, err}
 	}()
 	return got
 }
 
-func TestSubmissionsThatWaitTogetherAreJoinedAndGetTheirOwnAnswers(t *testing.T) {
+func TestBatchedSubmissionsGetTheirOwnResults(t *testing.T) {
 	r := start(&controller{blocked: make(chan struct{})})
 	defer r.stop()
 	c := must(client.New([]string{r.address}))
 	defer c.Close()
-	var busy, joined []<-chan answer
+	var busy, batched []<-chan result
 	for i := range client.MaxInFlight {
-		busy = append(busy, submitAside(t.Context(), c, sleepJob(0)))
+		busy = append(busy, submitAsync(t.Context(), c, sleepJob(0)))
 		c.AwaitBatcher(t, i+1, 0)
 	}
-	const wrong, impatient = 3, 7
+	const invalid, cancelled = 3, 7
 	ctx, giveUp := context.WithCancel(t.Context())
 	for i := range 20 {
 		job, until := sleepJob(uint32(1000+i)), t.Context()
 		switch i {
-		case wrong:
+		case invalid:
 			job.Spec.Nodes = 0
-		case impatient:
+		case cancelled:
 			until = ctx
 		}
-		joined = append(joined, submitAside(until, c, job))
+		batched = append(batched, submitAsync(until, c, job))
 	}
-	c.AwaitBatcher(t, client.MaxInFlight, len(joined))
+	c.AwaitBatcher(t, client.MaxInFlight, len(batched))
 	giveUp()
-	if got := <-joined[impatient]; core.KindOf(got.err) != core.Unknown {
+	if got := <-batched[cancelled]; core.KindOf(got.err) != core.Unknown {
 		t.Errorf("who gave up got %v", got.err)
 	}
 	close(r.blocked)
-	for i, caller := range joined {
-		if i == impatient {
+	for i, caller := range batched {
+		if i == cancelled {
 			continue
 		}
 		got := <-caller
-		if i == wrong {
+		if i == invalid {
 			if core.KindOf(got.err) != core.Invalid {
 				t.Errorf("a job without a node got %v", got.err)
 			}
@@ -78,20 +78,20 @@ func TestSubmissionsThatWaitTogetherAreJoinedAndGetTheirOwnAnswers(t *testing.T)
 	}
 }
 
-func TestJoinedSubmissionsGoToAnotherControllerAndAreNotDoneTwice(t *testing.T) {
+func TestBatchedSubmissionsFailOverWithoutDuplicates(t *testing.T) {
 	r := start(&controller{})
 	defer r.stop()
 	old := start(&controller{store: r.store, blocked: make(chan struct{})})
 	defer old.stop()
 	c := must(client.New([]string{old.address, r.address}))
 	defer c.Close()
-	var callers []<-chan answer
+	var callers []<-chan result
 	for i := range client.MaxInFlight {
-		callers = append(callers, submitAside(t.Context(), c, sleepJob(0)))
+		callers = append(callers, submitAsync(t.Context(), c, sleepJob(0)))
 		c.AwaitBatcher(t, i+1, 0)
 	}
 	for range 20 {
-		callers = append(callers, submitAside(t.Context(), c, sleepJob(0)))
+		callers = append(callers, submitAsync(t.Context(), c, sleepJob(0)))
 	}
 	c.AwaitBatcher(t, client.MaxInFlight, 20)
 	old.deposed.Store(true)

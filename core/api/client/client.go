@@ -17,36 +17,37 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// DefaultRetryTimeout is how long a call goes on trying the controllers it knows while none
-// of them can answer: long enough for an election.
+// DefaultRetryTimeout is how long a call retries by default while no controller can serve it. It is long enough for a
+// leader election.
 const DefaultRetryTimeout = 15 * time.Second
 
-// maxPause bounds the wait between two rounds of asking every controller: an election
-// takes about a second, and who waits for it should not oversleep.
-const maxPause = 150 * time.Millisecond
+// maxRetryDelay limits the wait between two rounds over all controllers. An election takes about a second, and a
+// longer delay would add noticeably to it.
+const maxRetryDelay = 150 * time.Millisecond
 
-// Client talks to a cluster through any of its controllers. When the one it uses stops
-// answering or cannot serve, it tries the others in turn. Safe for concurrent use.
+// Client calls a cluster through any of its controllers. When the current one is unreachable or cannot serve a call,
+// it fails over to the others in turn. It is safe for concurrent use.
 type Client struct {
-	stubs    []stubs
-	current  atomic.Uint32
-	patience time.Duration
+	endpoints    []endpoint
+	current      atomic.Uint32
+	retryTimeout time.Duration
 }
 
-// Remote reports whether a controller may know the caller by TLS alone: every job that it submits is then its own.
+// Remote reports whether any address uses TLS. Such a controller takes the owner of submitted jobs from the caller's
+// certificate or token.
 func (c *Client) Remote() bool {
-	return slices.ContainsFunc(c.stubs, stubs.TLS)
+	return slices.ContainsFunc(c.endpoints, endpoint.TLS)
 }
 
-// stubs are the generated clients of one endpoint.
-type stubs struct {
+// endpoint is the connection to one controller, with its submission queue.
+type endpoint struct {
 	*rpc.Conn
-	joint *joint
+	batcher *batcher
 }
 
-// NewClient returns a client for controllers at these addresses ("host:port" or
-// "unix:/path"), tried in this order. It connects when first used. patience bounds how
-// long a call looks for a controller that can answer; 0 means DefaultRetryTimeout.
+// New returns a client for the controllers at the given addresses, which it tries in order. An address is
+// "host:port", "unix:/path", or "http://host:port" for plaintext regardless of the options. The client connects on
+// first use.
 func New(addresses []string, options ...Option) (*Client, error) {
 	if len(addresses) == 0 {
 		return nil, core.Errorf(core.Invalid, "no controller address is given")
@@ -55,35 +56,35 @@ func New(addresses []string, options ...Option) (*Client, error) {
 	for _, option := range options {
 		option(&o)
 	}
-	c := &Client{patience: cmp.Or(o.RetryTimeout, DefaultRetryTimeout)}
+	c := &Client{retryTimeout: cmp.Or(o.RetryTimeout, DefaultRetryTimeout)}
 	for _, address := range addresses {
 		conn, err := rpc.NewConn(address, o)
 		if err != nil {
 			return nil, err
 		}
-		c.stubs = append(c.stubs, stubs{conn, &joint{jobs: conn.Jobs}})
+		c.endpoints = append(c.endpoints, endpoint{conn, &batcher{jobs: conn.Jobs}})
 	}
 	return c, nil
 }
 
-// Close drops the client's connections.
+// Close closes the client's idle connections. To end a call in progress, cancel its context.
 func (c *Client) Close() {
-	for _, e := range c.stubs {
+	for _, e := range c.endpoints {
 		e.Close()
 	}
 }
 
-// call runs one request on the current controller and, while the answer says that
-// nothing was done or that repeating is harmless, on the next ones. When nobody even
-// listens it gives up after a fifth of the client's patience.
-func (c *Client) call(ctx context.Context, repeatable bool, do func(context.Context, *stubs) error) error {
+// call runs do on the current controller. It fails over to the next ones while the error says that the request was
+// not applied or, for an idempotent request, that the outcome is unknown. If no controller accepts a connection, it
+// gives up after a fifth of the retry timeout.
+func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Context, *endpoint) error) error {
 	started := time.Now()
-	backoff := retry.New(20*time.Millisecond, maxPause, retry.NoJitter)
-	perhapsDone := false // by an attempt before the last one
-	asked := false       // a controller that did not know what became of the call, once more
+	backoff := retry.New(20*time.Millisecond, maxRetryDelay, retry.NoJitter)
+	maybeApplied := false // by any attempt so far
+	retriedSame := false  // after an unknown outcome, the same controller gets one more attempt
 	for attempt := 1; ; attempt++ {
-		at := c.current.Load() % uint32(len(c.stubs))
-		err := do(ctx, &c.stubs[at])
+		at := c.current.Load() % uint32(len(c.endpoints))
+		err := do(ctx, &c.endpoints[at])
 		if err == nil {
 			return nil
 		}
@@ -92,39 +93,39 @@ func (c *Client) call(ctx context.Context, repeatable bool, do func(context.Cont
 		}
 		unreachable := rpc.IsDialError(err)
 		kind := core.KindOf(rpc.FromStatus(err))
-		perhapsDone = perhapsDone || kind == core.Unknown && !unreachable
-		again := unreachable || kind == core.Unavailable || kind == core.NotLeader || (repeatable && kind == core.Unknown)
-		if !again {
+		maybeApplied = maybeApplied || kind == core.Unknown && !unreachable
+		retryable := unreachable || kind == core.Unavailable || kind == core.NotLeader || (idempotent && kind == core.Unknown)
+		if !retryable {
 			return rpc.FromStatus(err)
 		}
-		if kind == core.Unknown && connect.IsWireError(err) && !asked {
-			asked = true // it has lost the leader, is there to say so, and knows the next one first; that may not be so of others
+		if kind == core.Unknown && connect.IsWireError(err) && !retriedSame {
+			retriedSame = true // this controller responds, while the next address may be the leader that hangs
 			continue
 		}
-		c.current.CompareAndSwap(at, (at+1)%uint32(len(c.stubs)))
-		if attempt%len(c.stubs) != 0 {
+		c.current.CompareAndSwap(at, (at+1)%uint32(len(c.endpoints)))
+		if attempt%len(c.endpoints) != 0 {
 			continue
 		}
-		pause := backoff.Next()
-		if waited := time.Since(started) + pause; waited > c.patience || (unreachable && waited > c.patience/5) {
-			return c.exhausted(err, unreachable, perhapsDone)
+		delay := backoff.Next()
+		if waited := time.Since(started) + delay; waited > c.retryTimeout || (unreachable && waited > c.retryTimeout/5) {
+			return c.finalError(err, unreachable, maybeApplied)
 		}
-		if !retry.Sleep(ctx, pause) {
+		if !retry.Sleep(ctx, delay) {
 			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", context.Cause(ctx))
 		}
 	}
 }
 
-// exhausted is the error of a call that is given up. What any attempt may have done
-// stays maybe done, whatever the last one was told.
-func (c *Client) exhausted(err error, unreachable, perhapsDone bool) error {
+// finalError returns the error of a call that ran out of retries. If any attempt had an unknown outcome, so has the
+// call.
+func (c *Client) finalError(err error, unreachable, maybeApplied bool) error {
 	var addresses []string
-	for _, e := range c.stubs {
+	for _, e := range c.endpoints {
 		addresses = append(addresses, e.Address())
 	}
-	if perhapsDone {
+	if maybeApplied {
 		hint := ""
-		if slices.ContainsFunc(c.stubs, stubs.Plaintext) {
+		if slices.ContainsFunc(c.endpoints, endpoint.Plaintext) {
 			hint = " (if it speaks TLS: rowel login)"
 		}
 		return core.Errorf(core.Unknown, "no controller at %s says what became of the request, which may be done: %w%s", strings.Join(addresses, ", "), rpc.FromStatus(err), hint)

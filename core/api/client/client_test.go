@@ -15,22 +15,22 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// bereft answers as a controller whose leader vanishes with the first call.
-type bereft struct {
+// leaderlessFollower loses its leader during the first call.
+type leaderlessFollower struct {
 	wireconnect.UnimplementedJobServiceHandler
 	calls atomic.Int32
 }
 
-func (b *bereft) Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
+func (b *leaderlessFollower) Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	if b.calls.Add(1) == 1 {
 		return nil, rpc.ToStatus(core.Errorf(core.Unknown, "leadership moved on"))
 	}
 	return connect.NewResponse(&wire.SubmitResponse{Ids: []uint64{7}}), nil
 }
 
-// TestWhoLostTheLeaderIsAskedAgain: the next address may be that of the leader, which hangs.
-func TestWhoLostTheLeaderIsAskedAgain(t *testing.T) {
-	follower := &bereft{}
+// The next address may be that of the leader, which hangs.
+func TestUnknownOutcomeIsRetriedOnTheSameControllerFirst(t *testing.T) {
+	follower := &leaderlessFollower{}
 	_, handler := wireconnect.NewJobServiceHandler(follower)
 	var addresses []string
 	for _, h := range []http.Handler{handler, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the leader that hangs was asked") })} {

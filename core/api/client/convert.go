@@ -16,7 +16,7 @@ func toJobs(messages []*wire.Job) ([]*core.Job, error) {
 	for i, message := range messages {
 		job, err := wire.ToJob(message)
 		if err != nil {
-			return nil, core.Errorf(core.Internal, "the controller's answer cannot be read: %w", err)
+			return nil, decodeError(err)
 		}
 		jobs[i] = job
 	}
@@ -28,7 +28,7 @@ func toNodes(messages []*wire.Node) ([]*core.Node, error) {
 	for i, message := range messages {
 		node, err := wire.ToNode(message)
 		if err != nil {
-			return nil, core.Errorf(core.Internal, "the controller's answer cannot be read: %w", err)
+			return nil, decodeError(err)
 		}
 		nodes[i] = node
 	}
@@ -37,7 +37,8 @@ func toNodes(messages []*wire.Node) ([]*core.Node, error) {
 
 func toFactors(m *wire.Factors) cluster.Factors {
 	return cluster.Factors{
-		Base: m.GetBase(), Age: m.GetAge(), FairShare: m.GetFairShare(), JobSize: m.GetJobSize(), Partition: m.GetPartition(), QOS: m.GetQos(), Nice: m.GetNice(),
+		Base: m.GetBase(), Age: m.GetAge(), FairShare: m.GetFairShare(), JobSize: m.GetJobSize(),
+		Partition: m.GetPartition(), QOS: m.GetQos(), Nice: m.GetNice(),
 	}
 }
 
@@ -63,6 +64,6 @@ func message[M any](response *connect.Response[M], err error) (*M, error) {
 	return response.Msg, nil
 }
 
-func unreadable(err error) error {
+func decodeError(err error) error {
 	return core.Errorf(core.Internal, "the controller's answer cannot be read: %w", err)
 }

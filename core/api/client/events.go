@@ -9,22 +9,22 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Events gives what happened later than a time to each, and with follow goes on until ctx is
-// done: through other controllers when one is lost, without repeating anything.
+// Events passes the job and node events after the given time to each. With follow it continues until ctx is done, and
+// fails over without repeating an event. An error from each ends the call and is returned.
 func (c *Client) Events(ctx context.Context, after time.Time, follow bool, each func(*wire.Event) error) error {
-	var refused error // by each: nothing to try again
+	var callbackErr error // never retried
 	for {
-		heard := false // from a controller, this time
-		err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-			stream, err := s.Cluster.Events(ctx, connect.NewRequest(&wire.EventsRequest{After: timestamp(after), Follow: follow}))
+		received := false // in this round
+		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+			stream, err := e.Cluster.Events(ctx, connect.NewRequest(&wire.EventsRequest{After: timestamp(after), Follow: follow}))
 			if err != nil {
 				return err
 			}
 			defer stream.Close()
 			for stream.Receive() {
-				heard = true
+				received = true
 				for _, event := range stream.Msg().GetEvents() {
-					if refused = each(event); refused != nil {
+					if callbackErr = each(event); callbackErr != nil {
 						return nil
 					}
 					after = event.GetAt().AsTime()
@@ -33,11 +33,11 @@ func (c *Client) Events(ctx context.Context, after time.Time, follow bool, each 
 			return stream.Err()
 		})
 		switch {
-		case refused != nil:
-			return refused
+		case callbackErr != nil:
+			return callbackErr
 		case ctx.Err() != nil || !follow:
 			return err
-		case err != nil && !heard:
+		case err != nil && !received:
 			return err
 		}
 	}

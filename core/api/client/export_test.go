@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-const MaxInFlight = maxFlights
+const MaxInFlight = maxInFlight
 
 // AwaitBatcher waits until the first controller has the given numbers of requests in flight and queued submissions.
-func (c *Client) AwaitBatcher(t *testing.T, flights, waiting int) {
+func (c *Client) AwaitBatcher(t *testing.T, inFlight, waiting int) {
 	t.Helper()
-	j := c.stubs[0].joint
+	b := c.endpoints[0].batcher
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
-		j.mu.Lock()
-		nowFlights, nowWaiting := j.flights, len(j.waiting)
-		j.mu.Unlock()
-		if nowFlights == flights && nowWaiting == waiting {
+		b.mu.Lock()
+		nowInFlight, nowWaiting := b.inFlight, len(b.waiting)
+		b.mu.Unlock()
+		if nowInFlight == inFlight && nowWaiting == waiting {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("%d requests are under way and %d submissions wait, want %d and %d", nowFlights, nowWaiting, flights, waiting)
+			t.Fatalf("%d requests are under way and %d submissions wait, want %d and %d", nowInFlight, nowWaiting, inFlight, waiting)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// HistoryFilter narrows job history. The zero value asks for the newest 1,000.
+// HistoryFilter selects jobs from the history. The zero value selects the newest 1,000.
 type HistoryFilter struct {
 	IDs    []core.JobID
 	Users  []string
@@ -25,14 +25,13 @@ type HistoryFilter struct {
 	Partitions []string
 	Names      []string
 	QOS        []string
-	Nodes      []string // that had a part of them
+	Nodes      []string // jobs that ran on any of these nodes
 
-	Attempts bool // also those whose jobs were queued again
-	Archive  bool // from the database that keeps them
+	Attempts bool // include earlier attempts of requeued jobs
+	Archive  bool // read the PostgreSQL archive
 }
 
-// History returns jobs, newest first, live ones included, and whether the limit cut
-// some off.
+// History returns finished and unfinished jobs, newest first, and whether the limit truncated the list.
 func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job, truncated bool, err error) {
 	request := &wire.HistoryRequest{
 		Ids: rpc.FromJobIDs(f.IDs), Users: f.Users, States: states(f.States), Stale: f.Stale,
@@ -40,8 +39,8 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 		Accounts: f.Accounts, Partitions: f.Partitions, Names: f.Names, Qos: f.QOS, Nodes: f.Nodes,
 		Attempts: f.Attempts, Archive: f.Archive,
 	}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Jobs.History(ctx, connect.NewRequest(request))
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Jobs.History(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -52,11 +51,11 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 	return jobs, truncated, err
 }
 
-// Report sums up what jobs took in a span of time; see core/wire/api.proto.
+// Report returns the resource usage of jobs over a period.
 func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire.ReportResponse, error) {
 	var report *wire.ReportResponse
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Jobs.Report(ctx, connect.NewRequest(request))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Jobs.Report(ctx, connect.NewRequest(request))
 		if err == nil {
 			report = response.Msg
 		}
@@ -65,11 +64,11 @@ func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire
 	return report, err
 }
 
-// Ended returns the history of the controller that is asked, behind a mark in the order in which
-// jobs ended; see history.Other.
+// Ended returns up to limit finished jobs after a cursor, in the order in which they ended, and the cursor of the
+// last one. It reads the connected controller's own history. Controllers use it to fill gaps in theirs.
 func (c *Client) Ended(ctx context.Context, after core.HistoryCursor, limit int) (jobs []*core.Job, last core.HistoryCursor, err error) {
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Jobs.Ended(ctx, connect.NewRequest(&wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}))
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Jobs.Ended(ctx, connect.NewRequest(&wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err
 		}

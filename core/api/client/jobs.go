@@ -13,30 +13,32 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// NewRequestKey returns a key for one submission. Repeating a submission with the same
-// key, through any controller, queues nothing twice. Keys begin with the time, so that those of one moment are
-// neighbours in the state: to apply a submission takes a fifth less than if they were all chance.
+// NewRequestKey returns an idempotency key for one submission. Repeating a submission with the same key, through any
+// controller, queues no job twice.
 func NewRequestKey() string {
+	// The time prefix keeps concurrent keys adjacent in the state, which makes applying them a fifth faster.
 	return strconv.FormatInt(time.Now().UnixMilli(), 36) + rand.Text()[:18]
 }
 
-// Submitted is what a controller says of a submission.
+// Submitted is the result of a submission.
 type Submitted struct {
 	core.Submitted
-	Notes []string // what admission rules tell who submits
+	Notes []string // messages for the user, such as those of admission plugins
 }
 
-// Submit queues jobs, all or none, and returns their IDs in order. It repeats itself
-// with the same key until it is known to be done. Calls that wait at the same time share requests. When ctx ends, jobs
-// may still be read for a moment: do not change them.
+// Submit queues all of the jobs or none, and returns their IDs in order. The key, from [NewRequestKey], makes retries
+// safe: after an error of kind [core.Unknown], call Submit again with the same key.
+//
+// Concurrent calls are batched into shared requests. If ctx ends first, jobs may still be read after Submit returns,
+// so do not modify them.
 func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission) (Submitted, error) {
 	request := &wire.SubmitRequest{RequestKey: key}
 	for i := range jobs {
 		request.Jobs = append(request.Jobs, wire.FromSubmission(&jobs[i]))
 	}
 	var result Submitted
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.joint.submit(ctx, request)
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.batcher.submit(ctx, request)
 		if err != nil {
 			return err
 		}
@@ -50,21 +52,21 @@ func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission)
 	return result, err
 }
 
-// JobFilter narrows a list of jobs. The zero value lists all that are not over.
+// JobFilter selects jobs to list. The zero value selects all unfinished jobs.
 type JobFilter struct {
-	IDs    []core.JobID // an array's ID gives all its records
+	IDs    []core.JobID // an array's ID selects all its records
 	Users  []string
 	States []core.JobState
-	All    bool // also those that are over and still kept
-	Stale  bool // whatever the controller that is asked has
+	All    bool // include finished jobs that are still in the replicated state
+	Stale  bool // allow a stale read
 }
 
 // Jobs lists jobs: running first, then pending by priority, then the rest.
 func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
 	request := &wire.ListJobsRequest{Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States)}
 	var jobs []*core.Job
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Jobs.List(ctx, connect.NewRequest(request))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Jobs.List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -74,16 +76,16 @@ func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
 	return jobs, err
 }
 
-// Job returns the records that ref names, several for an array, and what they run while
-// any of them is not over.
+// Job returns the records that ref names (several for an array). While any of them is unfinished, it also returns
+// their script or command.
 func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.Job, *core.Payload, error) {
 	var (
 		jobs    []*core.Job
 		payload *core.Payload
 	)
 	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale}
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Jobs.Get(ctx, connect.NewRequest(request))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Jobs.Get(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -96,13 +98,13 @@ func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.
 	return jobs, payload, err
 }
 
-// Wait blocks until every record that ref names is over, through changes of leader.
+// Wait blocks until every record that ref names has finished, and returns them. It continues across leader changes.
 func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error) {
 	request := &wire.WaitRequest{Ref: wire.FromJobRef(ref), TimeoutSeconds: 30}
 	for {
 		var response *connect.Response[wire.WaitResponse]
-		err := c.call(ctx, true, func(ctx context.Context, s *stubs) (err error) {
-			response, err = s.Jobs.Wait(ctx, connect.NewRequest(request))
+		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
+			response, err = e.Jobs.Wait(ctx, connect.NewRequest(request))
 			return err
 		})
 		if err != nil {
@@ -114,22 +116,22 @@ func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error)
 	}
 }
 
-// Logs gives a job's output to each as it comes. With follow it goes on until the job is
-// over; a change of leader in between loses and repeats nothing.
+// Logs passes a job's output to each as it arrives. With follow it continues until the job has finished. A leader
+// change neither loses nor repeats output. An error from each ends the call and is returned.
 func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStream, follow bool, each func(wire.OutputStream, []byte) error) error {
 	request := &wire.LogsRequest{Ref: wire.FromJobRef(ref), Follow: follow, Stream: which}
-	var refused error // by each: nothing to try again
+	var callbackErr error // never retried
 	for {
 		before := request.GetStdoutOffset() + request.GetStderrOffset()
-		err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-			stream, err := s.Jobs.Logs(ctx, connect.NewRequest(request))
+		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+			stream, err := e.Jobs.Logs(ctx, connect.NewRequest(request))
 			if err != nil {
 				return err
 			}
 			defer stream.Close()
 			for stream.Receive() {
 				chunk := stream.Msg()
-				if refused = each(chunk.GetStream(), chunk.GetData()); refused != nil {
+				if callbackErr = each(chunk.GetStream(), chunk.GetData()); callbackErr != nil {
 					return nil
 				}
 				next := chunk.GetOffset() + uint64(len(chunk.GetData()))
@@ -142,8 +144,8 @@ func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStr
 			return stream.Err()
 		})
 		progressed := request.GetStdoutOffset()+request.GetStderrOffset() > before
-		if refused != nil {
-			return refused
+		if callbackErr != nil {
+			return callbackErr
 		}
 		if err != nil && progressed && core.KindOf(err) == core.Unavailable && ctx.Err() == nil {
 			continue

@@ -10,11 +10,11 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Nodes lists nodes by name.
+// Nodes lists all nodes, sorted by name.
 func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 	var nodes []*core.Node
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Nodes.List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Nodes.List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -24,19 +24,19 @@ func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 	return nodes, err
 }
 
-// NodeDetail is one node with the jobs on it.
+// NodeDetail is a node with its jobs and the data of its last heartbeat.
 type NodeDetail struct {
 	Node *core.Node
 	Jobs []*core.Job
 	core.Vitals
-	HeardAt time.Time // zero: not since the leader started, and nothing is in Vitals
+	HeardAt time.Time // last heartbeat; zero, like Vitals, if this leader has received none
 }
 
 // Node returns one node.
 func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail, error) {
 	var detail *NodeDetail
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Nodes.Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Nodes.Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -60,18 +60,18 @@ func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail
 	return detail, err
 }
 
-// Drain takes nodes out of service for new jobs.
+// Drain stops new jobs from starting on the named nodes. Running jobs continue.
 func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
-	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		_, err := s.Nodes.Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
+	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Nodes.Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
 		return err
 	})
 }
 
-// Resume puts drained nodes back into service.
+// Resume returns drained nodes to service. The notes are messages for the operator.
 func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Nodes.Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Nodes.Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
 		if err == nil {
 			notes = response.Msg.GetNotes()
 		}

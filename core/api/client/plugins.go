@@ -15,94 +15,93 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// InstallPlugin puts a module into the replicated state, or finds it there. sha256, if it
-// is not empty, is what the module must have; signature, if it is not empty, is one that
-// minisign made of it. sent, if it is not nil, hears how many
-// bytes of the module are on their way, again from the start when the call is repeated.
-func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, sent func(int)) (plugin *core.Plugin, duplicate bool, err error) {
+// InstallPlugin stores a WebAssembly module in the cluster, and reports whether it was already installed. The other
+// arguments are optional: sha256 is the expected digest in hex, signature is a minisign signature, and progress
+// receives the number of bytes sent, starting again on a retry.
+func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, progress func(int)) (plugin *core.Plugin, duplicate bool, err error) {
 	header := &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := rpc.SendModule(s.Plugins.Install(ctx), header, module, sent)
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := rpc.SendModule(e.Plugins.Install(ctx), header, module, progress)
 		if err != nil {
 			return err
 		}
-		duplicate = answer.GetDuplicate()
-		plugin, err = wire.ToPlugin(answer.GetPlugin())
+		duplicate = response.GetDuplicate()
+		plugin, err = wire.ToPlugin(response.GetPlugin())
 		return err
 	})
 	return plugin, duplicate, err
 }
 
-// RemovePlugin forgets a plugin that is not active.
+// RemovePlugin uninstalls a plugin that is not active.
 func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
-	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.Plugins.Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
+	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Plugins.Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
 		return err
 	})
 }
 
-// ActivatePlugin puts a plugin to work in place of what its slot has, once the leader has
-// tried it. The command's By is the caller's own. unchanged: it was so before.
-func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin) (at *core.Activation, unchanged bool, err error) {
+// ActivatePlugin activates a plugin in place of the one in its slot, after a trial run on the leader, and reports
+// whether it was already active with these settings. The command's By is ignored.
+func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin) (activation *core.Activation, unchanged bool, err error) {
 	request := &wire.ActivatePluginRequest{
 		Plugin: wire.FromPluginRef(command.Plugin), Partition: command.Partition, Config: command.Config,
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
 	}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Plugins.Activate(ctx, connect.NewRequest(request))
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins.Activate(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
 		unchanged = response.Msg.GetUnchanged()
-		at, err = toActivation(response.Msg.GetActivation())
+		activation, err = toActivation(response.Msg.GetActivation())
 		return err
 	})
-	return at, unchanged, err
+	return activation, unchanged, err
 }
 
-// DeactivatePlugin takes a plugin out of its slot; partition is a policy's.
+// DeactivatePlugin removes a plugin from its slot. The partition applies to policies only.
 func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) error {
-	return c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		_, err := s.Plugins.Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
+	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Plugins.Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
 		return err
 	})
 }
 
-// RollbackPlugin undoes the last activation or deactivation of a plugin's slot. It
-// returns what is at work there now, nil for nothing.
-func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (at *core.Activation, err error) {
-	err = c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		response, err := s.Plugins.Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
+// RollbackPlugin undoes the last activation or deactivation in a plugin's slot. It returns the activation now in
+// effect, or nil if the slot is empty.
+func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (activation *core.Activation, err error) {
+	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins.Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
 		if err != nil || response.Msg.GetActivation() == nil {
 			return err
 		}
-		at, err = toActivation(response.Msg.GetActivation())
+		activation, err = toActivation(response.Msg.GetActivation())
 		return err
 	})
-	return at, err
+	return activation, err
 }
 
-// ResetPlugin closes a plugin's circuit wherever it runs.
+// ResetPlugin closes a plugin's circuit breaker wherever the plugin runs.
 func (c *Client) ResetPlugin(ctx context.Context, name string) error {
-	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		_, err := s.Plugins.Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
+	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Plugins.Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
 		return err
 	})
 }
 
 func toActivation(message *wire.Activation) (*core.Activation, error) {
-	at, err := wire.ToActivation(message)
+	activation, err := wire.ToActivation(message)
 	if err != nil {
-		return nil, unreadable(err)
+		return nil, decodeError(err)
 	}
-	return at, nil
+	return activation, nil
 }
 
-// Plugins returns what is installed and what is active.
+// Plugins lists the installed and active plugins.
 func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 	var list *PluginList
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Plugins.List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins.List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
 		if err != nil {
 			return err
 		}
@@ -112,12 +111,11 @@ func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 	return list, err
 }
 
-// Plugin returns the versions of a plugin that are installed, one if version is not
-// empty, and the slots that it is or was in.
+// Plugin returns the installed versions of a plugin, or only the given version, and its current and former slots.
 func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList, error) {
 	var list *PluginList
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Plugins.Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins.Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
 		if err != nil {
 			return err
 		}
@@ -127,12 +125,12 @@ func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList,
 	return list, err
 }
 
-// PluginEvents returns what was done to plugins, newest first; to one if name is not
-// empty. limit 0 asks for 100.
+// PluginEvents returns the change history of the named plugin, or of all if name is empty, newest first. A limit of 0
+// means 100.
 func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*core.PluginEvent, error) {
 	var events []*core.PluginEvent
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Plugins.History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins.History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err
 		}
@@ -140,7 +138,7 @@ func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*c
 		for _, message := range response.Msg.GetEvents() {
 			event, err := wire.ToPluginEvent(message)
 			if err != nil {
-				return unreadable(err)
+				return decodeError(err)
 			}
 			events = append(events, event)
 		}
@@ -149,50 +147,50 @@ func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*c
 	return events, err
 }
 
-// PluginList is what a cluster knows of plugins.
+// PluginList describes installed and active plugins.
 type PluginList struct {
 	Plugins []*core.Plugin     // by name and version
 	Slots   []*core.PluginSlot // policies, then admissions and checks in their order
-	// Standings say how those do on the leader that the state has active, and the policies
-	// outside the state.
+	// Standings holds the leader's status of each active plugin, and of the policies
+	// that are not in the replicated state.
 	Standings []core.PluginStatus
 }
 
-// pluginLists are the answers that tell of plugins.
-type pluginLists interface {
+// pluginListResponse is a response that lists plugins.
+type pluginListResponse interface {
 	GetPlugins() []*wire.Plugin
 	GetSlots() []*wire.PluginSlot
 	GetStandings() []*wire.PluginStanding
 }
 
-func toPluginList(answer pluginLists) (*PluginList, error) {
+func toPluginList(response pluginListResponse) (*PluginList, error) {
 	list := &PluginList{}
-	for _, message := range answer.GetPlugins() {
+	for _, message := range response.GetPlugins() {
 		plugin, err := wire.ToPlugin(message)
 		if err != nil {
-			return nil, unreadable(err)
+			return nil, decodeError(err)
 		}
 		list.Plugins = append(list.Plugins, plugin)
 	}
-	for _, message := range answer.GetStandings() {
+	for _, message := range response.GetStandings() {
 		list.Standings = append(list.Standings, rpc.ToPluginStatus(message))
 	}
-	for _, message := range answer.GetSlots() {
+	for _, message := range response.GetSlots() {
 		slot, err := wire.ToPluginSlot(message)
 		if err != nil {
-			return nil, unreadable(err)
+			return nil, decodeError(err)
 		}
 		list.Slots = append(list.Slots, slot)
 	}
 	return list, nil
 }
 
-// FetchPlugin returns the module of an installed plugin.
+// FetchPlugin downloads the module of an installed plugin and verifies its SHA-256 digest.
 func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, error) {
 	var packed bytes.Buffer
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		packed.Reset()
-		stream, err := s.Plugins.Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
+		stream, err := e.Plugins.Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
 		if err != nil {
 			return err
 		}

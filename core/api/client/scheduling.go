@@ -13,43 +13,43 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Explain returns why a job waits: of an array, its first record that does.
+// Explain returns the reason why a job is pending. For an array it explains the first pending record.
 func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
 	var explanation core.Explanation
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Jobs.Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Jobs.Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
 		if err == nil {
-			explanation, err = wire.ToExplanation(answer)
+			explanation, err = wire.ToExplanation(response)
 		}
 		return err
 	})
 	return explanation, err
 }
 
-// TestSubmission returns when a job could start, and what admission rules tell who submits it. It queues nothing.
+// TestSubmission returns when a job could start, and the messages of admission plugins. It queues nothing.
 func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (forecast core.Explanation, notes []string, err error) {
 	request := &wire.SubmitRequest{TestOnly: true, Jobs: []*wire.Submission{wire.FromSubmission(job)}}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Jobs.Submit(ctx, connect.NewRequest(request)))
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Jobs.Submit(ctx, connect.NewRequest(request)))
 		if err == nil {
-			notes = answer.GetNotes()
-			forecast, err = wire.ToExplanation(answer.GetForecast())
+			notes = response.GetNotes()
+			forecast, err = wire.ToExplanation(response.GetForecast())
 		}
 		return err
 	})
 	return forecast, notes, err
 }
 
-// Expected returns when and where the leader expects pending jobs to start: the first few.
+// Expected returns the expected start times and nodes of the first few pending jobs.
 func (c *Client) Expected(ctx context.Context) ([]core.ExpectedStart, error) {
 	var starts []core.ExpectedStart
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Jobs.Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Jobs.Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
 		if err != nil {
 			return err
 		}
 		starts = starts[:0]
-		for _, m := range answer.GetStarts() {
+		for _, m := range response.GetStarts() {
 			start, err := wire.ToExpectedStart(m)
 			if err != nil {
 				return err
@@ -61,13 +61,13 @@ func (c *Client) Expected(ctx context.Context) ([]core.ExpectedStart, error) {
 	return starts, err
 }
 
-// JobPriority is a job that waits, and what its priority is made of.
+// JobPriority is a pending job with its priority factors.
 type JobPriority struct {
 	Job     *core.Job
 	Factors cluster.Factors
 }
 
-// PriorityFilter narrows what Priorities returns; what is empty narrows nothing.
+// PriorityFilter selects jobs for [Client.Priorities]. An empty field matches all jobs.
 type PriorityFilter struct {
 	IDs        []core.JobID
 	Users      []string
@@ -75,23 +75,22 @@ type PriorityFilter struct {
 	Stale      bool
 }
 
-// Priorities returns what the priorities of jobs that wait are made of, the first of the queue
-// first, and the most that each factor adds.
+// Priorities returns the priority factors of pending jobs in queue order, and the weight of each factor.
 func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []JobPriority, weights cluster.Factors, err error) {
 	request := &wire.PrioritiesRequest{Users: filter.Users, Partitions: filter.Partitions, Stale: filter.Stale}
 	for _, id := range filter.IDs {
 		request.Ids = append(request.Ids, uint64(id))
 	}
-	err = c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Jobs.Priorities(ctx, connect.NewRequest(request)))
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Jobs.Priorities(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
 		}
-		jobs, weights = nil, toFactors(answer.GetWeights())
-		for _, m := range answer.GetJobs() {
+		jobs, weights = nil, toFactors(response.GetWeights())
+		for _, m := range response.GetJobs() {
 			job, err := wire.ToJob(m.GetJob())
 			if err != nil {
-				return unreadable(err)
+				return decodeError(err)
 			}
 			jobs = append(jobs, JobPriority{job, toFactors(m.GetFactors())})
 		}
@@ -100,18 +99,19 @@ func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []
 	return jobs, weights, err
 }
 
-// Shares returns how accounts and users stand in fair share, each account before what is in it.
+// Shares returns the fair-share tree, each account before its sub-accounts and users.
 func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, error) {
 	var shares []cluster.FairShare
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		answer, err := message(s.Spec.Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Spec.Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
 		if err != nil {
 			return err
 		}
 		shares = nil
-		for _, m := range answer.GetShares() {
+		for _, m := range response.GetShares() {
 			shares = append(shares, cluster.FairShare{
-				Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()}, Depth: m.GetDepth(), Shares: m.GetShares(), Part: m.GetPart(),
+				Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()}, Depth: m.GetDepth(),
+				Shares: m.GetShares(), Part: m.GetPart(),
 				Cost: m.GetCost(), PartUsed: m.GetPartUsed(), Factor: m.GetFactor(),
 			})
 		}
@@ -120,26 +120,26 @@ func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, e
 	return shares, err
 }
 
-// RecordCycles gives each the calls of the leader's policies as they end, through changes of
-// leader, until ctx is done, which is no error. began is called when a leader begins to tell: what is
-// called from then on is recorded. An error of either ends the recording and is returned.
-func (c *Client) RecordCycles(ctx context.Context, began func() error, each func(*wire.RecordedCycle) error) error {
-	var refused error // by one of them: nothing to try again
+// RecordCycles passes every completed policy call on the leader to each, across leader changes, and returns nil when
+// ctx is done. It calls started whenever a leader begins to record. An error from either function ends the call and
+// is returned.
+func (c *Client) RecordCycles(ctx context.Context, started func() error, each func(*wire.RecordedCycle) error) error {
+	var callbackErr error // never retried
 	for {
-		told := false
-		err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-			stream, err := s.Cycles.Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{}))
+		received := false
+		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+			stream, err := e.Cycles.Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{}))
 			if err != nil {
 				return err
 			}
 			defer stream.Close()
 			for stream.Receive() {
 				if cycle := stream.Msg().GetCycle(); cycle != nil {
-					refused = each(cycle)
+					callbackErr = each(cycle)
 				} else {
-					refused = began()
+					callbackErr = started()
 				}
-				if told = true; refused != nil {
+				if received = true; callbackErr != nil {
 					return nil
 				}
 			}
@@ -148,25 +148,25 @@ func (c *Client) RecordCycles(ctx context.Context, began func() error, each func
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case refused != nil || !told:
-			return cmp.Or(refused, err)
-		case !retry.Sleep(ctx, maxPause): // until there is another leader
+		case callbackErr != nil || !received:
+			return cmp.Or(callbackErr, err)
+		case !retry.Sleep(ctx, maxRetryDelay): // until there is another leader
 			return nil
 		}
 	}
 }
 
-// ShadowReport compares the policy that is tried with the one that decides, as the leader has seen them. The report
-// names no policy where none is tried.
+// ShadowReport compares the shadow policy with the active policy. The report's Policy is empty if there is no shadow
+// policy.
 func (c *Client) ShadowReport(ctx context.Context) (core.ShadowReport, error) {
 	var report core.ShadowReport
-	err := c.call(ctx, true, func(ctx context.Context, s *stubs) error {
-		response, err := s.Plugins.ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins.ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
 		if err != nil {
 			return err
 		}
 		if report, err = rpc.ToShadowReport(response.Msg); err != nil {
-			return unreadable(err)
+			return decodeError(err)
 		}
 		return nil
 	})

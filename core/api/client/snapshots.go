@@ -11,15 +11,13 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// SaveSnapshot copies a snapshot of the cluster's state to a writer: the leader's, or
-// with stale that of the controller that answers. begin is told the snapshot's length and
-// returns where it goes; it is called again when the call is repeated with another
-// controller, which begins from the start.
+// SaveSnapshot downloads a snapshot of the cluster's state. It calls begin with the size in bytes and writes to the
+// writer that begin returns. A retry calls begin again and starts at the first byte.
 func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size int64) (io.Writer, error)) error {
-	return c.call(ctx, true, func(ctx context.Context, s *stubs) error {
+	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		from, err := s.Snapshots.Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
+		from, err := e.Snapshots.Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -56,27 +54,25 @@ func receiveSnapshot(from *connect.ServerStreamForClient[wire.SaveSnapshotRespon
 	return nil
 }
 
-// RestoreOptions say what else a state may be restored from, and how. The zero value
-// takes a snapshot of the same cluster as it is.
+// RestoreOptions modify a restore. The zero value restores a snapshot of the same cluster unchanged.
 type RestoreOptions struct {
-	Foreign bool       // take one of another cluster too
+	Foreign bool       // accept a snapshot of another cluster
 	NextJob core.JobID // the next job gets this ID or a higher one
 }
 
-// RestoreSnapshot replaces the cluster's state by that of a snapshot. It returns how many
-// jobs there are then, and the ID that the next one gets. sent, if it is not nil, hears how
-// many bytes of the snapshot are on their way, again from the start when the call is
-// repeated, which it is only where nothing was restored.
-func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o RestoreOptions, sent func(int)) (core.Restored, error) {
+// RestoreSnapshot replaces the cluster's state with a snapshot. If progress is not nil, it receives the number of
+// bytes sent, starting again on a retry. The call is retried only if nothing was restored.
+func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o RestoreOptions, progress func(int)) (core.Restored, error) {
 	var restored core.Restored
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
-	err := c.call(ctx, false, func(ctx context.Context, s *stubs) error {
-		answer, err := rpc.SendSnapshot(s.Snapshots.Restore(ctx), header, snapshot, sent)
+	err := c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		response, err := rpc.SendSnapshot(e.Snapshots.Restore(ctx), header, snapshot, progress)
 		if err != nil {
 			return err
 		}
 		restored = core.Restored{
-			Jobs: answer.GetJobs(), NextJob: core.JobID(answer.GetNextJob()), Stopped: answer.GetStopped(), TokensDropped: answer.GetTokensDropped(),
+			Jobs: response.GetJobs(), NextJob: core.JobID(response.GetNextJob()), Stopped: response.GetStopped(),
+			TokensDropped: response.GetTokensDropped(),
 		}
 		return nil
 	})

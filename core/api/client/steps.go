@@ -12,25 +12,25 @@ import (
 )
 
 const (
-	maxPosted    = 32 // messages in one request
-	postTimeout  = 5 * time.Second
-	followPause  = 200 * time.Millisecond // before a lost stream is opened again
-	bufferedPost = 1024
+	maxPostBatch   = 32 // messages in one request
+	postTimeout    = 5 * time.Second
+	reconnectDelay = 200 * time.Millisecond // before a lost stream is opened again
+	postQueueSize  = 1024
 )
 
-// StepWay is the way from a caller of tasks to their hosts by the controllers, for who stands on no
-// node of the job. It may lose messages.
+// StepWay relays job step messages through the controllers, for a caller that is not on one of the job's nodes. It
+// may drop messages, so both ends must retransmit.
 type StepWay struct {
 	client *Client
 	queue  chan *wire.StepMessage
 }
 
-// NewStepWay returns a way that Follow opens.
+// NewStepWay returns a relay. It carries messages while [StepWay.Follow] runs.
 func (c *Client) NewStepWay() *StepWay {
-	return &StepWay{client: c, queue: make(chan *wire.StepMessage, bufferedPost)}
+	return &StepWay{client: c, queue: make(chan *wire.StepMessage, postQueueSize)}
 }
 
-// Post sends a message, or loses it.
+// Post queues a message without blocking. It drops the message if the queue is full.
 func (w *StepWay) Post(m *wire.StepMessage) {
 	select {
 	case w.queue <- m:
@@ -38,15 +38,16 @@ func (w *StepWay) Post(m *wire.StepMessage) {
 	}
 }
 
-// Follow gives each what comes for a caller, from one goroutine, until ctx is done: then it returns
-// nil. It finds the next leader when one is lost. An error says that the caller may not do this.
+// Follow sends posted messages, and passes the messages addressed to caller to each, from one goroutine. It
+// reconnects after a leader change, and calls connected whenever a stream opens. It returns nil when ctx is done, or
+// an error if the controller rejects the stream.
 func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), each func(*wire.StepMessage)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go w.send(ctx)
 	for {
-		err := w.client.call(ctx, true, func(ctx context.Context, s *stubs) error {
-			stream, err := s.Jobs.FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
+		err := w.client.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+			stream, err := e.Jobs.FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
 			if err != nil {
 				return err
 			}
@@ -66,13 +67,13 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 		if kind := core.KindOf(err); err != nil && kind != core.Unavailable && kind != core.Unknown && kind != core.NotLeader {
 			return err
 		}
-		if !retry.Sleep(ctx, followPause) {
+		if !retry.Sleep(ctx, reconnectDelay) {
 			return nil
 		}
 	}
 }
 
-// send posts what waits, in order, in as few requests as there is time for.
+// send posts the queued messages in order, in batches.
 func (w *StepWay) send(ctx context.Context) {
 	for {
 		request := &wire.PostStepsRequest{}
@@ -82,12 +83,12 @@ func (w *StepWay) send(ctx context.Context) {
 		case m := <-w.queue:
 			request.Messages = append(request.Messages, m)
 		}
-		for len(w.queue) > 0 && len(request.GetMessages()) < maxPosted {
+		for len(w.queue) > 0 && len(request.GetMessages()) < maxPostBatch {
 			request.Messages = append(request.Messages, <-w.queue)
 		}
 		bounded, cancel := context.WithTimeout(ctx, postTimeout)
-		_ = w.client.call(bounded, true, func(ctx context.Context, s *stubs) error { // who sent them repeats what was lost
-			_, err := s.Jobs.PostSteps(ctx, connect.NewRequest(request))
+		_ = w.client.call(bounded, true, func(ctx context.Context, e *endpoint) error { // senders retransmit
+			_, err := e.Jobs.PostSteps(ctx, connect.NewRequest(request))
 			return err
 		})
 		cancel()

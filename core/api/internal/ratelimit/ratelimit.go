@@ -1,3 +1,5 @@
+// Package ratelimit limits the request rate, concurrent requests, connections and request bytes of each API caller,
+// and times out slow clients. The server decides who a caller is and which limits apply.
 package ratelimit
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-// Limits is how much of a controller one caller may take up.
+// Limits are the limits of one caller.
 type Limits struct {
 	Rate        rate.Limit // requests per second; bursts of twice as many are allowed
 	Requests    int        // concurrent requests
@@ -20,167 +22,170 @@ type Limits struct {
 	Bytes       int        // total body size of concurrent requests
 }
 
-const (
-	maxVisitors = 10_000           // that are remembered without anything under way
-	IOTimeout   = 30 * time.Second // for a request's body to arrive, and for each part of an answer to be taken
-)
+// maxIdleCallers is the number of tracked callers at which the idle ones are forgotten.
+const maxIdleCallers = 10_000
 
-// visitors knows what each caller takes up at the moment.
+// IOTimeout is the time allowed for a request's body to arrive, and for each write of the response.
+const IOTimeout = 30 * time.Second
+
+// Limiter tracks the current usage of each caller. The zero value is ready, and it is safe for concurrent use.
 type Limiter struct {
-	mu    sync.Mutex
-	known map[string]*visitor // guarded by mu; by user, agent, or machine of strangers
+	mu      sync.Mutex
+	callers map[string]*caller // by name; guarded by mu
 }
 
-// visitor is one caller. All of it is guarded by the visitors' mu.
-type visitor struct {
-	name    string
-	allowed Limits
-	pace    *rate.Limiter
-	took    Limits // its rate says nothing
+// caller is the usage of one caller, guarded by Limiter.mu.
+type caller struct {
+	name   string
+	limits Limits
+	bucket *rate.Limiter
+	used   Limits // Rate is unused
 }
 
-// visit is a request under way.
+// Request is a request in progress. A nil Request has no limits.
 type Request struct {
-	visitors *Limiter
-	visitor  *visitor // nil: it has no bounds
-	bytes    int      // of its body that have arrived
+	limiter *Limiter
+	caller  *caller
+	bytes   int // body bytes read so far
 }
 
-// begin notes a request and returns an Exhausted error if it is one too many. The visit is to
-// be ended either way.
-func (v *Limiter) Begin(name string, allowed Limits, admit func(closed func())) (*Request, error) {
-	v.mu.Lock()
-	who := v.find(name, allowed)
-	who.took.Requests++
-	begun := &Request{visitors: v, visitor: who}
-	newcomer := who.allowed.Connections > 0 && admit != nil
-	err := who.tooMuch(newcomer)
-	if newcomer && err == nil {
-		who.took.Connections++
+// Begin counts a request of the named caller, and returns an Exhausted error if it exceeds a limit. The Request must
+// be ended even then.
+//
+// Pass admit if the request's connection is not counted yet. If Begin counts it, it calls admit with the function to
+// run when the connection closes.
+func (l *Limiter) Begin(name string, limits Limits, admit func(closed func())) (*Request, error) {
+	l.mu.Lock()
+	c := l.find(name, limits)
+	c.used.Requests++
+	request := &Request{limiter: l, caller: c}
+	newConn := c.limits.Connections > 0 && admit != nil
+	err := c.exceeded(newConn)
+	if newConn && err == nil {
+		c.used.Connections++
 	}
-	v.mu.Unlock()
-	if newcomer && err == nil {
-		admit(func() { v.free(who, Limits{Connections: 1}) })
+	l.mu.Unlock()
+	if newConn && err == nil {
+		admit(func() { l.free(c, Limits{Connections: 1}) })
 	}
-	return begun, err
+	return request, err
 }
 
-// tooMuch returns why a request that is counted already, on a connection that is or is not,
-// goes beyond what the visitor is allowed.
-func (w *visitor) tooMuch(newcomer bool) error {
+// exceeded returns an error if a request, already counted, or its new connection exceeds a limit.
+func (c *caller) exceeded(newConn bool) error {
 	switch {
-	case !w.pace.Allow():
-		return core.Errorf(core.Exhausted, "%s asks more than %v times a second: ask less often, or for more at once", w.name, w.allowed.Rate)
-	case w.took.Requests > w.allowed.Requests:
-		return core.Errorf(core.Exhausted, "%s has %d requests under way already: wait for some of them", w.name, w.allowed.Requests)
-	case newcomer && w.took.Connections >= w.allowed.Connections:
-		return core.Errorf(core.Exhausted, "%s has %d connections already: close some, or use them for more than one request", w.name, w.allowed.Connections)
+	case !c.bucket.Allow():
+		return core.Errorf(core.Exhausted, "%s asks more than %v times a second: ask less often, or for more at once", c.name, c.limits.Rate)
+	case c.used.Requests > c.limits.Requests:
+		return core.Errorf(core.Exhausted, "%s has %d requests under way already: wait for some of them", c.name, c.limits.Requests)
+	case newConn && c.used.Connections >= c.limits.Connections:
+		return core.Errorf(core.Exhausted, "%s has %d connections already: close some, or use them for more than one request", c.name, c.limits.Connections)
 	}
 	return nil
 }
 
-// find returns who an identity is. The caller holds the lock.
-func (v *Limiter) find(name string, allowed Limits) *visitor {
-	if who := v.known[name]; who != nil {
-		return who
+// find returns the named caller, creating it if needed. It requires mu.
+func (l *Limiter) find(name string, limits Limits) *caller {
+	if c := l.callers[name]; c != nil {
+		return c
 	}
-	if v.known == nil {
-		v.known = map[string]*visitor{}
+	if l.callers == nil {
+		l.callers = map[string]*caller{}
 	}
-	if len(v.known) >= maxVisitors {
-		for name, who := range v.known {
-			if who.took == (Limits{}) {
-				delete(v.known, name)
+	if len(l.callers) >= maxIdleCallers {
+		for name, c := range l.callers {
+			if c.used == (Limits{}) {
+				delete(l.callers, name)
 			}
 		}
 	}
-	who := &visitor{name: name, allowed: allowed, pace: rate.NewLimiter(allowed.Rate, 2*int(allowed.Rate))}
-	v.known[name] = who
-	return who
+	c := &caller{name: name, limits: limits, bucket: rate.NewLimiter(limits.Rate, 2*int(limits.Rate))}
+	l.callers[name] = c
+	return c
 }
 
-func (v *Limiter) free(who *visitor, what Limits) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	who.took.Requests -= what.Requests
-	who.took.Connections -= what.Connections
-	who.took.Bytes -= what.Bytes
+func (l *Limiter) free(c *caller, amount Limits) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c.used.Requests -= amount.Requests
+	c.used.Connections -= amount.Connections
+	c.used.Bytes -= amount.Bytes
 }
 
-// end frees what the request took up.
-func (v *Request) End() {
-	if v != nil {
-		v.visitors.free(v.visitor, Limits{Requests: 1, Bytes: v.bytes})
+// End releases the request's share of its caller's limits.
+func (q *Request) End() {
+	if q != nil {
+		q.limiter.free(q.caller, Limits{Requests: 1, Bytes: q.bytes})
 	}
 }
 
-// arrived notes bytes of the request's body.
-func (v *Request) arrived(n int) error {
-	v.visitors.mu.Lock()
-	defer v.visitors.mu.Unlock()
-	v.bytes += n
-	v.visitor.took.Bytes += n
-	if v.visitor.took.Bytes > v.visitor.allowed.Bytes {
-		return rpc.ToStatus(core.Errorf(core.Exhausted, "the requests of %s that are under way have more than %d MiB: send less at once", v.visitor.name, v.visitor.allowed.Bytes>>20))
+// addBytes counts bytes of the request's body.
+func (q *Request) addBytes(n int) error {
+	q.limiter.mu.Lock()
+	defer q.limiter.mu.Unlock()
+	q.bytes += n
+	q.caller.used.Bytes += n
+	if q.caller.used.Bytes > q.caller.limits.Bytes {
+		return rpc.ToStatus(core.Errorf(core.Exhausted, "the requests of %s that are under way have more than %d MiB: send less at once", q.caller.name, q.caller.limits.Bytes>>20))
 	}
 	return nil
 }
 
-// serve has a request answered within the caller's bounds, and in time.
-func (v *Request) Serve(next http.Handler, w http.ResponseWriter, r *http.Request) {
-	if v == nil {
+// Serve calls next, enforcing the byte limit and IOTimeout.
+func (q *Request) Serve(next http.Handler, w http.ResponseWriter, r *http.Request) {
+	if q == nil {
 		next.ServeHTTP(w, r)
 		return
 	}
 	control := http.NewResponseController(w)
-	answer := &boundedAnswer{w, control}
-	_ = control.SetReadDeadline(time.Now().Add(IOTimeout)) // a recorder has none
-	defer answer.hurry()                                   // the last bytes go out when this has returned
-	r.Body = &boundedBody{r.Body, v, control}
-	next.ServeHTTP(answer, r)
+	writer := &deadlineWriter{w, control}
+	_ = control.SetReadDeadline(time.Now().Add(IOTimeout)) // not every ResponseWriter supports deadlines
+	defer writer.setDeadline()                             // the final flush happens after Serve returns
+	r.Body = &countingBody{r.Body, q, control}
+	next.ServeHTTP(writer, r)
 }
 
-// boundedBody is what a client sends.
-type boundedBody struct {
+// countingBody counts a request's body against the byte limit.
+type countingBody struct {
 	io.ReadCloser
-	visit   *Request
+	request *Request
 	control *http.ResponseController
 }
 
-// Read reads what has arrived.
-func (b *boundedBody) Read(p []byte) (int, error) {
+// Read fails once the caller exceeds the byte limit.
+func (b *countingBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err == io.EOF {
 		_ = b.control.SetReadDeadline(time.Time{}) // HTTP/1.1 goes on reading, to notice that the client is gone
 	}
-	if tooMuch := b.visit.arrived(n); tooMuch != nil {
-		return n, tooMuch
+	if exceeded := b.request.addBytes(n); exceeded != nil {
+		return n, exceeded
 	}
 	return n, err
 }
 
-// boundedAnswer is what a client has to take in time.
-type boundedAnswer struct {
+// deadlineWriter applies IOTimeout to each write of a response.
+type deadlineWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController
 }
 
-// Write sends a part of the answer.
-func (a *boundedAnswer) Write(p []byte) (int, error) {
-	a.hurry()
-	defer a.rest()
-	return a.ResponseWriter.Write(p)
+// Write fails if the client does not accept p in time.
+func (w *deadlineWriter) Write(p []byte) (int, error) {
+	w.setDeadline()
+	defer w.clearDeadline()
+	return w.ResponseWriter.Write(p)
 }
 
 // Flush implements http.Flusher, which streams need.
-func (a *boundedAnswer) Flush() {
-	a.hurry()
-	defer a.rest()
-	_ = a.control.Flush() // the next write says what is wrong
+func (w *deadlineWriter) Flush() {
+	w.setDeadline()
+	defer w.clearDeadline()
+	_ = w.control.Flush() // the next write reports the error
 }
 
 // Unwrap is for http.ResponseController.
-func (a *boundedAnswer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+func (w *deadlineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-func (a *boundedAnswer) hurry() { _ = a.control.SetWriteDeadline(time.Now().Add(IOTimeout)) }
-func (a *boundedAnswer) rest()  { _ = a.control.SetWriteDeadline(time.Time{}) }
+func (w *deadlineWriter) setDeadline()   { _ = w.control.SetWriteDeadline(time.Now().Add(IOTimeout)) }
+func (w *deadlineWriter) clearDeadline() { _ = w.control.SetWriteDeadline(time.Time{}) }

@@ -31,7 +31,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 		return nil, err
 	}
 	options := connect.WithClientOptions(
-		connect.WithInterceptors(newCaller(e.token)),
+		connect.WithInterceptors(newCredentials(e.token)),
 		connect.WithReadMaxBytes(MaxMessageBytes),
 		connect.WithSendMaxBytes(MaxMessageBytes),
 	)
@@ -59,7 +59,7 @@ func (c *Conn) Address() string { return c.address }
 func (c *Conn) TLS() bool { return strings.HasPrefix(c.baseURL, "https:") }
 
 // Plaintext reports whether the connection is TCP without TLS.
-func (c *Conn) Plaintext() bool { return c.open }
+func (c *Conn) Plaintext() bool { return c.plaintext }
 
 // Close closes the connection if it is idle.
 func (c *Conn) Close() { c.client.CloseIdleConnections() }

@@ -9,7 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-func TestShadowReportCrossesTheWireWhole(t *testing.T) {
+func TestShadowReportRoundTrip(t *testing.T) {
 	side := core.PolicyStats{Busy: 0.5, Took: time.Millisecond, Fuel: 9, Waited: time.Hour}
 	for _, want := range []core.ShadowReport{{}, {
 		Policy: core.PluginRef{Name: "strict", Version: "1.0.0"}, Since: time.Unix(1, 0).UTC(), Cycles: 1, Skipped: 2, Faults: 3, LastFault: "trap",

@@ -24,7 +24,7 @@ var codes = map[core.Kind]connect.Code{
 	core.Exhausted:   connect.CodeResourceExhausted,
 }
 
-// ToStatus turns an error into the status that a client gets.
+// ToStatus converts an error to the status that a client receives.
 func ToStatus(err error) error {
 	if err == nil {
 		return nil
@@ -34,7 +34,7 @@ func ToStatus(err error) error {
 	}
 	kind := core.KindOf(err)
 	if kind == core.Internal && (errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)) {
-		// The server ends every request when it stops, wherever that has got to.
+		// A stopping server cancels requests at any stage.
 		kind = core.Unknown
 	}
 	status := connect.NewError(codes[kind], errors.New(strings.ToValidUTF8(err.Error(), "\uFFFD")))
@@ -42,14 +42,14 @@ func ToStatus(err error) error {
 	return status
 }
 
-// FromStatus turns a status back into an error with its kind and its sentence. That a
-// connection broke is no answer: a request that was on its way may have been served.
+// FromStatus converts a status to an error with the original kind and message. A lost connection has the kind
+// Unknown, because the request may have been applied.
 func FromStatus(err error) error {
 	var status *connect.Error
 	if !errors.As(err, &status) {
 		return err
 	}
-	if isBroken(status) {
+	if isConnectionLost(status) {
 		return core.Errorf(core.Unknown, "the connection to the controller broke, and what was asked for may be done: %s", status.Message())
 	}
 	kind := KindOfStatus(status)
@@ -59,9 +59,8 @@ func FromStatus(err error) error {
 	return core.Errorf(kind, "%s", status.Message())
 }
 
-// isBroken reports whether a status is what the client made of a connection that it had
-// and lost, be it in the middle of a message.
-func isBroken(status *connect.Error) bool {
+// isConnectionLost reports whether the status was produced locally because an established connection broke.
+func isConnectionLost(status *connect.Error) bool {
 	if errors.Is(status, io.ErrUnexpectedEOF) && !connect.IsWireError(status) {
 		return true
 	}
@@ -69,7 +68,7 @@ func isBroken(status *connect.Error) bool {
 		!connect.IsWireError(status) && !IsDialError(status)
 }
 
-// ParseKind returns the kind that String gives a name.
+// ParseKind is the inverse of core.Kind.String.
 func ParseKind(name string) (core.Kind, bool) {
 	for kind := range codes {
 		if kind.String() == name {
@@ -79,6 +78,7 @@ func ParseKind(name string) (core.Kind, bool) {
 	return 0, false
 }
 
+// KindOfStatus returns the kind in a status's metadata, or else the closest match for its code.
 func KindOfStatus(status *connect.Error) core.Kind {
 	if kind, known := ParseKind(status.Meta().Get(KindHeader)); known {
 		return kind
@@ -104,7 +104,7 @@ func KindOfStatus(status *connect.Error) core.Kind {
 	return core.Internal
 }
 
-// IsDialError reports whether the request never reached a controller.
+// IsDialError reports whether the request failed before it reached a controller.
 func IsDialError(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"

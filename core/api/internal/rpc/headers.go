@@ -1,27 +1,27 @@
 package rpc
 
-// Headers in which a client on an unauthenticated connection says who it is.
+// Headers that name the client's user on an unauthenticated connection.
 const (
 	UserHeader = "Rowel-User"
 	UIDHeader  = "Rowel-Uid"
 )
 
-// A token is shown as RFC 6750 has it.
+// The header and scheme of bearer tokens (RFC 6750).
 const (
 	TokenHeader = "Authorization"
 	TokenScheme = "Bearer "
 )
 
-// CallerHeader is in which a controller that passes a request on says whom it is from.
+// CallerHeader carries the original caller's identity in a forwarded request.
 const CallerHeader = "Rowel-Caller"
 
-// ForwardedHeader names the controller that passed a request on. A request is passed on
-// once: a second time would mean that two controllers take each other for the leader.
+// ForwardedHeader names the controller that forwarded a request. A request is forwarded at most once, so that it
+// cannot loop between controllers that disagree about the leader.
 const ForwardedHeader = "Rowel-Forwarded-By"
 
-// LeaderHeader carries the leader's API address to an agent that asked another replica.
+// LeaderHeader carries the leader's API address to an agent that connected to a follower.
 const LeaderHeader = "Rowel-Leader"
 
-// KindHeader carries the kind of an error beside its status code: several kinds share
-// a code, and a client must tell "not done" from "maybe done".
+// KindHeader carries the core.Kind of an error. Several kinds share a status code, and a client must distinguish "not
+// applied" from "outcome unknown".
 const KindHeader = "Rowel-Error-Kind"

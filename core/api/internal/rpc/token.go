@@ -9,30 +9,31 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// secret is a token as its holder has it: rowel_ID_KEY_PIN. The prefix is for programs that
-// look for secrets where none should be.
+// Token is the secret of an API or join token. Its text form is rowel_ID_KEY_PIN.
 type Token struct {
 	ID  string
 	key string // 130 random bits
-	Pin string // the first half of the fingerprint of the cluster's authority, by which its holder knows the controllers
+	Pin string // first half of the CA's fingerprint, with which the holder verifies controllers
 }
 
+// TokenPrefix starts every token, so that secret scanners can find leaked ones.
 const TokenPrefix = "rowel"
 
+// NewToken returns a random token for the CA with the given fingerprint.
 func NewToken(fingerprint string) Token {
 	return Token{ID: strings.ToLower(rand.Text()[:10]), key: rand.Text(), Pin: fingerprint[:len(fingerprint)/2]}
 }
 
-// String returns the secret to give away.
+// String returns the text form, including the secret key.
 func (s Token) String() string { return strings.Join([]string{TokenPrefix, s.ID, s.key, s.Pin}, "_") }
 
-// hash is what the state keeps. The key is random, so that a slow hash would protect nothing
-// more.
+// Hash returns the digest that the state stores. The key is random, so a slow hash would add no protection.
 func (s Token) Hash() string {
 	sum := sha256.Sum256([]byte(s.key))
 	return hex.EncodeToString(sum[:])
 }
 
+// ParseToken parses the text form of a token, or returns a Denied error.
 func ParseToken(text string) (Token, error) {
 	parts := strings.Split(strings.TrimSpace(text), "_")
 	if len(parts) != 4 || parts[0] != TokenPrefix || parts[1] == "" || len(parts[2]) < 26 || len(parts[3]) < 32 {

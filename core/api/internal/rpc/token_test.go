@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzParseToken: a token is read before anybody knows who shows it.
+// Tokens are parsed before the client is authenticated.
 func FuzzParseToken(f *testing.F) {
 	f.Add(NewToken(strings.Repeat("ab", 32)).String())
 	f.Add("rowel_a_b_c")

@@ -18,15 +18,19 @@ const MaxMessageBytes = 16 << 20
 // MaxBatch is the most submissions in one SubmitEach request.
 const MaxBatch = 256
 
+// HTTP/2 keepalive of clients and servers.
+const (
+	PingInterval = 2 * time.Second // silence before a ping is sent
+	PingTimeout  = 2 * time.Second
+)
+
 const (
 	dialTimeout      = 2 * time.Second
 	handshakeTimeout = 5 * time.Second
-	PingInterval     = 2 * time.Second // of silence on a connection
-	PingTimeout      = 2 * time.Second
 
-	// Of a client that can ask somebody else: a controller that stands still is not the leader for much longer.
-	restlessPingAfter   = 400 * time.Millisecond
-	restlessPingTimeout = 500 * time.Millisecond
+	// With Options.FastFailover. A leader that is silent for this long is about to be replaced.
+	fastPingInterval = 400 * time.Millisecond
+	fastPingTimeout  = 500 * time.Millisecond
 )
 
 // Options configure a client. TLS and Token apply to TCP addresses only.
@@ -37,17 +41,16 @@ type Options struct {
 	RetryTimeout time.Duration // used by package client; a Conn does not retry
 }
 
-// endpoint is one controller as a client reaches it.
+// endpoint is the HTTP client for one controller.
 type endpoint struct {
-	address string // as given: "host:port" or "unix:/path"
-	baseURL string
-	token   string // to show there; empty: none
-	open    bool   // TCP in the clear
-	client  *http.Client
+	address   string // as given: "host:port" or "unix:/path"
+	baseURL   string
+	token     string // sent with every request, unless empty
+	plaintext bool   // TCP without TLS
+	client    *http.Client
 }
 
-// newEndpoint accepts "host:port", "unix:/path/to/rowel.sock", and "http://host:port" for a
-// controller that is spoken to in the clear whatever the manner.
+// newEndpoint parses an address; see NewConn.
 func newEndpoint(address string, o Options) (*endpoint, error) {
 	e := &endpoint{address: address}
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
@@ -64,7 +67,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		return nil, core.Errorf(core.Invalid, "address %q is neither host:port nor unix:/path", address)
 	}
-	e.baseURL, e.open = "http://"+host, o.TLS == nil
+	e.baseURL, e.plaintext = "http://"+host, o.TLS == nil
 	if o.TLS != nil {
 		e.baseURL, e.token = "https://"+host, o.Token
 	}
@@ -74,28 +77,28 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// newHTTPClient speaks HTTP/2 over one kept connection, and notices within four seconds, or one if
-// it is restless, that the other end is gone without a word.
-func newHTTPClient(dial dialer, secure *tls.Config, restless bool) *http.Client {
+// newHTTPClient returns an HTTP/2 client with one persistent connection. It detects a silent peer within four
+// seconds, or within one with fastFailover.
+func newHTTPClient(dial dialer, tlsConfig *tls.Config, fastFailover bool) *http.Client {
 	pings := &http.HTTP2Config{SendPingTimeout: PingInterval, PingTimeout: PingTimeout}
-	if restless {
-		pings = &http.HTTP2Config{SendPingTimeout: restlessPingAfter, PingTimeout: restlessPingTimeout}
+	if fastFailover {
+		pings = &http.HTTP2Config{SendPingTimeout: fastPingInterval, PingTimeout: fastPingTimeout}
 	}
 	var protocols http.Protocols
-	protocols.SetHTTP2(secure != nil)
-	protocols.SetUnencryptedHTTP2(secure == nil)
+	protocols.SetHTTP2(tlsConfig != nil)
+	protocols.SetUnencryptedHTTP2(tlsConfig == nil)
 	return &http.Client{Transport: &http.Transport{
 		Protocols:       &protocols,
 		DialContext:     dial,
-		DialTLSContext:  dial.secured(secure),
+		DialTLSContext:  dial.withTLS(tlsConfig),
 		IdleConnTimeout: time.Minute,
 		HTTP2:           pings,
 	}}
 }
 
-// secured returns a dialler that also shakes hands. That the other end is not who it must be
-// is an error of dialling: nothing was asked of it.
-func (d dialer) secured(config *tls.Config) dialer {
+// withTLS returns a dialer that also performs the TLS handshake. A failed handshake counts as a dial error, because
+// no request was sent.
+func (d dialer) withTLS(config *tls.Config) dialer {
 	if config == nil {
 		return nil
 	}

@@ -1,0 +1,21 @@
+// Package client is the Go client for a Rowel cluster. It submits and controls jobs, and administers nodes, plugins
+// and controllers. Its data types are in package [core]. It has no server dependencies and builds on Linux and macOS.
+//
+// # Authentication
+//
+// On a controller's Unix socket the caller is the local user, and no option is needed. Over TCP, pass [WithToken], or
+// [WithTLS] with a client certificate.
+//
+// # Failover and errors
+//
+// Give [New] the addresses of all controllers. Any of them forwards a request to the leader, and the client retries
+// through an election. [core.KindOf] classifies errors. Two kinds remain when retries do not help:
+//
+//   - [core.Unavailable]: the request was not applied and can be sent again.
+//   - [core.Unknown]: the request may have been applied. Check before repeating it, unless it is idempotent.
+//
+// # Stale reads
+//
+// Reads go to the leader and see every acknowledged write. With a stale argument or a Stale field set, the connected
+// controller answers from its own replica instead, which may lag but needs no quorum.
+package client

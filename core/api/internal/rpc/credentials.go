@@ -1,0 +1,63 @@
+package rpc
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"os/user"
+	"strconv"
+
+	"connectrpc.com/connect"
+)
+
+// credentials adds the local user and the token to every request. It keeps a user that a forwarding controller has
+// set. The server decides whether to trust them.
+type credentials struct{ user, uid, token string }
+
+var _ connect.Interceptor = (*credentials)(nil)
+
+func newCredentials(token string) *credentials {
+	uid := uint32(os.Getuid())
+	return &credentials{user: UserName(uid), uid: strconv.FormatUint(uint64(uid), 10), token: token}
+}
+
+func (c *credentials) setHeaders(header http.Header) {
+	if header.Get(UserHeader) == "" {
+		header.Set(UserHeader, c.user)
+		header.Set(UIDHeader, c.uid)
+	}
+	if c.token != "" {
+		header.Set(TokenHeader, TokenScheme+c.token)
+	}
+}
+
+// WrapUnary adds the headers to unary calls.
+func (c *credentials) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
+		c.setHeaders(request.Header())
+		return next(ctx, request)
+	}
+}
+
+// WrapStreamingClient adds the headers to streams.
+func (c *credentials) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
+		conn := next(ctx, spec)
+		c.setHeaders(conn.RequestHeader())
+		return conn
+	}
+}
+
+// WrapStreamingHandler leaves handlers unchanged.
+func (c *credentials) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+	return next
+}
+
+// UserName returns the name of a local account, or the UID in decimal if there is none.
+func UserName(uid uint32) string {
+	text := strconv.FormatUint(uint64(uid), 10)
+	if account, err := user.LookupId(text); err == nil {
+		return account.Username
+	}
+	return text
+}
