@@ -168,6 +168,22 @@ func passStream[Q, A any](
 	return nil
 }
 
+// forwardUpload sends an upload that was received in full to the leader.
+func forwardUpload[H, Q, A any](
+	ctx context.Context, s *Server, upload rpc.Upload[H, Q, A],
+	open func(context.Context) *connect.ClientStreamForClient[Q, A], header *H, data []byte,
+) (*connect.Response[A], error) {
+	ctx, release := s.whileLeading(ctx)
+	defer release()
+	stream := open(ctx)
+	s.carry(callerOf(ctx), stream.RequestHeader())
+	response, err := upload.Send(stream, header, data, nil)
+	if err != nil {
+		return nil, fromLeader(ctx, err)
+	}
+	return connect.NewResponse(response), nil
+}
+
 // fromLeader keeps the leader's sentence and kind. A leader that cannot be reached may
 // have done what was asked before it went.
 func fromLeader(ctx context.Context, err error) error {

@@ -42,34 +42,14 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 		}
 		return connect.NewResponse(&wire.InstallPluginResponse{Plugin: wire.FromPlugin(plugin), Duplicate: duplicate}), nil
 	}
-	passed, release := s.whileLeading(ctx)
-	defer release()
-	onward := leader.Plugins.Install(passed)
-	s.carry(id, onward.RequestHeader())
-	answer, err := rpc.SendModule(onward, header, module, nil)
-	if err != nil {
-		return nil, fromLeader(passed, err)
-	}
-	return connect.NewResponse(answer), nil
+	return forwardUpload(ctx, s.Server, rpc.ModuleUpload, leader.Plugins.Install, header, module)
 }
 
 // receiveModule reads a header and the module behind it, and checks what the header
 // claims.
 func receiveModule(stream *connect.ClientStream[wire.InstallPluginRequest]) (*wire.InstallPluginHeader, []byte, error) {
-	var module []byte
-	header := &wire.InstallPluginHeader{}
-	for first := true; stream.Receive(); first = false {
-		if first && stream.Msg().GetHeader() != nil {
-			header = stream.Msg().GetHeader()
-			continue
-		}
-		data := stream.Msg().GetData()
-		if len(module)+len(data) > core.MaxPluginBytes {
-			return nil, nil, core.Errorf(core.Exhausted, "the module has more than %d MiB, which is the limit", core.MaxPluginBytes>>20)
-		}
-		module = append(module, data...)
-	}
-	if err := stream.Err(); err != nil {
+	header, module, err := rpc.ModuleUpload.Receive(stream)
+	if err != nil {
 		return nil, nil, err
 	}
 	if len(module) == 0 {

@@ -22,7 +22,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 	default:
 		return nil, core.Errorf(core.Exhausted, "a state is being restored through controller %s already: wait until it is done", s.config.Name)
 	}
-	header, snapshot, err := receiveRestore(stream)
+	header, snapshot, err := rpc.SnapshotUpload.Receive(stream)
 	if err != nil {
 		return nil, err
 	}
@@ -37,32 +37,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 		}
 		return connect.NewResponse(answer), nil
 	}
-	passed, release := s.whileLeading(ctx)
-	defer release()
-	onward := leader.Snapshots.Restore(passed)
-	s.carry(id, onward.RequestHeader())
-	answer, err := rpc.SendSnapshot(onward, header, snapshot, nil)
-	if err != nil {
-		return nil, fromLeader(passed, err)
-	}
-	return connect.NewResponse(answer), nil
-}
-
-func receiveRestore(stream *connect.ClientStream[wire.RestoreSnapshotRequest]) (*wire.RestoreSnapshotHeader, []byte, error) {
-	var snapshot []byte
-	header := &wire.RestoreSnapshotHeader{}
-	for first := true; stream.Receive(); first = false {
-		if first && stream.Msg().GetHeader() != nil {
-			header = stream.Msg().GetHeader()
-			continue
-		}
-		data := stream.Msg().GetData()
-		if len(snapshot)+len(data) > core.MaxSnapshotBytes {
-			return nil, nil, core.Errorf(core.Exhausted, "the snapshot has more than %d MiB, which is the limit", core.MaxSnapshotBytes>>20)
-		}
-		snapshot = append(snapshot, data...)
-	}
-	return header, snapshot, stream.Err()
+	return forwardUpload(ctx, s.Server, rpc.SnapshotUpload, leader.Snapshots.Restore, header, snapshot)
 }
 
 // restore checks a snapshot, sends its state through the log and has it applied. Until

@@ -21,7 +21,7 @@ import (
 func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, progress func(int)) (plugin *core.Plugin, duplicate bool, err error) {
 	header := &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := rpc.SendModule(e.Plugins.Install(ctx), header, module, progress)
+		response, err := rpc.ModuleUpload.Send(e.Plugins.Install(ctx), header, module, progress)
 		if err != nil {
 			return err
 		}

@@ -5,30 +5,64 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// ChunkBytes is how much of a module one message carries.
+// ChunkBytes is the most data of a module or snapshot in one message.
 const ChunkBytes = 256 << 10
 
-// moduleSender is the sending end of an Install call.
-type moduleSender interface {
-	Send(*wire.InstallPluginRequest) error
-	CloseAndReceive() (*connect.Response[wire.InstallPluginResponse], error)
+// Upload describes a client stream of messages Q: a header H, then data in chunks. The response is an A.
+type Upload[H, Q, A any] struct {
+	noun      string // for errors
+	maxBytes  int
+	header    func(*H) *Q
+	chunk     func([]byte) *Q
+	getHeader func(*Q) *H
+	getChunk  func(*Q) []byte
 }
 
-// SendModule sends a module and returns the answer. sent, if it is not nil, hears how
-// many bytes are on their way.
-func SendModule(stream moduleSender, header *wire.InstallPluginHeader, module []byte, sent func(int)) (*wire.InstallPluginResponse, error) {
-	err := stream.Send(&wire.InstallPluginRequest{Part: &wire.InstallPluginRequest_Header{Header: header}})
+// ModuleUpload is the stream of PluginService.Install.
+var ModuleUpload = Upload[wire.InstallPluginHeader, wire.InstallPluginRequest, wire.InstallPluginResponse]{
+	noun:     "module",
+	maxBytes: core.MaxPluginBytes,
+	header: func(h *wire.InstallPluginHeader) *wire.InstallPluginRequest {
+		return &wire.InstallPluginRequest{Part: &wire.InstallPluginRequest_Header{Header: h}}
+	},
+	chunk: func(data []byte) *wire.InstallPluginRequest {
+		return &wire.InstallPluginRequest{Part: &wire.InstallPluginRequest_Data{Data: data}}
+	},
+	getHeader: (*wire.InstallPluginRequest).GetHeader,
+	getChunk:  (*wire.InstallPluginRequest).GetData,
+}
+
+// SnapshotUpload is the stream of SnapshotService.Restore.
+var SnapshotUpload = Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequest, wire.RestoreSnapshotResponse]{
+	noun:     "snapshot",
+	maxBytes: core.MaxSnapshotBytes,
+	header: func(h *wire.RestoreSnapshotHeader) *wire.RestoreSnapshotRequest {
+		return &wire.RestoreSnapshotRequest{Part: &wire.RestoreSnapshotRequest_Header{Header: h}}
+	},
+	chunk: func(data []byte) *wire.RestoreSnapshotRequest {
+		return &wire.RestoreSnapshotRequest{Part: &wire.RestoreSnapshotRequest_Data{Data: data}}
+	},
+	getHeader: (*wire.RestoreSnapshotRequest).GetHeader,
+	getChunk:  (*wire.RestoreSnapshotRequest).GetData,
+}
+
+// Send uploads data and returns the response. If progress is not nil, it receives the number of bytes sent so far.
+func (u Upload[H, Q, A]) Send(
+	stream *connect.ClientStreamForClient[Q, A], header *H, data []byte, progress func(int),
+) (*A, error) {
+	err := stream.Send(u.header(header))
 	total := 0
-	for chunk := range slices.Chunk(module, ChunkBytes) {
+	for chunk := range slices.Chunk(data, ChunkBytes) {
 		if err != nil {
-			break // refused already: the answer says why
+			break // the response has the reason
 		}
-		err = stream.Send(&wire.InstallPluginRequest{Part: &wire.InstallPluginRequest_Data{Data: chunk}})
-		if total += len(chunk); err == nil && sent != nil {
-			sent(total)
+		err = stream.Send(u.chunk(chunk))
+		if total += len(chunk); err == nil && progress != nil {
+			progress(total)
 		}
 	}
 	response, err := stream.CloseAndReceive()
@@ -38,29 +72,20 @@ func SendModule(stream moduleSender, header *wire.InstallPluginHeader, module []
 	return response.Msg, nil
 }
 
-// restoreSender is the sending end of a Restore call.
-type restoreSender interface {
-	Send(*wire.RestoreSnapshotRequest) error
-	CloseAndReceive() (*connect.Response[wire.RestoreSnapshotResponse], error)
-}
-
-// SendSnapshot sends a snapshot and returns the answer. sent, if it is not nil, hears how
-// many bytes are on their way.
-func SendSnapshot(stream restoreSender, header *wire.RestoreSnapshotHeader, snapshot []byte, sent func(int)) (*wire.RestoreSnapshotResponse, error) {
-	err := stream.Send(&wire.RestoreSnapshotRequest{Part: &wire.RestoreSnapshotRequest_Header{Header: header}})
-	total := 0
-	for chunk := range slices.Chunk(snapshot, ChunkBytes) {
-		if err != nil {
-			break // refused already: the answer says why
+// Receive reads a whole upload. A missing header reads as an empty one. Too much data gives an Exhausted error.
+func (u Upload[H, Q, A]) Receive(stream *connect.ClientStream[Q]) (header *H, data []byte, err error) {
+	header = new(H)
+	for first := true; stream.Receive(); first = false {
+		if h := u.getHeader(stream.Msg()); first && h != nil {
+			header = h
+			continue
 		}
-		err = stream.Send(&wire.RestoreSnapshotRequest{Part: &wire.RestoreSnapshotRequest_Data{Data: chunk}})
-		if total += len(chunk); err == nil && sent != nil {
-			sent(total)
+		chunk := u.getChunk(stream.Msg())
+		if len(data)+len(chunk) > u.maxBytes {
+			return nil, nil, core.Errorf(core.Exhausted,
+				"the %s has more than %d MiB, which is the limit", u.noun, u.maxBytes>>20)
 		}
+		data = append(data, chunk...)
 	}
-	response, err := stream.CloseAndReceive()
-	if err != nil {
-		return nil, err
-	}
-	return response.Msg, nil
+	return header, data, stream.Err()
 }
