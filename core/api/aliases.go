@@ -57,5 +57,5 @@ func NewRequestKey() string { return client.NewRequestKey() }
 // WithTLS is [client.WithTLS].
 func WithTLS(config *tls.Config) Option { return client.WithTLS(config) }
 
-// WithToken is [client.WithToken].
-func WithToken(token string) Option { return client.WithToken(token) }
+// WithToken sends a token on TLS connections. Unlike [client.WithToken], it does not turn TLS on.
+func WithToken(token string) Option { return func(o *rpc.Options) { o.Token = token } }

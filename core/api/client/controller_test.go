@@ -3,6 +3,8 @@ package client_test
 import (
 	"context"
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -21,6 +24,7 @@ import (
 type controller struct {
 	store       *state.Store     // nil means a new one
 	credentials *pki.Credentials // nil means plaintext, trusting every client
+	dir         string           // certificate files, removed by stop
 	blocked     chan struct{}    // if set, proposals wait until it is closed
 	deposed     atomic.Bool      // it is no longer the leader
 
@@ -49,8 +53,41 @@ func start(c *controller) *controller {
 	c.stop = func() {
 		cancel()
 		check(<-done)
+		check(os.RemoveAll(c.dir))
 	}
 	return c
+}
+
+// startWithTLS starts a controller of the cluster "prod". Its dir holds ca.pem, alice.pem and alice.key.
+func startWithTLS() *controller {
+	dir := must(os.MkdirTemp("", "rowel-client"))
+	write := func(name string, data []byte) string {
+		path := filepath.Join(dir, name)
+		check(os.WriteFile(path, data, 0o600))
+		return path
+	}
+	caCert, caKey, err := pki.NewAuthority("prod", time.Now(), time.Hour)
+	check(err)
+	ca, caFile := must(pki.ReadAuthority(caCert, caKey)), write("ca.pem", caCert)
+	issue := func(role pki.Role, name string) pki.Files {
+		signer, key, err := pki.NewKey()
+		check(err)
+		terms := pki.Terms{Holder: pki.Holder{Cluster: "prod", Role: role, Name: name}, Life: time.Hour}
+		cert := must(ca.Issue(terms, signer.Public(), time.Now()))
+		return pki.Files{CA: caFile, Cert: write(name+".pem", cert), Key: write(name+".key", key)}
+	}
+	issue(pki.User, "alice")
+	credentials := must(pki.Open(issue(pki.Controller, "ctl-1"), "prod", "ctl-1", pki.Controller))
+	return start(&controller{dir: dir, credentials: credentials})
+}
+
+// token creates a token for a user and returns its secret.
+func (c *controller) token(user string) string {
+	secret := rpc.NewToken(pki.Fingerprint(c.credentials.Root()))
+	must(c.Propose(context.Background(), core.CreateToken{Token: core.Token{
+		ID: secret.ID, Hash: secret.Hash(), Role: core.TokenUser, Name: user, ExpiresAt: time.Now().Add(time.Hour),
+	}}))
+	return secret.String()
 }
 
 func (c *controller) Propose(ctx context.Context, command core.Command) (core.Result, error) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/pki"
 )
 
 // MaxMessageBytes bounds one message in either direction: a script of 4 MiB, its
@@ -37,6 +38,7 @@ const (
 type Options struct {
 	TLS          *tls.Config   // nil means plaintext
 	Token        string        // bearer token, sent only over TLS
+	PinnedTLS    bool          // if TLS is nil, use TLS with the CA whose fingerprint is in Token
 	FastFailover bool          // another controller is available, so give up sooner on a silent one
 	RetryTimeout time.Duration // used by package client; a Conn does not retry
 }
@@ -63,6 +65,13 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	host, plain := strings.CutPrefix(address, "http://")
 	if plain {
 		o.TLS = nil
+	} else if o.TLS == nil && o.PinnedTLS {
+		token, err := ParseToken(o.Token)
+		if err != nil {
+			return nil, core.Errorf(core.Invalid,
+				`invalid token: use one from "rowel token create", or configure TLS with the cluster's CA`)
+		}
+		o.TLS = (&pki.Trust{Pin: token.Pin}).Client(nil)
 	}
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		return nil, core.Errorf(core.Invalid, "address %q is neither host:port nor unix:/path", address)
