@@ -69,6 +69,7 @@ func TestTokenStandsForItsUserUntilItIsRevoked(t *testing.T) {
 }
 
 func TestTokensThatDoNotCount(t *testing.T) {
+	t.Parallel()
 	r := newSite(t).secured("ctl-1", state.New(), &sync.Mutex{})
 	_, secret := r.token(NewToken{Name: "ann", Life: time.Second})
 	parts := strings.Split(secret, "_")

@@ -3,10 +3,13 @@ package api
 import (
 	"strings"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestEveryDenialIsInTheTrail makes every call as everybody.
 func TestEveryDenialIsInTheTrail(t *testing.T) {
+	testenv.Slow(t)
 	for _, method := range calls(t) {
 		for _, who := range people {
 			r, job := populated(t, "")

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // fakePlugins takes every module for a policy whose name and version are its first line.
@@ -186,7 +187,15 @@ func TestOnlyOperatorsChangePlugins(t *testing.T) {
 	if _, err := tcp.Plugins(t.Context()); err != nil {
 		t.Errorf("listing is refused: %v", err)
 	}
-	if os.Getuid() != 0 {
+	// Root is always an admin, so this call carries another user's socket credentials.
+	r.server.self = ownerUID
+	remove := wire.File_core_wire_plugin_proto.Services().ByName("PluginService").Methods().ByName("Remove")
+	for uid, denied := range map[uint32]bool{otherUID: true, ownerUID: false} {
+		if response := r.call(t, remove, uid, 0); strings.Contains(response, "permission_denied") != denied {
+			t.Errorf("removal by uid %d gives %s, want denied = %v", uid, response, denied)
+		}
+	}
+	if os.Getuid() != 0 { // the same through the real socket
 		r.server.self = uint32(os.Getuid()) + 1
 		if err := r.local().RemovePlugin(t.Context(), core.PluginRef{Name: "strict", Version: "1.0.0"}); core.KindOf(err) != core.Denied {
 			t.Errorf("another user's removal gives %v", err)

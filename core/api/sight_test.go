@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // foreseen is a scheduler that has looked at these jobs.
@@ -29,6 +30,7 @@ func (f foreseen) Expected() (starts []core.ExpectedStart) {
 // TestNoCallTellsWhatTheSpecificationHides makes every call that users may make, as a user who is
 // not the owner of the jobs that there are, and looks for the owner in the answers.
 func TestNoCallTellsWhatTheSpecificationHides(t *testing.T) {
+	testenv.Slow(t)
 	const name, user, directory, comment = "zeppelin", "hugo", "/friedrichshafen", "hydrogen"
 	most := uint32(10)
 	for _, others := range []string{core.OthersRedacted, core.OthersHidden} {

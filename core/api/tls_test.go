@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // site is the authority of a cluster.
@@ -202,6 +203,8 @@ func TestAgentSpeaksForItsOwnNodeAlone(t *testing.T) {
 }
 
 func TestClientRefusesAControllerThatIsNone(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	s, other := newSite(t), newSite(t)
 	impostor := other.secured("ctl-1", state.New(), &sync.Mutex{})
 	_, err := impostor.clientAs(s.as(pki.User, "ann", time.Now())).Jobs(t.Context(), JobFilter{})
