@@ -69,7 +69,7 @@ func runAgent(c *cli.Context) error {
 		options = append(options, api.WithTLS(credentials.Client()))
 		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // it only ends with ctx
 	}
-	node, err := newAgent(loaded, loaded.Agent.Controllers, false, logger, options...)
+	node, err := newAgent(loaded, c.App.Version, loaded.Agent.Controllers, false, logger, options...)
 	if err != nil {
 		return agentError(err)
 	}
@@ -91,7 +91,7 @@ func resetAgent(c *cli.Context, loaded *config.Config) error {
 
 // newAgent returns the agent that a configuration describes. Its jobs end with it, or run
 // on for the next one.
-func newAgent(c *config.Config, controllers []string, endJobs bool, logger hclog.Logger, options ...api.Option) (*agent.Agent, error) {
+func newAgent(c *config.Config, version string, controllers []string, endJobs bool, logger hclog.Logger, options ...api.Option) (*agent.Agent, error) {
 	gres, err := core.ParseGres(c.Agent.Gres)
 	if err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 )
 
 func TestCompletionOffersWhatMayFollow(t *testing.T) {
-	app := newApp(nil)
 	for typed, want := range map[string]string{
 		"que":                    "queue",
 		"he":                     "help",
@@ -34,8 +33,8 @@ func TestCompletionOffersWhatMayFollow(t *testing.T) {
 		"logs --stream ":         "stdout stderr",
 		"config check --role co": "controller",
 	} {
-		words := strings.Split(typed, " ")
-		if diff := cmp.Diff(want, strings.Join(complete(app, words), " ")); diff != "" {
+		words := append([]string{"__complete", "--"}, strings.Split(typed, " ")...)
+		if diff := cmp.Diff(want, strings.Join(strings.Fields(rowel(t, words...).ok(t)), " ")); diff != "" {
 			t.Errorf("%q: %s", typed, diff)
 		}
 	}

@@ -52,7 +52,7 @@ func runController(c *cli.Context) error {
 	defer stop()
 	reloadAtHangup(ctx, c, loaded, (*config.Config).CheckController, logger)
 	loaded.Probes.Enabled = false // here: the parent has the port
-	replica, err := controller.New(ctx, loaded, version, logger)
+	replica, err := controller.New(ctx, loaded, c.App.Version, logger)
 	if err != nil {
 		return startError(err)
 	}

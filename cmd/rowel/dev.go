@@ -110,13 +110,13 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 	}
 	defer stop()
 	logger := newLogger(loaded, c.App.ErrWriter)
-	replica, err := controller.New(ctx, loaded, version, logger)
+	replica, err := controller.New(ctx, loaded, c.App.Version, logger)
 	if err != nil {
 		return startError(err)
 	}
 	defer replica.Close()
 	address := "unix:" + replica.SocketPath()
-	node, err := newAgent(loaded, []string{address}, true, logger)
+	node, err := newAgent(loaded, c.App.Version, []string{address}, true, logger)
 	if err != nil {
 		return agentError(err)
 	}

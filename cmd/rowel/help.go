@@ -27,10 +27,11 @@ func manual(paragraph, example string, exits ...string) string {
 
 // The exit codes that many commands share.
 const (
-	exitDone        = "0 done"
-	exitRefused     = "1 refused: there is no such thing, or its state forbids it"
-	exitUsage       = "64 bad command line"
-	exitUnavailable = "69 no controller answered, or none can serve now"
+	exitDone         = "0 done"
+	exitRefused      = "1 refused: there is no such thing, or its state forbids it"
+	exitUsage        = "64 bad command line"
+	exitUnavailable  = "69 no controller answered, or none can serve now"
+	exitCannotCreate = "73 the file cannot be written"
 )
 
 func helpCommand() *cli.Command {

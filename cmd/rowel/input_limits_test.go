@@ -65,7 +65,7 @@ func TestApplyTakesNoOtherDeviceForATerminal(t *testing.T) {
 	}
 	defer null.Close()
 	var stderr strings.Builder
-	if code := runAt(time.Now, []string{"rowel", "apply", "missing.hcl"}, null, null, &stderr); code != core.ExitUsage {
+	if code := run(time.Now, []string{"rowel", "apply", "missing.hcl"}, null, null, &stderr); code != core.ExitUsage {
 		t.Errorf("exit %d: %s", code, &stderr)
 	}
 }

@@ -75,7 +75,7 @@ func runLogin(c *cli.Context) error {
 		return err
 	}
 	l := &login{Addresses: splitList(c.Args().First())}
-	if err := l.ask(c); err != nil {
+	if err := readCredentials(c, l); err != nil {
 		return err
 	}
 	options, err := l.options()
@@ -99,8 +99,8 @@ func runLogin(c *cli.Context) error {
 	return err
 }
 
-// ask finds out what to show: the certificate that was named, or else a token.
-func (l *login) ask(c *cli.Context) (err error) {
+// readCredentials finds out what to show: the certificate that was named, or else a token.
+func readCredentials(c *cli.Context, l *login) (err error) {
 	given := 0
 	for _, name := range []string{"ca", "cert", "key"} {
 		if c.String(name) != "" {

@@ -20,54 +20,114 @@ import (
 var version = "dev"
 
 func main() {
-	os.Exit(run(calledAs(os.Args), os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(run(time.Now, calledAs(os.Args), os.Stdin, os.Stdout, os.Stderr))
 }
 
-// run does what a command line says and returns the exit code of the process.
-func run(words []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return runAt(time.Now, words, stdin, stdout, stderr)
-}
-
-// runAt is run by a clock.
-func runAt(now clock, words []string, stdin io.Reader, stdout, stderr io.Writer) int {
+// run executes a command line and returns the exit code of the process.
+func run(now clock, words []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	app := newApp(now)
 	app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
-	line, err := parseCommandLine(app, words[1:])
+	return execute(app, words[1:])
+}
+
+// execute parses and runs the words after the program name, prints any error and returns the exit code.
+func execute(app *cli.App, words []string) int {
+	line, err := parseCommandLine(app, words)
 	if err != nil {
-		return report(stderr, err)
+		return report(app.ErrWriter, err)
 	}
 	if line.help {
-		return report(stderr, writeHelp(stdout, app, line.path))
+		return report(app.ErrWriter, writeHelp(app.Writer, app, line.path))
 	}
-	return report(stderr, app.RunContext(context.Background(), line.words(app.Name)))
+	return report(app.ErrWriter, app.RunContext(context.Background(), line.words(app.Name)))
 }
 
 // clock gives the time; commands that show how long something took are given one.
 type clock func() time.Time
 
-// newApp returns every command. Parsing, help, errors and exit codes are ours; urfave/cli
-// keeps the tree of commands and the values of their flags.
+// newApp lists every command. Help shows them by category, in this order.
 func newApp(now clock) *cli.App {
+	flags := []cli.Flag{addressFlag(), patienceFlag(), jsonFlag()}
+	return buildApp(version, flags, []*cli.Command{
+		submitCommand(now),
+		runCommand(now),
+		allocCommand(now),
+		attachCommand(),
+		queueCommand(now),
+		explainCommand(now),
+		priorityCommand(),
+		jobCommand(now),
+		cancelCommand(),
+		holdCommand(),
+		releaseCommand(),
+		requeueCommand(),
+		suspendCommand(),
+		resumeCommand(),
+		updateCommand(now),
+		logsCommand(),
+		waitCommand(now),
+		historyCommand(now),
+
+		nodesCommand(),
+		nodeCommand(now),
+		partitionCommand(),
+		reservationCommand(now),
+		applyCommand(),
+		exportCommand(),
+		limitsCommand(),
+		sharesCommand(),
+		pluginCommand(),
+		simulateCommand(),
+		memberCommand(),
+		snapshotCommand(),
+		statusCommand(),
+		loginCommand(),
+		logoutCommand(),
+		reportCommand(now),
+		eventsCommand(now),
+		topCommand(now),
+		tokenCommand(),
+		joinTokenCommand(),
+		joinCommand(),
+		auditCommand(now),
+
+		devCommand(),
+		controllerCommand(),
+		agentCommand(),
+		operatorCommand(),
+		shimCommand(),
+		hostCommand(),
+		configCommand(),
+		tlsCommand(now),
+		raftCommand(now),
+		containCommand(),
+		taskCommand(),
+
+		squeueCommand(now),
+		sinfoCommand(),
+		sacctCommand(now),
+		sprioCommand(),
+		sshareCommand(),
+		scontrolCommand(),
+		slurmLinksCommand(),
+
+		completionCommand(),
+		completeCommand(),
+		versionCommand(),
+		helpCommand(),
+	})
+}
+
+// buildApp assembles the program. The flags are those that may precede the command name.
+func buildApp(version string, flags []cli.Flag, commands []*cli.Command) *cli.App {
 	app := &cli.App{
-		Name:        "rowel",
-		Usage:       "run batch jobs on a cluster whose decisions are plugins",
-		HideHelp:    true,
-		HideVersion: true,
-		Flags:       []cli.Flag{addressFlag(), patienceFlag(), jsonFlag()},
-		Commands: []*cli.Command{
-			submitCommand(now), runCommand(now), allocCommand(now), attachCommand(), queueCommand(now), explainCommand(now), priorityCommand(), jobCommand(now), cancelCommand(),
-			holdCommand(), releaseCommand(), requeueCommand(), suspendCommand(), resumeCommand(), updateCommand(now), logsCommand(),
-			waitCommand(now), historyCommand(now),
-			nodesCommand(), nodeCommand(now), partitionCommand(), reservationCommand(now), applyCommand(), exportCommand(), limitsCommand(), sharesCommand(),
-			pluginCommand(), simulateCommand(), memberCommand(), snapshotCommand(), statusCommand(), loginCommand(), logoutCommand(),
-			reportCommand(now), eventsCommand(now), topCommand(now),
-			tokenCommand(), joinTokenCommand(), joinCommand(), auditCommand(now),
-			devCommand(), controllerCommand(), agentCommand(), operatorCommand(), shimCommand(), hostCommand(), configCommand(), tlsCommand(now), raftCommand(now),
-			containCommand(),
-			taskCommand(),
-			squeueCommand(now), sinfoCommand(), sacctCommand(now), sprioCommand(), sshareCommand(), scontrolCommand(now), slurmLinksCommand(),
-			completionCommand(), completeCommand(), versionCommand(), helpCommand(),
-		},
+		Name:           "rowel",
+		Usage:          "run batch jobs on a cluster whose decisions are plugins",
+		Version:        version,
+		HideHelp:       true,
+		HideVersion:    true,
+		Flags:          flags,
+		Commands:       commands,
 		ExitErrHandler: func(*cli.Context, error) {}, // run reports
 	}
 	for _, c := range app.Commands {

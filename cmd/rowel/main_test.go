@@ -72,7 +72,7 @@ func rowelReading(t *testing.T, stdin string, words ...string) result {
 	t.Setenv("ROWEL_ADDR", "")
 	t.Setenv("ROWEL_LOGIN", filepath.Join(t.TempDir(), "login.json"))
 	var stdout, stderr bytes.Buffer
-	code := runAt(func() time.Time { return testNow }, append([]string{"rowel"}, words...), strings.NewReader(stdin), &stdout, &stderr)
+	code := run(func() time.Time { return testNow }, append([]string{"rowel"}, words...), strings.NewReader(stdin), &stdout, &stderr)
 	return result{code, stdout.String(), stderr.String()}
 }
 

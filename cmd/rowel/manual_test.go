@@ -12,7 +12,7 @@ import (
 // TestCommandsManualIsMadeOfHelp keeps docs/commands.md true.
 func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 	const path = "../../docs/commands.md"
-	manual := commandsManual()
+	manual := commandsManual(t)
 	if *update {
 		if err := os.WriteFile(path, []byte(manual), 0o644); err != nil {
 			t.Fatal(err)
@@ -23,7 +23,7 @@ func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 	}
 }
 
-func commandsManual() string {
+func commandsManual(t *testing.T) string {
 	app := newApp(nil)
 	var list, help strings.Builder
 	list.WriteString(`# Commands
@@ -42,10 +42,14 @@ What ` + "`rowel COMMAND --help`" + ` prints, for every command. What they have 
 		if c.Hidden || len(c.Subcommands) > 0 {
 			return
 		}
-		name := (&commandLine{path: path}).name()
+		var words []string
+		for _, c := range path {
+			words = append(words, c.Name)
+		}
+		name := "rowel " + strings.Join(words, " ")
 		fmt.Fprintf(&list, "| [%s](#%s) | %s |\n", strings.TrimPrefix(name, "rowel "), strings.ReplaceAll(name, " ", "-"), c.Usage)
 		fmt.Fprintf(&help, "\n## %s\n\n```text\n", name)
-		writeCommandHelp(&help, path)
+		help.WriteString(rowel(t, append([]string{"--help"}, words...)...).ok(t))
 		help.WriteString("```\n")
 	}
 	for _, c := range app.Commands {

@@ -35,8 +35,8 @@ func queueCommand(now clock) *cli.Command {
 	}
 }
 
-func noHeaderFlag() cli.Flag {
-	return &privateAliasFlag{&cli.BoolFlag{Name: "noheader", Usage: "print no header"}, "h"}
+func noHeaderFlag(aliases ...string) cli.Flag {
+	return &privateAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: aliases, Usage: "print no header"}, "h"}
 }
 
 func queue(c *cli.Context, now time.Time) error {
@@ -76,7 +76,7 @@ func queue(c *cli.Context, now time.Time) error {
 		return writeStarts(c.App.Writer, waiting, known, !c.Bool("noheader"))
 	}
 	if c.Bool("json") {
-		return writeJSON(c.App.Writer, jobsOutput{toJobsOutput(jobs, now)})
+		return writeJSON(c.App.Writer, jobsOutput{Jobs: toJobsOutput(jobs, now)})
 	}
 	return writeQueue(c.App.Writer, jobs, now, c.Bool("long"), !c.Bool("noheader"))
 }

@@ -63,7 +63,11 @@ func TestRaftInspectPrintsAStoppedController(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
-	var out raftInspectOutput
+	var out struct {
+		Name    *string
+		Entries []struct{ Type string }
+		Damage  []any
+	}
 	if err := json.Unmarshal([]byte(rowel(t, "raft", "inspect", filepath.Join(dir, "raft"), "--from", "1", "--entries", "1", "--json").ok(t)), &out); err != nil {
 		t.Fatal(err)
 	}
@@ -89,12 +93,24 @@ func TestRaftInspectExitsWith65OnDamage(t *testing.T) {
 	}
 }
 
+// verifyJSON holds the checked fields of raft verify --json.
+type verifyJSON struct {
+	Whole      bool
+	FirstIndex uint64 `json:"first_index"`
+	LastIndex  uint64 `json:"last_index"`
+	StateIndex uint64 `json:"state_index"`
+	Damage     []struct {
+		File   string
+		Offset *int64
+	}
+}
+
 func TestRaftVerifyReplaysAStoppedController(t *testing.T) {
 	dir := stoppedController(t)
 	if text := rowel(t, "raft", "verify", dir).ok(t); !strings.Contains(text, "is whole.") {
 		t.Error(text)
 	}
-	var out raftVerifyOutput
+	var out verifyJSON
 	if err := json.Unmarshal([]byte(rowel(t, "raft", "verify", dir, "--json").ok(t)), &out); err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +127,7 @@ func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
 	}
 	got := rowel(t, "raft", "verify", dir, "--json")
 	got.fails(t, core.ExitBadInput, "raft.db at byte 12288: corrupt: the file was cut short")
-	var out raftVerifyOutput
+	var out verifyJSON
 	if err := json.Unmarshal([]byte(got.stdout), &out); err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +156,12 @@ func TestRaftRecoverKeepsWhatCanBeReadOfADamagedStore(t *testing.T) {
 	planned := rowel(t, "raft", "recover", dir)
 	planned.fails(t, core.ExitFailure, "not kept: raft.db at byte 0: corrupt: first meta page")
 	planned.fails(t, core.ExitFailure, "nothing was changed: say --accept-data-loss to do it")
-	var out raftRecoverOutput
+	var out struct {
+		Done         bool
+		Backup       *string
+		NewClusterID *string `json:"new_cluster_id"`
+		LeftBehind   []any   `json:"left_behind"`
+	}
 	done := rowel(t, "raft", "recover", dir, "--accept-data-loss", "--json")
 	if err := json.Unmarshal([]byte(done.stdout), &out); err != nil || done.code != 0 {
 		t.Fatal(done, err)

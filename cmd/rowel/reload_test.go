@@ -23,7 +23,7 @@ func (l lines) Write(line []byte) (int, error) {
 }
 
 func TestHangupTakesOnWhatCanChangeAndNamesTheRest(t *testing.T) {
-	file := writeFile(t, filepath.Join(t.TempDir(), "config.hcl"), "")
+	file := filepath.Join(t.TempDir(), "config.hcl")
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.String("config", file, "")
 	log := make(lines, 10)
@@ -32,7 +32,9 @@ func TestHangupTakesOnWhatCanChangeAndNamesTheRest(t *testing.T) {
 
 	hangUp := func(content, want string) {
 		t.Helper()
-		writeFile(t, file, content)
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
 		if err := unix.Kill(os.Getpid(), unix.SIGHUP); err != nil {
 			t.Fatal(err)
 		}

@@ -179,8 +179,8 @@ func plotReport(r *wire.ReportResponse) []byte {
 		names: []string{"Rowel"}, last: r.GetUntil().AsTime().Sub(since),
 		at: func(d time.Duration) string { return since.Add(d).Local().Format("2006-01-02 15:04") },
 		panels: []panel{
-			{"CPUs in use", most(r.GetBusy(), float64(r.GetCpus())), []curve{{step, r.GetBusy()}}},
-			{"jobs that wait", most(r.GetWaiting(), 1), []curve{{step, r.GetWaiting()}}},
+			{title: "CPUs in use", most: most(r.GetBusy(), float64(r.GetCpus())), curves: []curve{{step: step, values: r.GetBusy()}}},
+			{title: "jobs that wait", most: most(r.GetWaiting(), 1), curves: []curve{{step: step, values: r.GetWaiting()}}},
 		},
 	}
 	return p.svg()

@@ -153,8 +153,8 @@ func TestRunLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
 	a.interrupts <- unix.SIGINT
 	a.stderr.until(t, "rowel: cancelling job 7; interrupt again to leave it to itself\n")
 	a.interrupts <- unix.SIGINT
-	if code := a.exitCode(t); code != exitInterrupted {
-		t.Errorf("exit code %d, want %d", code, exitInterrupted)
+	if code := a.exitCode(t); code != 130 {
+		t.Errorf("exit code %d, want 130", code)
 	}
 }
 

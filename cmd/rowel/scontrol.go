@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-func scontrolCommand(now clock) *cli.Command {
+func scontrolCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "scontrol",
 		Category:  categorySlurm,
@@ -41,8 +41,7 @@ func scontrolCommand(now clock) *cli.Command {
 					words = append(words, fmt.Sprintf("--%s=%v", name, c.Value(name)))
 				}
 			}
-			code := runAt(now, append([]string{c.App.Name}, words...), c.App.Reader, c.App.Writer, c.App.ErrWriter)
-			return exitWith(code)
+			return exitWith(execute(c.App, words))
 		},
 	}
 }

@@ -18,8 +18,8 @@ func plotSimulations(results []*simulation.Result) []byte {
 		for i, cpus := range r.Curve.Busy {
 			percent[i] = 100 * cpus / float64(r.CPUs)
 		}
-		busy.curves = append(busy.curves, curve{r.Curve.Step, percent})
-		waiting.curves = append(waiting.curves, curve{r.Curve.Step, r.Curve.Queued})
+		busy.curves = append(busy.curves, curve{step: r.Curve.Step, values: percent})
+		waiting.curves = append(waiting.curves, curve{step: r.Curve.Step, values: r.Curve.Queued})
 		waiting.most = max(waiting.most, slices.Max(append(r.Curve.Queued, 0)))
 	}
 	return p.svg()

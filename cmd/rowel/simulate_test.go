@@ -26,7 +26,11 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	if err != nil || xml.Unmarshal(drawn, new(struct{})) != nil {
 		t.Errorf("the plot is no SVG: %v\n%s", err, drawn)
 	}
-	var told simulateOutput
+	var told struct {
+		Workload   string
+		Jobs, CPUs int
+		Policies   []struct{ Jobs int }
+	}
 	if err := json.Unmarshal([]byte(rowel(t, "simulate", "--jobs", "20", "--nodes", "2x8x16G", "--json").ok(t)), &told); err != nil {
 		t.Fatal(err)
 	}

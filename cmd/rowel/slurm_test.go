@@ -11,8 +11,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
@@ -34,8 +36,8 @@ func TestSlurmManualSaysWhatTheCodeDoes(t *testing.T) {
 		"options":         offeredOptions(),
 		"refused options": refusedOptions(),
 		"commands":        slurmCommands(),
-		"squeue fields":   fieldTable(jobFields(testNow, nil)),
-		"sacct fields":    fieldTable(recordFields(testNow)),
+		"squeue fields":   fieldTable(jobFields(time.Time{}, nil)),
+		"sacct fields":    fieldTable(recordFields(time.Time{})),
 		"sinfo fields":    fieldTable(nodeFields(nil)),
 		"sprio fields":    fieldTable(priorityFields(cluster.Factors{})),
 		"sshare fields":   fieldTable(shareFields()),
@@ -153,8 +155,12 @@ func refusedOptions() string {
 func slurmCommands() string {
 	var b strings.Builder
 	b.WriteString("| command | is | options |\n| --- | --- | --- |\n")
+	app := &cli.App{Commands: []*cli.Command{
+		submitCommand(nil), runCommand(nil), allocCommand(nil), cancelCommand(),
+		squeueCommand(nil), sinfoCommand(), scontrolCommand(), sacctCommand(nil), sprioCommand(), sshareCommand(),
+	}}
 	for _, name := range slurmNames {
-		command := findCommand(newApp(nil).Commands, name)
+		command := app.Command(name)
 		var options []string
 		for _, f := range command.Flags {
 			if len(f.Names()[0]) > 1 && !slices.Contains([]string{"address", "patience", "json"}, f.Names()[0]) {

@@ -18,10 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/controller"
 )
 
-const (
-	exitBadSnapshot  = "65 the file is no snapshot, or is damaged"
-	exitCannotCreate = "73 the file cannot be written"
-)
+const exitBadSnapshot = "65 the file is no snapshot, or is damaged"
 
 func snapshotCommand() *cli.Command {
 	return &cli.Command{

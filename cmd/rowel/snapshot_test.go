@@ -10,8 +10,19 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// snapshotJSON holds the checked fields of snapshot save --json.
+type snapshotJSON struct {
+	Bytes           int64
+	Whole           bool
+	Format          int
+	Version, SHA256 string
+	Jobs            map[string]uint64
+	ClusterID       string `json:"cluster_id"`
+	NextJob         uint64 `json:"next_job"`
+}
+
 // savedSnapshot saves the state of a controller with three jobs.
-func savedSnapshot(t *testing.T) (path string, saved snapshotOutput) {
+func savedSnapshot(t *testing.T) (path string, saved snapshotJSON) {
 	t.Helper()
 	address, _ := runningController(t)
 	for range 3 {
@@ -33,11 +44,11 @@ func TestSnapshotSaveWritesWhatInspectReads(t *testing.T) {
 	if info.Mode() != 0o600 || info.Size() != saved.Bytes {
 		t.Errorf("the file has mode %v and %d bytes, want 0600 and %d", info.Mode(), info.Size(), saved.Bytes)
 	}
-	if !saved.Whole || saved.Jobs["PENDING"] != 3 || saved.NextJob != 4 || saved.Format != 2 || text(saved.Version) != "test" {
+	if !saved.Whole || saved.Jobs["PENDING"] != 3 || saved.NextJob != 4 || saved.Format != 2 || saved.Version != "test" {
 		t.Errorf("saved %+v", saved)
 	}
 	out := rowel(t, "snapshot", "inspect", path).ok(t)
-	for _, want := range []string{"Cluster   rowel (" + text(saved.ClusterID) + ")", "Checksum  right, SHA-256 " + text(saved.SHA256), "Jobs      3 PENDING; the next is 4"} {
+	for _, want := range []string{"Cluster   rowel (" + saved.ClusterID + ")", "Checksum  right, SHA-256 " + saved.SHA256, "Jobs      3 PENDING; the next is 4"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}

@@ -159,11 +159,11 @@ func TestSlurmLinksMakeTheNamesOfSlurm(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new")
 	rowel(t, "slurm-links", dir).ok(t)
 	rowel(t, "slurm-links", dir).ok(t) // they are there
-	for _, name := range slurmNames {
+	for _, name := range strings.Fields("sbatch srun salloc squeue sinfo scancel scontrol sacct sprio sshare") {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			t.Error(err)
 		}
-		if words := calledAs([]string{filepath.Join(dir, name), "-x"}); findCommand(newApp(nil).Commands, words[1]) == nil || words[2] != "-x" {
+		if words := calledAs([]string{filepath.Join(dir, name), "-x"}); newApp(nil).Command(words[1]) == nil || words[2] != "-x" {
 			t.Errorf("%s is %q", name, words)
 		}
 	}

@@ -35,7 +35,7 @@ func sshareCommand() *cli.Command {
 			&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`LIST` columns: account,user%10,fairshare"},
 			&cli.BoolFlag{Name: "parsable", Aliases: []string{"p"}, Usage: "separate with | and end in one"},
 			&cli.BoolFlag{Name: "parsable2", Aliases: []string{"P"}, Usage: "separate with |"},
-			&privateAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"}, "h"},
+			noHeaderFlag("n"),
 		),
 		Action: sshare,
 	}

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -181,7 +180,7 @@ func (s sight) partitions() *table {
 		for _, reason := range reasons[:min(len(reasons), 3)] {
 			texts = append(texts, fmt.Sprintf("%s %d", reason, q.reasons[reason]))
 		}
-		t.add(name, number(q.running), number(q.cpus), number(q.waiting), strings.Join(texts, ", "))
+		t.add(name, decimal(q.running), decimal(q.cpus), decimal(q.waiting), strings.Join(texts, ", "))
 	}
 	return t
 }
@@ -192,9 +191,7 @@ func (s sight) largest(now time.Time, rows int) *table {
 	slices.SortStableFunc(running, func(a, b *core.Job) int { return cmp.Compare(cpusOf(b), cpusOf(a)) })
 	t := &table{columns: []column{left("JOBID"), left("NAME"), left("USER"), left("PARTITION"), left("ST"), right("TIME"), right("CPUS"), left("NODELIST")}}
 	for _, j := range running[:min(len(running), rows)] {
-		t.add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)), number(cpusOf(j)), core.FoldHosts(placementNodes(j)))
+		t.add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)), decimal(cpusOf(j)), core.FoldHosts(placementNodes(j)))
 	}
 	return t
 }
-
-func number(n uint32) string { return strconv.FormatUint(uint64(n), 10) }

@@ -24,7 +24,7 @@ func versionCommand() *cli.Command {
 			if err := wantArgs(c, 0, 0); err != nil {
 				return err
 			}
-			output := versionOutput{version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
+			output := versionOutput{c.App.Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
 			if c.Bool("json") {
 				return writeJSON(c.App.Writer, output)
 			}

@@ -34,7 +34,7 @@ func waitCommand(now clock) *cli.Command {
 				return err
 			}
 			if c.Bool("json") {
-				if err := writeJSON(c.App.Writer, jobsOutput{toJobsOutput(jobs, now())}); err != nil {
+				if err := writeJSON(c.App.Writer, jobsOutput{Jobs: toJobsOutput(jobs, now())}); err != nil {
 					return err
 				}
 			}
