@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 )
 
-func parsedLine(t *testing.T, words ...string) *commandLine {
+func parsedLine(t *testing.T, words ...string) *command.Line {
 	t.Helper()
-	line, err := parseCommandLine(newApp(nil), words)
+	line, err := command.Parse(newApp(nil), words)
 	if err != nil {
 		t.Fatalf("%q: %v", words, err)
 	}
@@ -43,7 +45,7 @@ func TestOptionsAreReadAsGetoptDoes(t *testing.T) {
 		"status --patience 3s --address=a:1": "status --patience=3s --address=a:1 --",
 	} {
 		line := parsedLine(t, strings.Fields(typed)...)
-		if got := strings.Join(line.words("rowel")[1:], " "); got != want {
+		if got := strings.Join(line.Words("rowel")[1:], " "); got != want {
 			t.Errorf("%q became %q, want %q", typed, got, want)
 		}
 	}
@@ -62,7 +64,7 @@ func TestOptionsOfTheJobAreNotOurs(t *testing.T) {
 		"submit -- cmd -- --address": {"--", "cmd", "--", "--address"},
 	} {
 		line := parsedLine(t, strings.Fields(typed)...)
-		if diff := cmp.Diff(want, line.args); diff != "" || line.help {
+		if diff := cmp.Diff(want, line.Args); diff != "" || line.Help {
 			t.Errorf("%q: %s", typed, diff)
 		}
 	}
@@ -111,17 +113,17 @@ func FuzzParseCommandLine(f *testing.F) {
 	}
 	app := newApp(nil)
 	f.Fuzz(func(t *testing.T, text string) {
-		line, err := parseCommandLine(app, strings.Split(text, " "))
-		if err != nil || line.help {
+		line, err := command.Parse(app, strings.Split(text, " "))
+		if err != nil || line.Help {
 			return
 		}
-		words := line.words("rowel")
-		again, err := parseCommandLine(app, words[1:])
+		words := line.Words("rowel")
+		again, err := command.Parse(app, words[1:])
 		if err != nil {
 			t.Fatalf("%q became %q: %v", text, words, err)
 		}
-		if line.path[0].Name != "submit" && !slices.Equal(again.words("rowel"), words) {
-			t.Fatalf("%q became %q, then %q", text, words, again.words("rowel"))
+		if line.Path[0].Name != "submit" && !slices.Equal(again.Words("rowel"), words) {
+			t.Fatalf("%q became %q, then %q", text, words, again.Words("rowel"))
 		}
 	})
 }

@@ -70,9 +70,9 @@ func TestJobsAreHeldReleasedQueuedAgainAndUpdated(t *testing.T) {
 
 func TestCommandsAboutJobsNeverTakeAnEmptyCommandLineForEverything(t *testing.T) {
 	f := newFakeAPI(t)
-	for _, command := range []string{"cancel", "hold", "release", "requeue", "suspend", "resume"} {
-		rowel(t, command).fails(t, 64, command+": name jobs by number, or pick them")
-		f.run(t, command, "-u", "").fails(t, 64, command+": --user needs a value")
+	for _, cmd := range []string{"cancel", "hold", "release", "requeue", "suspend", "resume"} {
+		rowel(t, cmd).fails(t, 64, cmd+": name jobs by number, or pick them")
+		f.run(t, cmd, "-u", "").fails(t, 64, cmd+": --user needs a value")
 	}
 	if len(f.cancelled)+len(f.controls) > 0 {
 		t.Errorf("sent %q and %q", f.cancelled, f.controls)

@@ -12,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
@@ -95,8 +97,8 @@ func attach(t *testing.T, j *core.Job) *attached {
 	a := &attached{fakeAPI: f, interrupts: make(chan os.Signal), stderr: newWatchedBuffer(), outcome: make(chan error, 1)}
 	job := &core.Submission{Spec: *j.Spec, Payload: core.Payload{Argv: []string{"true"}}}
 	go func() {
-		a.outcome <- follow(context.Background(), client, job, &attachment{
-			stdout: &bytes.Buffer{}, stderr: a.stderr, interrupts: a.interrupts, quiet: time.Millisecond,
+		a.outcome <- runcmd.Follow(context.Background(), client, job, &runcmd.Attachment{
+			Stdout: &bytes.Buffer{}, Stderr: a.stderr, Interrupts: a.interrupts, ReasonInterval: time.Millisecond,
 		})
 	}()
 	return a
@@ -105,14 +107,14 @@ func attach(t *testing.T, j *core.Job) *attached {
 func (a *attached) exitCode(t *testing.T) int {
 	t.Helper()
 	err := <-a.outcome
-	var exit *exitError
+	var exit *command.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
 	if exit == nil {
 		return 0
 	}
-	return exit.code
+	return exit.Code
 }
 
 func TestRunSaysWhyAJobWaits(t *testing.T) {

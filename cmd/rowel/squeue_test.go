@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -163,7 +164,7 @@ func TestSlurmLinksMakeTheNamesOfSlurm(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			t.Error(err)
 		}
-		if words := calledAs([]string{filepath.Join(dir, name), "-x"}); newApp(nil).Command(words[1]) == nil || words[2] != "-x" {
+		if words := slurmcmd.ExpandProgramName([]string{filepath.Join(dir, name), "-x"}); newApp(nil).Command(words[1]) == nil || words[2] != "-x" {
 			t.Errorf("%s is %q", name, words)
 		}
 	}

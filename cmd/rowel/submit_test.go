@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -51,7 +52,7 @@ func TestSubmitSendsAScriptWithItsArguments(t *testing.T) {
 	}
 	got := f.submission(t)
 	want := core.JobSpec{
-		Name: "train.sh", User: userName(), UID: uint32(os.Getuid()), GID: uint32(os.Getgid()),
+		Name: "train.sh", User: jobflag.UserName(), UID: uint32(os.Getuid()), GID: uint32(os.Getgid()),
 		Nodes: 1, MaxNodes: 2, Tasks: 2, CPUsPerTask: 4, MemoryMiB: 1024, TimeLimit: 10 * time.Minute, WorkDir: dir, Output: "slurm-%j.out",
 	}
 	if diff := cmp.Diff(want, got.Spec); diff != "" {

@@ -1,0 +1,106 @@
+package authcmd
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// auditEventOutput is one line of audit --json.
+type auditEventOutput struct {
+	At      *time.Time `json:"at"`
+	User    string     `json:"user"`
+	From    string     `json:"from"` // address, or socket
+	Call    string     `json:"call"`
+	Target  *string    `json:"target"`  // null: the call says it
+	Allowed bool       `json:"allowed"` // whether they may
+	Refused *string    `json:"refused"` // why it was not done; null: it was
+	Times   uint32     `json:"times"`   // of equal denials that came close together
+}
+
+func toAuditEventOutput(e core.AuditEvent) auditEventOutput {
+	return auditEventOutput{
+		At: view.TimeOrNull(e.At), User: e.User, From: e.From, Call: e.Call, Target: view.OrNull(e.Target), Allowed: !e.Denied,
+		Refused: view.OrNull(e.Refused), Times: max(1, e.Times),
+	}
+}
+
+func Audit(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "audit",
+		Category: command.CategoryCluster,
+		Usage:    "list who did what to the cluster, and who was kept from it",
+		Description: command.Manual(`Lists what took an operator or an admin, tokens, and all that was denied, newest first. What users do with their own
+jobs stands in the jobs. It takes an admin. --json prints an object a line.`,
+			`rowel audit --since today
+			rowel audit --denied --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only what these users did"},
+			&cli.StringFlag{Name: "since", Aliases: []string{"S"}, Usage: "`TIME` only what happened at or after it: 2006-01-02T15:04, today, now-2hours"},
+			&cli.BoolFlag{Name: "denied", Usage: "only what somebody may not"},
+			&cli.UintFlag{Name: "limit", Aliases: []string{"n"}, Value: 100, Usage: "`N` at most so many, the newest"},
+			command.JSONFlag(),
+		),
+		Action: func(c *cli.Context) error { return runAudit(c, now()) },
+	}
+}
+
+func runAudit(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	filter := api.AuditFilter{Users: c.StringSlice("user"), Denied: c.Bool("denied"), Limit: int(min(c.Uint("limit"), 1<<20))}
+	if c.IsSet("since") {
+		var err error
+		if filter.Since, err = notation.ParsePoint(c.String("since"), now); err != nil {
+			return command.UsageErrorf("audit: --since: %w", err)
+		}
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	events, err := client.Audit(c.Context, filter)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return writeAuditJSON(c.App.Writer, events)
+	}
+	return writeAudit(c.App.Writer, events)
+}
+
+func writeAuditJSON(w io.Writer, events []core.AuditEvent) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetEscapeHTML(false)
+	for _, e := range events {
+		if err := encoder.Encode(toAuditEventOutput(e)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func writeAudit(w io.Writer, events []core.AuditEvent) error {
+	t := view.Table{Columns: []view.Column{view.Left("TIME"), view.Left("USER"), view.Left("FROM"), view.Left("CALL"), view.Left("TARGET"), view.Left("OUTCOME")}}
+	for _, e := range events {
+		outcome := cmp.Or(e.Refused, "done")
+		if e.Times > 1 {
+			outcome = fmt.Sprintf("%d times: %s", e.Times, outcome)
+		}
+		t.Add(notation.Time(e.At), e.User, e.From, e.Call, view.OrDash(view.OrNull(e.Target)), outcome)
+	}
+	return t.Write(w, true)
+}

@@ -1,0 +1,104 @@
+package authcmd
+
+import (
+	"crypto/rand"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+// joinOutput is what join prints with --json.
+type joinOutput struct {
+	Role    string `json:"role"`
+	Name    string `json:"name"`
+	Cluster string `json:"cluster"`
+	CA      string `json:"ca"` // files, for the tls block
+	Cert    string `json:"cert"`
+	Key     string `json:"key"`
+}
+
+func Join() *cli.Command {
+	return &cli.Command{
+		Name:      "join",
+		Category:  command.CategoryDaemons,
+		Usage:     "get this machine its certificate with a token",
+		ArgsUsage: "ADDRESSES",
+		Description: command.Manual(`Reads a token of rowel join-token from standard input, makes a key, and has a controller at one of ADDRESSES sign its
+certificate. The key stays here. Prints what belongs into the configuration.`,
+			`rowel join ctl-1.example.org:6817 --dir /etc/rowel/tls
+			ssh ctl-1 rowel join-token agent n129 | rowel join ctl-1.example.org:6817`,
+			command.ExitDone, "1 the token does not count, or not any more", command.ExitUsage, command.ExitUnavailable, "73 a file cannot be written"),
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "dir", Value: "/etc/rowel/tls", Usage: "`DIR` where to keep certificate and key"},
+			remote.PatienceFlag(), command.JSONFlag(),
+		},
+		Action: runJoin,
+	}
+}
+
+func runJoin(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	token, err := readSecret(c, "Token")
+	if err != nil {
+		return err
+	}
+	pin, err := api.TokenPin(token)
+	if err != nil {
+		return err
+	}
+	dir, err := filepath.Abs(c.String("dir"))
+	if err == nil {
+		err = os.MkdirAll(dir, 0o700) // before the token is used up
+	}
+	if err != nil {
+		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+	}
+	signer, key, err := pki.NewKey()
+	if err != nil {
+		return err
+	}
+	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, signer)
+	if err != nil {
+		return err
+	}
+	client, err := api.NewClient(command.SplitList(c.Args().First()), c.Duration("patience"), api.WithTLS((&pki.Trust{Pin: pin}).Client(nil)))
+	if err != nil {
+		return command.UsageErrorf("join: %w", err)
+	}
+	defer client.Close()
+	enrolled, err := client.Enrol(c.Context, token, request)
+	if err != nil {
+		return err
+	}
+	out := joinOutput{
+		Role: enrolled.GetRole(), Name: enrolled.GetName(), Cluster: enrolled.GetCluster(),
+		CA: filepath.Join(dir, authorityFile), Cert: filepath.Join(dir, enrolled.GetName()+".pem"), Key: filepath.Join(dir, enrolled.GetName()+".key"),
+	}
+	for _, file := range []struct {
+		path     string
+		contents []byte
+		mode     os.FileMode
+	}{{out.Key, key, 0o600}, {out.CA, enrolled.GetAuthorities(), 0o644}, {out.Cert, enrolled.GetCertificate(), 0o644}} {
+		if err := command.ReplaceFile(file.path, file.contents, file.mode); err != nil {
+			return err
+		}
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, out)
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "# %s %s of cluster %s\nname    = %q\ncluster = %q\ntls {\n  ca   = %q\n  cert = %q\n  key  = %q\n}\n",
+		out.Role, out.Name, out.Cluster, out.Name, out.Cluster, out.CA, out.Cert, out.Key)
+	return err
+}

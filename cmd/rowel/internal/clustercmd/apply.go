@@ -1,0 +1,187 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+// maxSpecFileBytes leaves room for indentation and comments around the 4 MiB that a cluster stores.
+const maxSpecFileBytes = 16 << 20
+
+// applyOutput is what apply prints with --json.
+type applyOutput struct {
+	Added   int    `json:"added"` // blocks of the specification
+	Changed int    `json:"changed"`
+	Removed int    `json:"removed"`
+	Applied bool   `json:"applied"` // false: a dry run, or nothing to change
+	Index   uint64 `json:"index"`   // of the log entry that made the specification as it is now
+}
+
+func Apply() *cli.Command {
+	return &cli.Command{
+		Name:      "apply",
+		Category:  command.CategoryCluster,
+		Usage:     "give the cluster the specification in a file",
+		ArgsUsage: "FILE",
+		Description: command.Manual(`The file says all there is to say of partitions, QOS, accounts, users, licenses, nodes' features, reservations,
+priorities and active plugins: what it leaves out is gone. It is HCL, or JSON if its name ends in .json; - is standard input.
+First it is checked as a whole, by the leader too, and what would change is printed. On a terminal you are asked then;
+elsewhere --yes is needed. All of it changes at once, or nothing. If somebody else has changed it since, nothing does.`,
+			`rowel export > spec.hcl
+			rowel apply spec.hcl --dry-run
+			rowel apply spec.hcl --yes`,
+			"0 done, or nothing to change", "1 refused: it has changed meanwhile, or jobs need what the file leaves out", command.ExitUsage,
+			"65 the file cannot be read, or is wrong: each problem is printed with its line", command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"},
+			&cli.BoolFlag{Name: "dry-run", Aliases: []string{"n"}, Usage: "only check, and print what would change"},
+			command.JSONFlag(),
+		),
+		Action: apply,
+	}
+}
+
+func apply(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	ask := !c.Bool("yes") && !c.Bool("dry-run")
+	if ask && (c.Bool("json") || !view.IsTerminal(c.App.Reader) || !view.IsTerminal(c.App.Writer)) {
+		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change", command.Name(c))
+	}
+	spec, err := readSpec(c)
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	before, seen, err := client.Spec(c.Context)
+	if err != nil {
+		return err
+	}
+	diff := config.DiffSpecs(before, spec)
+	if err := writePlan(c, &diff); err != nil {
+		return err
+	}
+	replaced := core.SpecReplaced{Index: seen, Unchanged: true}
+	if !diff.Empty() {
+		if _, err := client.ReplaceSpec(c.Context, spec, seen, true); err != nil {
+			return err
+		}
+		if ask {
+			if yes, err := confirmed(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
+				return err
+			}
+		}
+		if !c.Bool("dry-run") {
+			if replaced, err = client.ReplaceSpec(c.Context, spec, seen, false); err != nil {
+				return err
+			}
+		}
+	}
+	return writeApplied(c, &diff, replaced)
+}
+
+// readSpec reads the file that the command line names.
+func readSpec(c *cli.Context) (*core.ClusterSpec, error) {
+	path := c.Args().First()
+	var src []byte
+	var err error
+	if path == "-" {
+		path = "standard input"
+		src, err = io.ReadAll(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes))
+	} else {
+		src, err = inputfile.Read(path, maxSpecFileBytes)
+	}
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))
+	}
+	spec, err := config.ParseSpec(path, src)
+	if err != nil {
+		return nil, &command.ExitError{Code: core.ExitBadInput, Err: err}
+	}
+	return spec, nil
+}
+
+// writePlan prints what would change.
+func writePlan(c *cli.Context, diff *config.SpecDiff) error {
+	if c.Bool("json") {
+		return nil
+	}
+	if diff.Empty() {
+		_, err := fmt.Fprintln(c.App.Writer, "Nothing to change")
+		return err
+	}
+	_, err := fmt.Fprintf(c.App.Writer, "%s\n%d to add, %d to change, %d to remove\n", diff.Text, diff.Added, diff.Changed, diff.Removed)
+	return err
+}
+
+// writeApplied prints what was done.
+func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecReplaced) error {
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index})
+	}
+	if replaced.Unchanged {
+		return nil
+	}
+	_, err := fmt.Fprintln(c.App.Writer, "Applied")
+	return err
+}
+
+// confirmed asks a question, to which no answer is no.
+func confirmed(r io.Reader, w io.Writer, question string) (bool, error) {
+	if _, err := fmt.Fprint(w, question+" [y/N] "); err != nil {
+		return false, err
+	}
+	answer, err := bufio.NewReader(r).ReadString('\n')
+	if err != nil && err != io.EOF {
+		return false, err
+	}
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer == "y" || answer == "yes", nil
+}
+
+func Export() *cli.Command {
+	return &cli.Command{
+		Name:     "export",
+		Category: command.CategoryCluster,
+		Usage:    "print the cluster's specification",
+		Description: command.Manual("Prints what rowel apply takes: partitions, QOS, accounts, users, limits, reservations and active plugins, as they are now.",
+			`rowel export > spec.hcl
+			rowel export --json | jq .partitions`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 0, 0); err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			spec, _, err := client.Spec(c.Context)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, spec)
+			}
+			_, err = c.App.Writer.Write(config.FormatSpec(spec))
+			return err
+		},
+	}
+}

@@ -1,0 +1,90 @@
+package clustercmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// eventOutput is one line of events --json.
+type eventOutput struct {
+	At        *time.Time `json:"at"`
+	Kind      string     `json:"kind"` // job, node, controller, cluster
+	Name      string     `json:"name"`
+	State     string     `json:"state"` // that it came to
+	Text      *string    `json:"text"`
+	User      *string    `json:"user"`      // of a job
+	Partition *string    `json:"partition"` // likewise
+}
+
+func Events(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "events",
+		Category: command.CategoryCluster,
+		Usage:    "tell what happens to jobs and nodes",
+		Description: command.Manual(`Prints each change of state of jobs, nodes and controllers, oldest first, as far as the controllers still have it:
+jobs that are over stay for jobs.retention, an hour. With --follow it goes on with what happens, through changes of leader.
+--json prints an object a line.`,
+			`rowel events -S now-10minutes
+			rowel events -f --json | jq 'select(.state == "FAILED")'`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on with what happens"},
+			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only what happened later; default: all, with --follow nothing before now"},
+			command.JSONFlag(),
+		),
+		Action: func(c *cli.Context) error { return events(c, now()) },
+	}
+}
+
+func events(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	var after time.Time
+	if c.Bool("follow") {
+		after = now
+	}
+	if c.IsSet("starttime") {
+		var err error
+		if after, err = notation.ParsePoint(c.String("starttime"), now); err != nil {
+			return command.UsageErrorf("%s: --starttime: %w", command.Name(c), err)
+		}
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	write := writeEvent
+	if c.Bool("json") {
+		write = writeEventJSON
+	}
+	return client.Events(c.Context, after, c.Bool("follow"), func(e *wire.Event) error { return write(c.App.Writer, e) })
+}
+
+func writeEvent(w io.Writer, e *wire.Event) error {
+	who := ""
+	if e.GetUser() != "" {
+		who = e.GetUser() + "@" + e.GetPartition() + " "
+	}
+	_, err := fmt.Fprintf(w, "%s %-10s %-12s %-11s %s\n", notation.Time(e.GetAt().AsTime()), e.GetKind(), view.Printable(e.GetName()), e.GetState(), view.Printable(who+e.GetText()))
+	return err
+}
+
+func writeEventJSON(w io.Writer, e *wire.Event) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(eventOutput{
+		At: view.ProtoTime(e.GetAt()), Kind: e.GetKind(), Name: e.GetName(), State: e.GetState(),
+		Text: view.OrNull(e.GetText()), User: view.OrNull(e.GetUser()), Partition: view.OrNull(e.GetPartition()),
+	})
+}

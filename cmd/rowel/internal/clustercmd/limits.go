@@ -1,0 +1,97 @@
+package clustercmd
+
+import (
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// limitsOutput is what limits --json prints.
+type limitsOutput struct {
+	Limits []limitOutput `json:"limits"`
+}
+
+type limitOutput struct {
+	Of      string  `json:"of"`      // qos, account, member (one user in one account), license
+	Name    string  `json:"name"`    // of the QOS, account or license
+	User    *string `json:"user"`    // whose jobs; null: everybody's
+	Measure string  `json:"measure"` // jobs, submitted, nodes, cpus, memory_mib, gpus, gres, licenses
+	Gres    *string `json:"gres"`    // of gres
+	Used    uint64  `json:"used"`
+	Most    uint64  `json:"most"`
+}
+
+func Limits() *cli.Command {
+	return &cli.Command{
+		Name:     "limits",
+		Category: command.CategoryCluster,
+		Usage:    "list what jobs take of each limit",
+		Description: command.Manual(`Lists the limits on what jobs take together: of QOS, accounts, users and licenses, with what is taken now. Those
+for each user of a QOS or account appear for users who have jobs there. Limits of one job are in rowel export.`,
+			`rowel limits
+			rowel limits --user ann`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only limits of these users"},
+			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
+		),
+		Action: limits,
+	}
+}
+
+func limits(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	all, err := client.Limits(c.Context, c.Bool("stale"))
+	if err != nil {
+		return err
+	}
+	if users := c.StringSlice("user"); len(users) > 0 {
+		all = slices.DeleteFunc(all, func(l api.LimitUsage) bool { return !slices.Contains(users, l.User) })
+	}
+	if !c.Bool("json") {
+		return writeLimits(c.App.Writer, all, !c.Bool("noheader"))
+	}
+	output := limitsOutput{Limits: []limitOutput{}}
+	for _, l := range all {
+		output.Limits = append(output.Limits, limitOutput{
+			Of: string(l.Scope), Name: l.Name, User: view.OrNull(l.User), Measure: string(l.Measure), Gres: view.OrNull(l.Gres), Used: l.Used, Most: l.Most,
+		})
+	}
+	return view.WriteJSON(c.App.Writer, output)
+}
+
+func writeLimits(w io.Writer, list []api.LimitUsage, header bool) error {
+	t := view.Table{Columns: []view.Column{view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"), view.Right("MOST")}}
+	for _, l := range list {
+		amount := func(n uint64) string {
+			if l.Measure == cluster.MemoryMiB {
+				return notation.Memory(n)
+			}
+			return strconv.FormatUint(n, 10)
+		}
+		measure := string(l.Measure)
+		switch l.Measure {
+		case cluster.MemoryMiB:
+			measure = "memory"
+		case cluster.Gres:
+			measure = l.Gres
+		}
+		t.Add(string(l.Scope), l.Name, l.User, measure, amount(l.Used), amount(l.Most))
+	}
+	return t.Write(w, header)
+}

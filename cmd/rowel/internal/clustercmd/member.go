@@ -1,0 +1,167 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"net"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// memberAddOutput is what member add prints with --json.
+type memberAddOutput struct {
+	Member memberOutput `json:"member"`
+}
+
+// memberNameOutput is what member promote, demote and remove print with --json.
+type memberNameOutput struct {
+	Server string `json:"server"` // as it was named
+}
+
+// memberTransferOutput is what member transfer prints with --json.
+type memberTransferOutput struct {
+	Leader string `json:"leader"` // who leads now
+}
+
+func Member() *cli.Command {
+	return &cli.Command{
+		Name:     "member",
+		Category: command.CategoryCluster,
+		Usage:    "list the controllers, take them in, promote, demote and remove them",
+		Subcommands: []*cli.Command{
+			memberListCommand(),
+			memberAddCommand(),
+			memberChangeCommand(memberChange{
+				name: "promote", usage: "give a controller a vote", done: "Promoted",
+				paragraph: `A controller that was added gets a vote by itself once it is caught up and stable; this does it at once, and
+is the only way for one that was demoted. It must answer and lack at most 250 entries of the log.`,
+				call: (*api.Client).PromoteMember,
+			}),
+			memberChangeCommand(memberChange{
+				name: "demote", usage: "take a controller's vote", done: "Demoted",
+				paragraph: `The controller stays a member and holds what the others hold, and gets no vote again until it is promoted.
+The leader hands leadership over first. Refused if too few of the other voters answer.`,
+				call: (*api.Client).DemoteMember,
+			}),
+			memberChangeCommand(memberChange{
+				name: "remove", usage: "take a controller out of the cluster", done: "Removed",
+				paragraph: `The controller is told, if it can be reached, and takes no part any more; its data stays where it is. The
+leader hands leadership over first. Refused if too few of the other voters answer.`,
+				call: (*api.Client).RemoveMember,
+			}),
+			memberTransferCommand(),
+		},
+	}
+}
+
+func memberAddCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "add",
+		Usage:     "take in the controller that waits at a Raft address",
+		ArgsUsage: "HOST:PORT",
+		Description: command.Manual(`Makes a running controller with an empty data directory, or one that was removed from this cluster, a
+member without a vote; it gets one once it is caught up and has answered for raft.stabilization_time. A controller whose
+raft.peers name a member needs no command: it joins by itself.`,
+			"rowel member add ctl-4.example.org:6821", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags:  remote.Flags(command.JSONFlag()),
+		Action: memberAdd,
+	}
+}
+
+func memberAdd(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	address := c.Args().First()
+	if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+		return command.UsageErrorf("%s: %.80q is no Raft address: write HOST:PORT", command.Name(c), address)
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	member, err := client.AddMember(c.Context, address)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, memberAddOutput{Member: toMemberOutput(member)})
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Added %s at %s as a %s\n", member.GetServerId(), member.GetRaftAddress(), member.GetRole())
+	return err
+}
+
+// memberChange is a command that does one thing to one controller.
+type memberChange struct {
+	name, usage, paragraph, done string
+
+	call func(*api.Client, context.Context, string) error
+}
+
+func memberChangeCommand(m memberChange) *cli.Command {
+	return &cli.Command{
+		Name:      m.name,
+		Usage:     m.usage,
+		ArgsUsage: "SERVER",
+		Description: command.Manual(m.paragraph+" SERVER is a name, an ID or a Raft address, as rowel member list shows them.",
+			"rowel member "+m.name+" ctl-3", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, 1); err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			server := c.Args().First()
+			if err := m.call(client, c.Context, server); err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, memberNameOutput{Server: server})
+			}
+			_, err = fmt.Fprintf(c.App.Writer, "%s %s\n", m.done, server)
+			return err
+		},
+	}
+}
+
+func memberTransferCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "transfer",
+		Usage:     "hand leadership to another controller",
+		ArgsUsage: "[SERVER]",
+		Description: command.Manual(`Hands leadership to a voter, to the one that holds most of the log if none is named, and ends when it leads.
+Requests that come meanwhile wait a moment and are answered. SERVER is a name, an ID or a Raft address.`,
+			`rowel member transfer
+			rowel member transfer ctl-2`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 0, 1); err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			leader, err := client.TransferLeadership(c.Context, c.Args().First())
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, memberTransferOutput{Leader: leader})
+			}
+			_, err = fmt.Fprintf(c.App.Writer, "%s leads now\n", leader)
+			return err
+		},
+	}
+}

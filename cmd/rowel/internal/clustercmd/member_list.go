@@ -1,0 +1,116 @@
+package clustercmd
+
+import (
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// memberListOutput is what member list --json prints.
+type memberListOutput struct {
+	Members []memberOutput `json:"members"` // the leader first, then by name
+	At      *time.Time     `json:"at"`      // by the clock that last_contact is read from
+}
+
+// memberOutput is one controller as the one that was asked knows it. Only the leader
+// knows when the others answered and how far they are.
+type memberOutput struct {
+	ServerID    string     `json:"server_id"`
+	Name        string     `json:"name"`
+	RaftAddress string     `json:"raft_address"`
+	APIAddress  string     `json:"api_address"`
+	Voter       bool       `json:"voter"`
+	Leader      bool       `json:"leader"`
+	Role        string     `json:"role"` // leader, voter, non-voter, standby
+	Version     *string    `json:"version"`
+	Health      string     `json:"health"` // ok, catching-up, unreachable, unstable, unknown
+	LastContact *time.Time `json:"last_contact"`
+	MatchIndex  *uint64    `json:"match_index"`
+	Lag         *uint64    `json:"lag"` // entries
+}
+
+// healthUnknown is the health of members where the leader was not asked.
+const healthUnknown = "unknown"
+
+func toMemberOutput(m *wire.MemberStatus) memberOutput {
+	out := memberOutput{
+		ServerID: m.GetServerId(), Name: m.GetName(), RaftAddress: m.GetRaftAddress(), APIAddress: m.GetApiAddress(),
+		Voter: m.GetVoter(), Leader: m.GetLeader(), Role: m.GetRole(), Version: view.OrNull(m.GetVersion()),
+		Health: m.GetHealth(), LastContact: view.ProtoTime(m.GetLastContact()),
+	}
+	if out.Health != healthUnknown {
+		match, lag := m.GetMatchIndex(), m.GetLag()
+		out.MatchIndex, out.Lag = &match, &lag
+	}
+	return out
+}
+
+func memberListCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "list",
+		Usage: "list the controllers of the cluster and how each does",
+		Description: command.Manual(`Lists the controllers with their role, when each last answered the leader, the last entry that it is known
+to have on disk (MATCH), and how many it lacks (LAG). A voter counts for the quorum; a non-voter gets a vote once it is
+caught up and stable; a standby was demoted and stays without. Without a leader, --stale shows what one controller knows.`,
+			`rowel member list
+			rowel member list --stale --address ctl-2.example.org:6817`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 0, 0); err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			members, at, err := client.Members(c.Context, c.Bool("stale"))
+			if err != nil {
+				return err
+			}
+			if !c.Bool("json") {
+				return writeMembers(c.App.Writer, members, at, !c.Bool("noheader"))
+			}
+			output := memberListOutput{Members: []memberOutput{}, At: view.TimeOrNull(at)}
+			for _, m := range members {
+				output.Members = append(output.Members, toMemberOutput(m))
+			}
+			return view.WriteJSON(c.App.Writer, output)
+		},
+	}
+}
+
+func writeMembers(w io.Writer, members []*wire.MemberStatus, at time.Time, header bool) error {
+	t := view.Table{Columns: []view.Column{
+		view.Left("NAME"), view.Left("ROLE"), view.Left("HEALTH"), view.Right("CONTACT"), view.Right("MATCH"), view.Right("LAG"),
+		view.Left("VERSION"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID"),
+	}}
+	for _, m := range members {
+		contact, match, lag := "never", strconv.FormatUint(m.GetMatchIndex(), 10), strconv.FormatUint(m.GetLag(), 10)
+		switch {
+		case m.GetHealth() == healthUnknown:
+			contact, match, lag = "-", "-", "-"
+		case m.GetLastContact() != nil:
+			contact = agoText(at.Sub(m.GetLastContact().AsTime()))
+		}
+		t.Add(m.GetName(), m.GetRole(), m.GetHealth(), contact, match, lag,
+			m.GetVersion(), m.GetRaftAddress(), m.GetApiAddress(), m.GetServerId())
+	}
+	return t.Write(w, header)
+}
+
+// agoText writes how long ago something was, as exactly as it matters.
+func agoText(d time.Duration) string {
+	d = max(d, 0)
+	if d < time.Second {
+		return d.Round(time.Millisecond).String()
+	}
+	return d.Round(time.Second).String()
+}

@@ -1,0 +1,226 @@
+package clustercmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// nodeShowOutput is what node show --json prints.
+type nodeShowOutput struct {
+	Node        nodeOutput    `json:"node"`
+	Jobs        []view.Job    `json:"jobs"` // that hold resources on it
+	LoadAverage float64       `json:"load_average"`
+	HeardAt     *time.Time    `json:"heard_at"` // null: not since the leader started
+	ClockSkew   float64       `json:"clock_skew_seconds"`
+	Lacks       []string      `json:"lacks"`
+	Checks      []checkOutput `json:"checks"` // last words about the node, in the checks' order
+}
+
+// nodeNamesOutput is what node drain and node resume print with --json.
+type nodeNamesOutput struct {
+	Nodes []string `json:"nodes"`
+}
+
+func Node(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "node",
+		Category: command.CategoryCluster,
+		Usage:    "look at a node, take it out of service, put it back",
+		Subcommands: []*cli.Command{
+			{
+				Name:      "show",
+				Usage:     "print all that is known of nodes",
+				ArgsUsage: "[NODE...]",
+				Description: command.Manual("Prints the records of nodes, as scontrol show node does, and the jobs on them: of those that are named, one with --json, or of all.",
+					"rowel node show n1", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+				Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
+				Action: func(c *cli.Context) error { return nodeShow(c, now()) },
+			},
+			{
+				Name:      "drain",
+				Usage:     "take nodes out of service for new jobs",
+				ArgsUsage: "NODE...",
+				Description: command.Manual("A drained node starts no new jobs; those on it run on. The reason is kept with your name and shown by rowel nodes.",
+					`rowel node drain n1 n2 --reason "replacing the fan"`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+				Flags: remote.Flags(
+					&cli.StringFlag{Name: "reason", Aliases: []string{"r"}, Usage: "`TEXT` why; required"},
+					command.JSONFlag(),
+				),
+				Action: nodeDrain,
+			},
+			{
+				Name:      "resume",
+				Usage:     "put drained nodes back into service",
+				ArgsUsage: "NODE...",
+				Description: command.Manual("Puts nodes back into service. A node that is down comes back by itself, once its agent answers; one that a check holds unfit, once the check is content.",
+					"rowel node resume n1 n2", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+				Flags:  remote.Flags(command.JSONFlag()),
+				Action: nodeResume,
+			},
+		},
+	}
+}
+
+func nodeShow(c *cli.Context, now time.Time) error {
+	if c.Bool("json") {
+		if err := command.WantArgs(c, 1, 1); err != nil {
+			return err
+		}
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	names := c.Args().Slice()
+	if len(names) == 0 {
+		nodes, err := client.Nodes(c.Context, c.Bool("stale"))
+		if err != nil {
+			return err
+		}
+		for _, n := range nodes {
+			names = append(names, n.Name)
+		}
+	}
+	for i, name := range names {
+		if i > 0 {
+			fmt.Fprintln(c.App.Writer)
+		}
+		detail, err := client.Node(c.Context, name, c.Bool("stale"))
+		if err == nil {
+			err = showNode(c, detail, now)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func showNode(c *cli.Context, detail *api.NodeDetail, now time.Time) error {
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, nodeShowOutput{
+			Node: toNodeOutput(detail.Node), Jobs: view.ToJobs(detail.Jobs, now),
+			LoadAverage: detail.Load, HeardAt: view.TimeOrNull(detail.HeardAt),
+			ClockSkew: detail.ClockSkew.Seconds(), Lacks: append([]string{}, detail.Lacks...),
+			Checks: toChecksOutput(detail.Checks),
+		})
+	}
+	return writeNode(c.App.Writer, detail)
+}
+
+// writeNode prints a node in scontrol's form.
+func writeNode(w io.Writer, detail *api.NodeDetail) error {
+	n := detail.Node
+	lines := []string{
+		fmt.Sprintf("NodeName=%s State=%s", n.Name, n.State()),
+		fmt.Sprintf("NodeAddr=%s Version=%s OS=%s", n.Address, n.Version, n.OS),
+		fmt.Sprintf("CPUAlloc=%d CPUTot=%d CPULoad=%.2f", n.Allocated.CPUs, n.Capacity.CPUs, detail.Load),
+		fmt.Sprintf("AllocMem=%s RealMemory=%s", notation.Memory(n.Allocated.MemoryMiB), notation.Memory(n.Capacity.MemoryMiB)),
+		fmt.Sprintf("RegisterTime=%s LastHeard=%s ClockSkew=%.3fs",
+			notation.Time(n.RegisteredAt), notation.Time(detail.HeardAt), detail.ClockSkew.Seconds()),
+	}
+	if n.Capacity.Gres != "" {
+		lines = append(lines, fmt.Sprintf("Gres=%s GresUsed=%s", n.Capacity.Gres, n.Allocated.Gres))
+	}
+	for _, lack := range detail.Lacks {
+		lines = append(lines, "Lacks="+lack)
+	}
+	if len(n.Labels) > 0 {
+		lines = append(lines, "Labels="+labelsText(n.Labels))
+	}
+	if n.Down {
+		lines = append(lines, fmt.Sprintf("DownReason=%s [%s]", n.DownReason, notation.Time(n.ChangedAt)))
+	}
+	if n.Drain {
+		lines = append(lines, fmt.Sprintf("DrainReason=%s [%s@%s]", n.DrainReason, n.DrainedBy, notation.Time(n.ChangedAt)))
+	}
+	for _, o := range n.Objections {
+		lines = append(lines, fmt.Sprintf("Unfit=%s: %s [%s]", o.Check, o.Reason, notation.Time(o.At)))
+	}
+	if n.Claim.Check != "" {
+		lines = append(lines, fmt.Sprintf("ClaimedBy=%s [%s]", n.Claim.Check, notation.Time(n.Claim.At)))
+	}
+	for _, r := range detail.Checks {
+		lines = append(lines, checkText(r))
+	}
+	var jobs []string
+	for _, j := range detail.Jobs {
+		jobs = append(jobs, j.DisplayID())
+	}
+	lines = append(lines, "Jobs="+strings.Join(jobs, ","))
+	for i, line := range lines {
+		lines[i] = view.Printable(line)
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
+	return err
+}
+
+func labelsText(labels map[string]string) string {
+	var pairs []string
+	for name, value := range labels {
+		pairs = append(pairs, name+"="+value)
+	}
+	slices.Sort(pairs)
+	return strings.Join(pairs, ",")
+}
+
+func nodeDrain(c *cli.Context) error {
+	reason := strings.TrimSpace(c.String("reason"))
+	if err := command.WantArgs(c, 1, -1); err != nil {
+		return err
+	}
+	if reason == "" {
+		return command.UsageErrorf("%s: --reason is missing: say why, for whoever finds the node drained", command.Name(c))
+	}
+	return changeNodes(c, func(client *api.Client, names []string) error {
+		return client.Drain(c.Context, names, reason)
+	})
+}
+
+func nodeResume(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, -1); err != nil {
+		return err
+	}
+	return changeNodes(c, func(client *api.Client, names []string) error {
+		notes, err := client.Resume(c.Context, names)
+		for _, note := range notes {
+			fmt.Fprintln(c.App.ErrWriter, view.Printable(note))
+		}
+		return err
+	})
+}
+
+// changeNodes makes a change to the nodes that the command line names.
+func changeNodes(c *cli.Context, change func(*api.Client, []string) error) error {
+	names := c.Args().Slice()
+	for _, name := range names {
+		if err := core.ValidateNodeName(name); err != nil {
+			return command.UsageErrorf("%s: %w", command.Name(c), err)
+		}
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if err := change(client, names); err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, nodeNamesOutput{names})
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package clustercmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// partitionsOutput is what partition show --json prints.
+type partitionsOutput struct {
+	Partitions []partitionOutput `json:"partitions"` // by name
+}
+
+type partitionOutput struct {
+	core.Partition          // as the cluster's specification has it
+	NodeNames      []string `json:"node_names"`
+	CPUs           uint64   `json:"cpus"` // of all its nodes
+	MemoryMiB      uint64   `json:"memory_mib"`
+}
+
+func Partition() *cli.Command {
+	return &cli.Command{
+		Name:     "partition",
+		Category: command.CategoryCluster,
+		Usage:    "look at partitions, close and open them",
+		Subcommands: []*cli.Command{{
+			Name:        "show",
+			Usage:       "print all that is known of partitions",
+			ArgsUsage:   "[PARTITION...]",
+			Description: command.Manual("Prints partitions, or those that are named, in the form of scontrol: their rules and their nodes.", "rowel partition show gpu", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			Flags:       remote.Flags(command.JSONFlag()),
+			Action:      showPartitions,
+		}, {
+			Name:      "state",
+			Usage:     "let partitions take and start jobs, or not",
+			ArgsUsage: "up|down|drain|inactive PARTITION...",
+			Description: command.Manual(`Changes the state of partitions in the cluster's specification, and nothing else of it: up takes jobs and starts them, down
+takes them and starts none, drain starts those it has, inactive does neither. Jobs that run go on.`,
+				"rowel partition state drain gpu", command.ExitDone, "1 refused: somebody else has changed the specification meanwhile", command.ExitUsage, command.ExitUnavailable),
+			Flags:  remote.Flags(),
+			Action: setPartitionState,
+		}},
+	}
+}
+
+func setPartitionState(c *cli.Context) error {
+	if err := command.WantArgs(c, 2, -1); err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	spec, seen, err := client.Spec(c.Context)
+	if err != nil {
+		return err
+	}
+	for _, name := range c.Args().Tail() {
+		at := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == name })
+		if at < 0 {
+			return core.Errorf(core.NotFound, "there is no partition %.80q in the specification: rowel export shows it", name)
+		}
+		spec.Partitions[at].State = strings.ToLower(c.Args().First())
+	}
+	_, err = client.ReplaceSpec(c.Context, spec, seen, false)
+	return err
+}
+
+func showPartitions(c *cli.Context) error {
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	spec, _, err := client.Spec(c.Context)
+	if err != nil {
+		return err
+	}
+	nodes, err := client.Nodes(c.Context, false)
+	if err != nil {
+		return err
+	}
+	spec.Normalize()
+	rules := cluster.New(spec)
+	names := c.Args().Slice()
+	if len(names) == 0 {
+		for _, p := range spec.Partitions {
+			names = append(names, p.Name)
+		}
+	}
+	output := partitionsOutput{Partitions: []partitionOutput{}}
+	for _, name := range names {
+		p, err := rules.Partition(name)
+		if err != nil {
+			return err
+		}
+		shown := partitionOutput{Partition: *p.Partition, NodeNames: []string{}}
+		for _, n := range nodes {
+			if rules.Has(p, n) {
+				shown.NodeNames = append(shown.NodeNames, n.Name)
+				shown.CPUs += uint64(n.Capacity.CPUs)
+				shown.MemoryMiB += n.Capacity.MemoryMiB
+			}
+		}
+		output.Partitions = append(output.Partitions, shown)
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, output)
+	}
+	for i := range output.Partitions {
+		if i > 0 {
+			fmt.Fprintln(c.App.Writer)
+		}
+		if err := writePartition(c.App.Writer, &output.Partitions[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writePartition prints one partition in scontrol's form.
+func writePartition(w io.Writer, p *partitionOutput) error {
+	yes := map[bool]string{true: "YES", false: "NO"}
+	limit := func(d core.Duration) string { return notation.TimeLimit(time.Duration(d)) }
+	most := "UNLIMITED"
+	if p.MaxNodes > 0 {
+		most = strconv.FormatUint(uint64(p.MaxNodes), 10)
+	}
+	everybody := func(list []string) string { return cmp.Or(strings.Join(list, ","), "ALL") }
+	lines := []string{
+		"PartitionName=" + p.Name,
+		fmt.Sprintf("AllowAccounts=%s AllowUsers=%s AllowQos=%s", everybody(p.Allow.Accounts), everybody(p.Allow.Users), everybody(p.Allow.QOS)),
+		fmt.Sprintf("Default=%s QoS=%s", yes[p.Default], cmp.Or(p.QOS, "N/A")),
+		fmt.Sprintf("DefaultTime=%s MaxTime=%s", limit(cmp.Or(p.TimeLimit, p.MaxTime)), limit(p.MaxTime)),
+		fmt.Sprintf("MinNodes=%d MaxNodes=%s DefMemPerCPU=%d", p.MinNodes, most, p.MemPerCPU),
+		"Nodes=" + core.FoldHosts(p.NodeNames),
+		fmt.Sprintf("PriorityJobFactor=%d PriorityTier=%d PreemptMode=%s", p.Priority, p.Tier, strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))),
+		fmt.Sprintf("State=%s TotalCPUs=%d TotalNodes=%d TotalMemory=%s", strings.ToUpper(cmp.Or(p.State, core.PartitionUp)), p.CPUs, len(p.NodeNames), notation.Memory(p.MemoryMiB)),
+	}
+	if denied := slices.Concat(p.Deny.Accounts, p.Deny.Users, p.Deny.QOS); len(denied) > 0 {
+		lines = slices.Insert(lines, 2, fmt.Sprintf("DenyAccounts=%s DenyUsers=%s DenyQos=%s",
+			strings.Join(p.Deny.Accounts, ","), strings.Join(p.Deny.Users, ","), strings.Join(p.Deny.QOS, ",")))
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
+	return err
+}

@@ -1,0 +1,91 @@
+package clustercmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// reservationsOutput is what reservation show --json prints.
+type reservationsOutput struct {
+	Reservations []core.Reservation `json:"reservations"` // as the cluster's specification has them
+}
+
+func Reservation(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "reservation",
+		Category: command.CategoryCluster,
+		Usage:    "look at reservations",
+		Subcommands: []*cli.Command{{
+			Name:      "show",
+			Usage:     "print reservations",
+			ArgsUsage: "[RESERVATION...]",
+			Description: command.Manual("Prints reservations, or those that are named, in the form of scontrol. The cluster's specification makes them: rowel apply.",
+				"rowel reservation show course", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			Flags:  remote.Flags(command.JSONFlag()),
+			Action: func(c *cli.Context) error { return showReservations(c, now()) },
+		}},
+	}
+}
+
+func showReservations(c *cli.Context, now time.Time) error {
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	spec, _, err := client.Spec(c.Context)
+	if err != nil {
+		return err
+	}
+	output := reservationsOutput{Reservations: append([]core.Reservation{}, spec.Reservations...)}
+	if c.NArg() > 0 {
+		output.Reservations = output.Reservations[:0]
+	}
+	for _, name := range c.Args().Slice() {
+		at := slices.IndexFunc(spec.Reservations, func(r core.Reservation) bool { return r.Name == name })
+		if at < 0 {
+			return core.Errorf(core.NotFound, "reservation %.80q does not exist", name)
+		}
+		output.Reservations = append(output.Reservations, spec.Reservations[at])
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, output)
+	}
+	for i := range output.Reservations {
+		if i > 0 {
+			fmt.Fprintln(c.App.Writer)
+		}
+		if err := writeReservation(c.App.Writer, &output.Reservations[i], now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeReservation prints one reservation in scontrol's form.
+func writeReservation(w io.Writer, r *core.Reservation, now time.Time) error {
+	state, flags := "INACTIVE", ""
+	if !now.Before(r.Start) && now.Before(r.End) {
+		state = "ACTIVE"
+	}
+	if r.Maintenance {
+		flags = "MAINT"
+	}
+	_, err := fmt.Fprintf(w, `ReservationName=%s StartTime=%s EndTime=%s Duration=%s
+   Nodes=%s Flags=%s
+   Users=%s Accounts=%s State=%s
+`, r.Name, notation.Time(r.Start), notation.Time(r.End), notation.TimeLimit(r.End.Sub(r.Start)),
+		r.Nodes, flags, strings.Join(r.Users, ","), strings.Join(r.Accounts, ","), state)
+	return err
+}

@@ -1,0 +1,92 @@
+package clustercmd
+
+import (
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// sharesOutput is what shares --json prints.
+type sharesOutput struct {
+	Shares []shareOutput `json:"shares"` // an account before what is in it
+}
+
+type shareOutput struct {
+	Account  *string  `json:"account"` // null: the root
+	User     *string  `json:"user"`    // null: the account as a whole
+	Shares   uint32   `json:"shares"`
+	Part     float64  `json:"part"`           // of what its parent has
+	Used     uint64   `json:"billed_seconds"` // of which half counts after each half-life
+	PartUsed float64  `json:"part_used"`      // of what all below its parent have used
+	Factor   *float64 `json:"factor"`         // of a user: from 0 to 1
+}
+
+func Shares() *cli.Command {
+	return &cli.Command{
+		Name:     "shares",
+		Category: command.CategoryCluster,
+		Usage:    "list who has which share, and has used what",
+		Description: command.Manual(`Lists accounts and their users with their shares, what they have used and the factor that fair share gives the users' jobs.
+What was used is billed as the specification says, in hours, of which half counts after each half-life.`,
+			`rowel shares
+			rowel shares --user ann`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only these users"},
+			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
+		),
+		Action: shares,
+	}
+}
+
+func shares(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	all, err := client.Shares(c.Context, c.Bool("stale"))
+	if err != nil {
+		return err
+	}
+	if users := c.StringSlice("user"); len(users) > 0 {
+		all = slices.DeleteFunc(all, func(s cluster.FairShare) bool { return !slices.Contains(users, s.User) })
+	}
+	if !c.Bool("json") {
+		return writeShares(c.App.Writer, all, !c.Bool("noheader"))
+	}
+	output := sharesOutput{Shares: []shareOutput{}}
+	for _, s := range all {
+		out := shareOutput{
+			Account: view.OrNull(s.Account), User: view.OrNull(s.User), Shares: s.Shares, Part: s.Part, Used: s.Cost / 1000, PartUsed: s.PartUsed,
+		}
+		if s.User != "" {
+			out.Factor = &s.Factor
+		}
+		output.Shares = append(output.Shares, out)
+	}
+	return view.WriteJSON(c.App.Writer, output)
+}
+
+func writeShares(w io.Writer, list []cluster.FairShare, header bool) error {
+	t := view.Table{Columns: []view.Column{
+		view.Left("ACCOUNT"), view.Left("USER"), view.Right("SHARES"), view.Right("PART"), view.Right("HOURS"), view.Right("PART USED"), view.Right("FACTOR"),
+	}}
+	for _, s := range list {
+		factor := ""
+		if s.User != "" {
+			factor = view.Fraction(s.Factor)
+		}
+		t.Add(view.IndentedAccount(s), s.User, view.Decimal(s.Shares), view.Fraction(s.Part), strconv.FormatFloat(float64(s.Cost)/3.6e6, 'f', 1, 64), view.Fraction(s.PartUsed), factor)
+	}
+	return t.Write(w, header)
+}

@@ -1,0 +1,181 @@
+package clustercmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// statusOutput is what status --json prints.
+type statusOutput struct {
+	Cluster    string            `json:"cluster"`
+	ClusterID  string            `json:"cluster_id"`
+	Controller controllerOutput  `json:"controller"` // that answered
+	Leader     *string           `json:"leader"`     // null: none known
+	Members    []memberOutput    `json:"members"`
+	Policy     *policyOutput     `json:"policy"` // null where the leader alone knows
+	Jobs       map[string]uint32 `json:"jobs"`   // by state, those still kept
+	Nodes      map[string]uint32 `json:"nodes"`  // by state
+	Warnings   []string          `json:"warnings"`
+	User       *string           `json:"user"`      // who asked, as the controller knows them; null: it does not say
+	UserRole   *string           `json:"user_role"` // viewer, user, operator, admin
+}
+
+type controllerOutput struct {
+	Name          string     `json:"name"`
+	Version       string     `json:"version"`
+	Live          string     `json:"live"`
+	Ready         string     `json:"ready"`
+	Role          string     `json:"role"`
+	Term          uint64     `json:"term"`
+	LastIndex     uint64     `json:"last_index"`
+	CommitIndex   uint64     `json:"commit_index"`
+	AppliedIndex  uint64     `json:"applied_index"`
+	SnapshotIndex uint64     `json:"snapshot_index"`
+	StartedAt     *time.Time `json:"started_at"`
+}
+
+type policyOutput struct {
+	Name             string  `json:"name"`
+	Version          string  `json:"version"`
+	SHA256           string  `json:"sha256"`
+	Cycles           uint64  `json:"cycles"`
+	Fallbacks        uint64  `json:"fallbacks"`
+	Strikes          uint32  `json:"strikes"`
+	CircuitOpen      bool    `json:"circuit_open"`
+	LastFault        *string `json:"last_fault"`
+	LastCycleSeconds float64 `json:"last_cycle_seconds"`
+}
+
+func Status() *cli.Command {
+	return &cli.Command{
+		Name:     "status",
+		Category: command.CategoryCluster,
+		Usage:    "say how a controller and its cluster are",
+		Description: command.Manual(`The controller that answers speaks for itself: its role, how far its log is, the members it knows, its
+policy if it is the leader, and what an operator should look at.`,
+			`rowel status
+			rowel status --address ctl-2.example.org:6817 --json`,
+			"0 the controller answered, ready or not", command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 0, 0); err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			status, err := client.Status(c.Context)
+			if err != nil {
+				return err
+			}
+			output := toStatusOutput(status)
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, output)
+			}
+			return writeStatus(c.App.Writer, output)
+		},
+	}
+}
+
+func toStatusOutput(s *wire.StatusResponse) statusOutput {
+	out := statusOutput{
+		Cluster: s.GetCluster(), ClusterID: s.GetClusterId(),
+		Controller: controllerOutput{
+			Name: s.GetName(), Version: s.GetVersion(), Live: s.GetLive(), Ready: s.GetReady(), Role: s.GetRole(), Term: s.GetTerm(),
+			LastIndex: s.GetLastIndex(), CommitIndex: s.GetCommitIndex(), AppliedIndex: s.GetAppliedIndex(),
+			SnapshotIndex: s.GetSnapshotIndex(), StartedAt: view.ProtoTime(s.GetStartedAt()),
+		},
+		Leader: view.OrNull(s.GetLeader()), Members: []memberOutput{}, Warnings: append([]string{}, s.GetWarnings()...),
+		Jobs: map[string]uint32{}, Nodes: map[string]uint32{}, User: view.OrNull(s.GetUser()), UserRole: view.OrNull(s.GetUserRole()),
+	}
+	for state, n := range s.GetJobs() {
+		out.Jobs[state] = n
+	}
+	for state, n := range s.GetNodes() {
+		out.Nodes[state] = n
+	}
+	for _, m := range s.GetMembers() {
+		out.Members = append(out.Members, toMemberOutput(m))
+	}
+	if p := s.GetPolicy(); p != nil {
+		out.Policy = &policyOutput{
+			Name: p.GetName(), Version: p.GetVersion(), SHA256: p.GetSha256(), Cycles: p.GetCycles(), Fallbacks: p.GetFallbacks(),
+			Strikes: p.GetStrikes(), CircuitOpen: p.GetCircuitOpen(), LastFault: view.OrNull(p.GetLastFault()),
+			LastCycleSeconds: p.GetLastCycleSeconds(),
+		}
+	}
+	return out
+}
+
+func writeStatus(w io.Writer, s statusOutput) error {
+	var b strings.Builder
+	c := s.Controller
+	leader := "none known"
+	if s.Leader != nil {
+		leader = *s.Leader
+	}
+	fmt.Fprintf(&b, "Cluster     %s (%s)\n", s.Cluster, cmp.Or(s.ClusterID, "not formed yet"))
+	fmt.Fprintf(&b, "Controller  %s, version %s: live %s, ready %s\n", c.Name, c.Version, c.Live, c.Ready)
+	fmt.Fprintf(&b, "Raft        %s, term %d, applied %d of %d, snapshot at %d\n", c.Role, c.Term, c.AppliedIndex, c.LastIndex, c.SnapshotIndex)
+	fmt.Fprintf(&b, "Leader      %s\n", leader)
+	if s.Policy != nil {
+		fmt.Fprintf(&b, "Policy      %s\n", policyText(s.Policy))
+	}
+	fmt.Fprintf(&b, "Jobs        %s\n", view.StateCounts(s.Jobs, view.JobStateNames()))
+	fmt.Fprintf(&b, "Nodes       %s\n", view.StateCounts(s.Nodes, nodeStateNames()))
+	if s.User != nil {
+		fmt.Fprintf(&b, "You         %s: %s\n", *s.User, view.OrDash(s.UserRole))
+	}
+	for _, warning := range s.Warnings {
+		fmt.Fprintf(&b, "Warning     %s\n", view.Printable(warning))
+	}
+	if _, err := io.WriteString(w, b.String()); err != nil {
+		return err
+	}
+	if len(s.Members) == 0 {
+		return nil
+	}
+	t := view.Table{Columns: []view.Column{view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID")}}
+	for _, m := range s.Members {
+		t.Add(m.Name, m.Role, m.RaftAddress, m.APIAddress, m.ServerID)
+	}
+	fmt.Fprintln(w)
+	return t.Write(w, true)
+}
+
+func policyText(p *policyOutput) string {
+	text := fmt.Sprintf("%s@%s (%.12s): %d cycles, the last took %s; %d strikes, %d fallbacks, circuit ",
+		p.Name, p.Version, p.SHA256, p.Cycles, view.Seconds(p.LastCycleSeconds), p.Strikes, p.Fallbacks)
+	if p.CircuitOpen {
+		text += "OPEN"
+	} else {
+		text += "closed"
+	}
+	if p.LastFault != nil {
+		text += "; last fault: " + *p.LastFault
+	}
+	return view.Printable(text)
+}
+
+func nodeStateNames() []string {
+	var names []string
+	for _, s := range []core.NodeState{
+		core.NodeIdle, core.NodeMixed, core.NodeAllocated, core.NodeDraining, core.NodeDrained, core.NodeDown,
+	} {
+		names = append(names, string(s))
+	}
+	return names
+}

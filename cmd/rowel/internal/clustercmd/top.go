@@ -1,0 +1,186 @@
+package clustercmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func Top(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "top",
+		Category: command.CategoryCluster,
+		Usage:    "show the cluster as it is, again and again",
+		Description: command.Manual(`Shows controllers, nodes, partitions, the largest running jobs and what the others wait for, until it is interrupted.
+Without a terminal it prints that once, or --count times.`,
+			`rowel top
+			rowel top --every 10s --count 6 > minute.txt`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.DurationFlag{Name: "every", Aliases: []string{"d"}, Value: 2 * time.Second, Usage: "`TIME` between two looks"},
+			&cli.UintFlag{Name: "count", Aliases: []string{"n"}, Usage: "`N` looks; default: no end on a terminal, else 1"},
+		),
+		Action: func(c *cli.Context) error { return top(c, now) },
+	}
+}
+
+// clearScreen puts the cursor to the top left and clears what is below.
+const clearScreen = "\x1b[H\x1b[J"
+
+func top(c *cli.Context, now command.Clock) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	live, rows := view.IsTerminal(c.App.Writer), view.TerminalRows(c.App.Writer)
+	count := int(c.Uint("count"))
+	if count == 0 && !live {
+		count = 1
+	}
+	for look := 1; ; look++ {
+		s, err := lookAt(c.Context, client)
+		if err != nil {
+			return err
+		}
+		var screen bytes.Buffer
+		if live {
+			screen.WriteString(clearScreen)
+		}
+		if err := s.write(&screen, now(), rows); err != nil {
+			return err
+		}
+		if _, err := c.App.Writer.Write(screen.Bytes()); err != nil || look == count {
+			return err
+		}
+		select {
+		case <-time.After(c.Duration("every")):
+		case <-c.Context.Done():
+			return nil
+		}
+	}
+}
+
+// sight is what top shows.
+type sight struct {
+	status *wire.StatusResponse
+	nodes  []*core.Node
+	jobs   []*core.Job
+}
+
+func lookAt(ctx context.Context, client *api.Client) (s sight, err error) {
+	if s.status, err = client.Status(ctx); err != nil {
+		return s, err
+	}
+	if s.nodes, err = client.Nodes(ctx, true); err != nil {
+		return s, err
+	}
+	s.jobs, err = client.Jobs(ctx, api.JobFilter{Stale: true})
+	return s, err
+}
+
+// write prints a page of at most so many rows.
+func (s sight) write(w io.Writer, now time.Time, rows int) error {
+	var page strings.Builder
+	fmt.Fprintf(&page, "%s  cluster %s  leader %s\n", now.Local().Format("2006-01-02 15:04:05"), s.status.GetCluster(), cmp.Or(s.status.GetLeader(), "none"))
+	fmt.Fprintf(&page, "nodes: %s\njobs:  %s\n", view.StateCounts(s.status.GetNodes(), nodeStateNames()), view.StateCounts(s.status.GetJobs(), view.JobStateNames()))
+	var all, used core.Resources
+	for _, node := range s.nodes {
+		if !node.Down {
+			all, used = all.Plus(node.Capacity), used.Plus(node.Allocated)
+		}
+	}
+	fmt.Fprintf(&page, "cpus   %s\nmemory %s\n", bar(uint64(used.CPUs), uint64(all.CPUs), ""), bar(used.MemoryMiB>>10, all.MemoryMiB>>10, " GiB"))
+	for _, warning := range s.status.GetWarnings() {
+		fmt.Fprintf(&page, "! %s\n", view.Printable(warning))
+	}
+	page.WriteByte('\n')
+	if err := s.partitions().Write(&page, true); err != nil {
+		return err
+	}
+	page.WriteByte('\n')
+	left := rows - strings.Count(page.String(), "\n") - 2
+	if err := s.largest(now, max(left, 5)).Write(&page, true); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, page.String())
+	return err
+}
+
+const barWidth = 40
+
+func bar(used, all uint64, unit string) string {
+	filled := 0
+	if all > 0 {
+		filled = int(min(used, all) * barWidth / all)
+	}
+	return fmt.Sprintf("[%s%s] %d of %d%s", strings.Repeat("|", filled), strings.Repeat(" ", barWidth-filled), used, all, unit)
+}
+
+// partitions says how many jobs run and wait in each, and what most of them wait for.
+func (s sight) partitions() *view.Table {
+	type queue struct {
+		running, waiting, cpus uint32
+		reasons                map[string]uint32
+	}
+	queues := map[string]*queue{}
+	for _, job := range s.jobs {
+		if job.State.Terminal() {
+			continue
+		}
+		q := queues[job.Spec.Partition]
+		if q == nil {
+			q = &queue{reasons: map[string]uint32{}}
+			queues[job.Spec.Partition] = q
+		}
+		if job.State == core.JobPending {
+			n := max(1, job.ArrayPending.Len())
+			q.waiting += n
+			q.reasons[job.Reason.String()] += n
+			continue
+		}
+		q.running++
+		q.cpus += view.CPUCount(job)
+	}
+	t := &view.Table{Columns: []view.Column{view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("WAITING"), view.Left("FOR")}}
+	for _, name := range slices.Sorted(maps.Keys(queues)) {
+		q := queues[name]
+		reasons := slices.Sorted(maps.Keys(q.reasons))
+		slices.SortStableFunc(reasons, func(a, b string) int { return cmp.Compare(q.reasons[b], q.reasons[a]) })
+		var texts []string
+		for _, reason := range reasons[:min(len(reasons), 3)] {
+			texts = append(texts, fmt.Sprintf("%s %d", reason, q.reasons[reason]))
+		}
+		t.Add(name, view.Decimal(q.running), view.Decimal(q.cpus), view.Decimal(q.waiting), strings.Join(texts, ", "))
+	}
+	return t
+}
+
+// largest lists the running jobs with the most CPUs.
+func (s sight) largest(now time.Time, rows int) *view.Table {
+	running := slices.DeleteFunc(slices.Clone(s.jobs), func(j *core.Job) bool { return !j.State.Allocated() })
+	slices.SortStableFunc(running, func(a, b *core.Job) int { return cmp.Compare(view.CPUCount(b), view.CPUCount(a)) })
+	t := &view.Table{Columns: []view.Column{view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Left("ST"), view.Right("TIME"), view.Right("CPUS"), view.Left("NODELIST")}}
+	for _, j := range running[:min(len(running), rows)] {
+		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)), view.Decimal(view.CPUCount(j)), core.FoldHosts(view.PlacementNodes(j)))
+	}
+	return t
+}

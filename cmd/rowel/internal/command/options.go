@@ -1,0 +1,60 @@
+package command
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+)
+
+// refusedFlag is an option of Slurm's that the cluster does not act on. Using it is an
+// error that says what to do instead; help does not list it.
+type refusedFlag struct {
+	*cli.StringFlag
+	option *batch.Option
+}
+
+// OptionFlags makes the options that may be given at a place into the flags of its command.
+func OptionFlags(at batch.Place) []cli.Flag {
+	var flags []cli.Flag
+	options := batch.Options()
+	for i := range options {
+		o := &options[i]
+		if !o.At(at) {
+			continue
+		}
+		var aliases []string
+		if o.Short != "" {
+			aliases = []string{o.Short}
+		}
+		text := &cli.StringFlag{Name: o.Name, Aliases: aliases, Usage: "`" + o.Value + "`" + o.Usage}
+		switch {
+		case o.Lacks != "":
+			flags = append(flags, &refusedFlag{text, o})
+		case o.Value == "":
+			flags = append(flags, &cli.BoolFlag{Name: o.Name, Aliases: aliases, Usage: o.Usage})
+		case o.Bare != "":
+			flags = append(flags, &optionalValueFlag{text, o.Bare})
+		default:
+			flags = append(flags, text)
+		}
+	}
+	return flags
+}
+
+// OptionSettings returns the options given on the command line.
+func OptionSettings(c *cli.Context, at batch.Place) []batch.Setting {
+	var settings []batch.Setting
+	options := batch.Options()
+	for i := range options {
+		o := &options[i]
+		if o.Lacks != "" || !o.At(at) || !c.IsSet(o.Name) {
+			continue
+		}
+		value := ""
+		if o.Value != "" {
+			value = c.String(o.Name)
+		}
+		settings = append(settings, batch.Setting{Option: o, Value: value})
+	}
+	return settings
+}

@@ -1,0 +1,154 @@
+package daemoncmd
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+func Agent() *cli.Command {
+	return &cli.Command{
+		Name:     "agent",
+		Category: command.CategoryDaemons,
+		Usage:    "run jobs on this machine",
+		Description: command.Manual(`Registers this machine as a node and runs the jobs that the controller gives it. Stays in the
+foreground and logs to standard error. Jobs run on while no controller answers, and while no agent runs: SIGTERM ends the
+agent alone, and the next one on the same spool directory takes its jobs over.
+A node belongs to the first cluster that it registers with and is refused by any other. To move it, stop the agent and
+run this command once with --reset.`,
+			`rowel agent --config /etc/rowel/config.hcl`,
+			"0 it was asked to stop, or the node was reset", "1 --reset found running jobs",
+			command.ExitUsage, "69 something that it needs is not there",
+			"73 the spool directory cannot be made or is in use", "78 the configuration is wrong"),
+		Flags: []cli.Flag{
+			configFlag(),
+			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
+			&cli.BoolFlag{Name: "kill-jobs", Usage: "with --reset, end running jobs (default: refuse to reset)"},
+		},
+		Action: runAgent,
+	}
+}
+
+func runAgent(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	if c.Bool("kill-jobs") && !c.Bool("reset") {
+		return command.UsageErrorf("%s: --kill-jobs requires --reset", command.Name(c))
+	}
+	loaded, err := loadConfig(c, (*config.Config).CheckAgent)
+	if err != nil {
+		return err
+	}
+	if c.Bool("reset") {
+		return resetAgent(c, loaded)
+	}
+	ctx, stop := command.SignalContext(c.Context)
+	defer stop()
+	logger := newLogger(loaded, c.App.ErrWriter)
+	reloadAtHangup(ctx, c, loaded, (*config.Config).CheckAgent, logger)
+	var options []api.Option
+	if loaded.TLS.Enabled() {
+		// One file may serve both daemons of a machine: its controller may do what an agent may.
+		credentials, err := pki.Open(pki.Files{CA: loaded.TLS.CA, Cert: loaded.TLS.Cert, Key: loaded.TLS.Key}, loaded.Cluster, loaded.Name, pki.Agent, pki.Controller)
+		if err != nil {
+			return badConfig(err)
+		}
+		options = append(options, api.WithTLS(credentials.Client()))
+		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // it only ends with ctx
+	}
+	node, err := newAgent(loaded, c.App.Version, loaded.Agent.Controllers, false, logger, options...)
+	if err != nil {
+		return agentError(err)
+	}
+	return node.Run(ctx)
+}
+
+func resetAgent(c *cli.Context, loaded *config.Config) error {
+	archive, err := agent.Reset(loaded.Spool(), loaded.Agent.TmpDir, c.Bool("kill-jobs"))
+	if core.KindOf(err) == core.Conflict {
+		return err
+	}
+	if err != nil {
+		return agentError(err)
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Node %s was reset and joins the first cluster that its agent reaches.\nOld job records and output are in %s\n",
+		loaded.Name, archive)
+	return err
+}
+
+// newAgent returns the agent that a configuration describes. Its jobs end with it, or run
+// on for the next one.
+func newAgent(c *config.Config, version string, controllers []string, endJobs bool, logger hclog.Logger, options ...api.Option) (*agent.Agent, error) {
+	gres, err := core.ParseGres(c.Agent.Gres)
+	if err != nil {
+		return nil, err
+	}
+	trusted, err := c.Plugins.Keys()
+	if err != nil {
+		return nil, err
+	}
+	return agent.New(agent.Config{
+		NodeName:    c.Name,
+		Controllers: controllers,
+		Labels:      c.Agent.Labels,
+		SpoolDir:    c.Spool(),
+		Capacity:    core.Resources{CPUs: uint32(c.Agent.CPUs), MemoryMiB: uint64(c.Agent.Memory / config.MiB), Gres: gres},
+		NoGres:      c.Agent.Gres == "none",
+		TmpDir:      c.Agent.TmpDir,
+		Groups:      agent.GroupUse(c.Agent.Groups),
+		MaxProcs:    uint64(c.Agent.MaxProcs),
+		MaxOutput:   uint64(c.Agent.MaxOutput),
+		Hooks:       agent.Hooks(c.Hooks),
+		KillWait:    c.Agent.KillWait,
+		EndJobs:     endJobs,
+		Shim:        []string{"/proc/self/exe", "shim"}, // this very program, whatever an upgrade has put in its place
+		Host:        []string{"/proc/self/exe", "host"},
+		Container:   []string{"/proc/self/exe", "contain"},
+		Version:     version,
+		Limits:      controller.LimitsOf(c.Plugins),
+		Trusted:     trusted,
+		FetchModule: fetchModule(controllers, options),
+
+		UnkillableTimeout: c.Agent.UnkillableTimeout,
+	}, api.AgentDialer(options...), logger.Named("agent"))
+}
+
+// fetchTimeout bounds how long an agent waits for the module of a check.
+const fetchTimeout = time.Minute
+
+// fetchModule returns what gets the module of a check from any controller, another one each
+// time: they all have it.
+func fetchModule(controllers []string, options []api.Option) func(context.Context, *core.Activation) ([]byte, error) {
+	return func(ctx context.Context, a *core.Activation) ([]byte, error) {
+		order := slices.Clone(controllers)
+		rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+		client, err := api.NewClient(order, fetchTimeout, options...)
+		if err != nil {
+			return nil, err
+		}
+		defer client.Close()
+		return client.FetchPlugin(ctx, &core.Plugin{Name: a.Name, Version: a.Version, SHA256: a.SHA256})
+	}
+}
+
+// agentError gives what kept an agent from starting its exit code.
+func agentError(err error) error {
+	if core.KindOf(err) == core.Invalid {
+		return badConfig(err)
+	}
+	return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+}

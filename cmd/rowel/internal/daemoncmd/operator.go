@@ -1,0 +1,54 @@
+package daemoncmd
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// operatorProgram has Kubernetes' libraries, which are larger than all of rowel.
+const operatorProgram = "rowel-operator"
+
+func Operator() *cli.Command {
+	return &cli.Command{
+		Name:      "operator",
+		Usage:     "run a cluster's jobs as pods of Kubernetes",
+		ArgsUsage: "[ARGUMENT...]",
+		Description: `Becomes the program rowel-operator, from the directory of rowel or from PATH, with the same arguments:
+"rowel operator --help" prints them. docs/kubernetes.md has the whole picture.
+
+EXAMPLE
+  rowel operator --address rowel-client:6817 --ca ca.pem --cert rowel-operator.pem --key rowel-operator.key
+
+EXIT STATUS
+  that of rowel-operator   69 it is not installed`,
+		Action: func(c *cli.Context) error {
+			program, err := findOperator()
+			if err != nil {
+				return err
+			}
+			return syscall.Exec(program, append([]string{operatorProgram}, c.Args().Slice()...), os.Environ())
+		},
+	}
+}
+
+func findOperator() (string, error) {
+	if self, err := os.Executable(); err == nil {
+		beside := filepath.Join(filepath.Dir(self), operatorProgram)
+		if _, err := os.Stat(beside); !errors.Is(err, fs.ErrNotExist) {
+			return beside, err
+		}
+	}
+	program, err := exec.LookPath(operatorProgram)
+	if err != nil {
+		return "", core.Errorf(core.Unavailable, "%s is neither beside rowel nor on PATH: the container image has it, and `make operator` builds it", operatorProgram)
+	}
+	return program, nil
+}

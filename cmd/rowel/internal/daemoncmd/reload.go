@@ -1,0 +1,44 @@
+package daemoncmd
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"slices"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/config"
+)
+
+// reloadAtHangup reads the file of --config again at each SIGHUP until ctx is done. It takes on
+// what can change in a running process, the log level, and says what counts after a restart only.
+// Certificates have a reader of their own. A file with mistakes changes nothing.
+func reloadAtHangup(ctx context.Context, c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger) {
+	started := *running // whoever has the configuration may complete it
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, unix.SIGHUP)
+	go func() {
+		defer signal.Stop(hangups)
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-hangups:
+			}
+			loaded, err := loadConfig(c, check)
+			if err != nil {
+				logger.Error("configuration not read again, the one from before counts", "error", err)
+				continue
+			}
+			logger.SetLevel(hclog.LevelFromString(loaded.Log.Level))
+			logger.Info("configuration was read again", "log_level", loaded.Log.Level)
+			later := slices.DeleteFunc(started.Changes(loaded), func(key string) bool { return key == "log.level" })
+			if len(later) > 0 {
+				logger.Warn("changed keys count after a restart only", "keys", later)
+			}
+		}
+	}()
+}

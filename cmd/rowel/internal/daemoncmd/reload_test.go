@@ -1,0 +1,54 @@
+package daemoncmd
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/config"
+)
+
+// lines hands on what is written to it.
+type lines chan string
+
+func (l lines) Write(line []byte) (int, error) {
+	l <- string(line)
+	return len(line), nil
+}
+
+func TestHangupTakesOnWhatCanChangeAndNamesTheRest(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "config.hcl")
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	flags.String("config", file, "")
+	log := make(lines, 10)
+	logger := hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Info})
+	reloadAtHangup(t.Context(), cli.NewContext(nil, flags, nil), config.Default(), (*config.Config).Check, logger)
+
+	hangUp := func(content, want string) {
+		t.Helper()
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := unix.Kill(os.Getpid(), unix.SIGHUP); err != nil {
+			t.Fatal(err)
+		}
+		if line := <-log; !strings.Contains(line, want) {
+			t.Errorf("with %q the log says %q, want %q in it", content, line, want)
+		}
+	}
+	hangUp(`log { level = "debug" }`, "log_level=debug")
+	if !logger.IsDebug() {
+		t.Error("the level is as before")
+	}
+	hangUp(`log { level = "loud" }`, "the one from before counts")
+	hangUp(`data_dir = "/elsewhere"`, "was read again")
+	if line := <-log; !strings.Contains(line, "data_dir") || strings.Contains(line, "log.level") {
+		t.Errorf("of what needs a restart the log says %q", line)
+	}
+}

@@ -1,0 +1,79 @@
+package jobcmd
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func Cancel() *cli.Command {
+	return &cli.Command{
+		Name:      "cancel",
+		Aliases:   []string{"scancel"},
+		Category:  command.CategoryJobs,
+		Usage:     "cancel jobs",
+		ArgsUsage: "[JOB...]",
+		Description: command.Manual(`Ends jobs: pending ones at once, running ones with SIGTERM and, after a while, SIGKILL. `+namingJobs+` One that is over already is no error. With
+--signal it sends running jobs that signal and nothing else: to what the batch script runs, and not to the script itself.`,
+			`rowel cancel 7 8_3
+			rowel cancel --signal USR1 7
+			rowel cancel -u alice -t PENDING`, "0 every job is cancelled or over",
+			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(append(selectionFlags(), signalFlags()...), command.JSONFlag())...),
+		Action: func(c *cli.Context) error {
+			signal, scope, err := signalOf(c)
+			if err != nil {
+				return err
+			}
+			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+				if signal != 0 {
+					return client.Signal(ctx, jobs, int32(signal), scope)
+				}
+				return client.Cancel(ctx, jobs)
+			})
+		},
+	}
+}
+
+// signalFlags are those of cancel that make it send a signal instead.
+func signalFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "signal", Aliases: []string{"s"}, Usage: "`SIGNAL` by name or number: send it to running jobs, which go on if it lets them"},
+		&cli.BoolFlag{Name: "batch", Aliases: []string{"b"}, Usage: "with --signal: to the batch script alone, not to what it runs"},
+		&cli.BoolFlag{Name: "full", Aliases: []string{"f"}, Usage: "with --signal: to the batch script too"},
+	}
+}
+
+// signalOf returns which signal cancel is to send, and to whom; 0: none, it ends the jobs.
+func signalOf(c *cli.Context) (signal unix.Signal, scope wire.SignalScope, err error) {
+	text := strings.ToUpper(c.String("signal"))
+	if !c.IsSet("signal") {
+		if c.Bool("batch") || c.Bool("full") {
+			return 0, 0, command.UsageErrorf("%s: --batch and --full say who gets a --signal: name one", command.Name(c))
+		}
+		return 0, 0, nil
+	}
+	number, err := strconv.ParseUint(text, 10, 8)
+	if err != nil {
+		number = uint64(unix.SignalNum("SIG" + strings.TrimPrefix(text, "SIG")))
+	}
+	if number == 0 || number > 64 {
+		return 0, 0, command.UsageErrorf("%s: --signal: %.80q is no signal: write a name or number, such as USR1 or 10", command.Name(c), text)
+	}
+	switch signal = unix.Signal(number); {
+	case c.Bool("full"), signal == unix.SIGKILL && !c.Bool("batch"):
+		scope = wire.SignalScope_SIGNAL_SCOPE_ALL
+	case c.Bool("batch"):
+		scope = wire.SignalScope_SIGNAL_SCOPE_SCRIPT
+	}
+	return signal, scope, nil
+}

@@ -1,0 +1,157 @@
+package jobcmd
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// controlOutput is what cancel, hold, release, requeue, suspend, resume and update --json print.
+type controlOutput struct {
+	Changed uint32          `json:"changed"` // jobs; each element of an array counts
+	Results []controlResult `json:"results"` // one for each job that was named
+}
+
+type controlResult struct {
+	Job   string  `json:"job"`   // as in "7" or "7_3"
+	Error *string `json:"error"` // null: accepted
+}
+
+// namingJobs says in a manual how jobs are picked.
+const namingJobs = `Jobs are named by number (7), element (7_3) or elements (7_[1-3]), or
+picked by user, state, partition, account and the like; both together mean the named ones that pass. What is picked is decided when it is done, as one change.`
+
+// Exit codes of the commands that act on jobs.
+const (
+	exitEachDone = "0 done for every job"
+	exitSomeDone = "1 refused for at least one job; done for the others"
+)
+
+func selectionFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` jobs of these users"},
+		&cli.BoolFlag{Name: "me", Usage: "your own jobs"},
+		&cli.StringSliceFlag{Name: "state", Aliases: []string{"t", "states"}, Usage: "`STATES` jobs in these states"},
+		&cli.StringSliceFlag{Name: "name", Aliases: []string{"n", "jobname"}, Usage: "`NAMES` jobs with these names"},
+		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` jobs of these partitions"},
+		&cli.StringSliceFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAMES` jobs of these accounts"},
+		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` jobs of these QOS"},
+		&cli.StringSliceFlag{Name: "reservation", Aliases: []string{"R"}, Usage: "`NAMES` jobs of these reservations"},
+		&cli.StringFlag{Name: "nodelist", Aliases: []string{"w"}, Usage: "`NODES` jobs that run on one of these"},
+	}
+}
+
+// selection reads which jobs a command is about.
+func selection(c *cli.Context) (core.JobSelection, error) {
+	refs, err := jobflag.ParseRefs(c.Args().Slice())
+	if err != nil {
+		return core.JobSelection{}, err
+	}
+	jobs := core.JobSelection{Refs: refs}
+	for name, list := range map[string]*[]string{
+		"user": &jobs.Filter.Users, "name": &jobs.Filter.Names, "partition": &jobs.Filter.Partitions,
+		"account": &jobs.Filter.Accounts, "qos": &jobs.Filter.QOS, "reservation": &jobs.Filter.Reservations,
+	} {
+		if *list, err = filterValues(c, name); err != nil {
+			return core.JobSelection{}, err
+		}
+	}
+	if c.IsSet("nodelist") {
+		if jobs.Filter.Nodes, err = core.ExpandHosts(c.String("nodelist")); err != nil {
+			return core.JobSelection{}, command.UsageErrorf("%s: --nodelist: %w", command.Name(c), err)
+		}
+	}
+	if c.Bool("me") {
+		jobs.Filter.Users = append(jobs.Filter.Users, jobflag.UserName())
+	}
+	states, err := filterValues(c, "state")
+	if err != nil {
+		return core.JobSelection{}, err
+	}
+	if jobs.Filter.States, err = jobflag.ParseStates(states); err != nil {
+		return core.JobSelection{}, err
+	}
+	if len(refs) == 0 && jobs.Filter.Empty() {
+		return core.JobSelection{}, command.UsageErrorf("%s: name jobs by number, or pick them with a filter such as --user, --me, --state or --partition", command.Name(c))
+	}
+	return jobs, nil
+}
+
+// filterValues returns the values of a filter. An empty variable in somebody's script
+// must not stand for every job.
+func filterValues(c *cli.Context, name string) ([]string, error) {
+	values := command.SplitList(strings.Join(c.StringSlice(name), ","))
+	if c.IsSet(name) && len(values) == 0 {
+		return nil, command.UsageErrorf("%s: --%s needs a value", command.Name(c), name)
+	}
+	return values, nil
+}
+
+// controlBatch bounds the references in one request.
+const controlBatch = 10_000
+
+// control does something to the jobs of a command line and tells how it went.
+func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
+	jobs, err := selection(c)
+	if err != nil {
+		return err
+	}
+	return controlSelection(c, jobs, do)
+}
+
+// controlSelection is control for a command whose options are not filters.
+func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	done := core.Controlled{}
+	batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
+	if len(batches) == 0 {
+		batches = [][]core.JobRef{nil}
+	}
+	for _, batch := range batches {
+		some, err := do(c.Context, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
+		if err != nil {
+			return err
+		}
+		done.Errors = append(done.Errors, some.Errors...)
+		command.WarnAll(c.App.ErrWriter, some.Notes)
+		done.Changed += some.Changed
+	}
+	return writeControlled(c, jobs.Refs, done)
+}
+
+func writeControlled(c *cli.Context, refs []core.JobRef, done core.Controlled) error {
+	output := controlOutput{Changed: done.Changed, Results: []controlResult{}}
+	failed := false
+	for i, ref := range refs {
+		result := controlResult{Job: ref.String()}
+		if i < len(done.Errors) && done.Errors[i] != nil {
+			failed = true
+			text := done.Errors[i].Error()
+			result.Error = &text
+			command.Warn(c.App.ErrWriter, text)
+		}
+		output.Results = append(output.Results, result)
+	}
+	if c.Bool("json") {
+		if err := view.WriteJSON(c.App.Writer, output); err != nil {
+			return err
+		}
+	}
+	if failed {
+		return command.ExitWith(core.ExitFailure)
+	}
+	return nil
+}

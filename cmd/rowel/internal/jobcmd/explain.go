@@ -1,0 +1,99 @@
+package jobcmd
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+func Explain(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:      "explain",
+		Category:  command.CategoryJobs,
+		Usage:     "say why a job waits",
+		ArgsUsage: "JOB",
+		Description: command.Manual(`Says what a pending job asks for, which rule keeps how many nodes from it, what is ahead of it and, if the policy
+has said so, when it is expected to start. The rules are those that decide.`,
+			`rowel explain 7`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags:  remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error { return explain(c, now()) },
+	}
+}
+
+func explain(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	ref, err := jobflag.ParseRef(c.Args().First())
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	e, err := client.Explain(c.Context, ref)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, view.ToExplanation(&e))
+	}
+	return writeExplanation(c.App.Writer, &e, now)
+}
+
+func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
+	j := e.Job
+	whose := "somebody else's" // whom the cluster does not name
+	if j.Spec.User != "" {
+		whose = j.Spec.Name + ", of " + j.Spec.User
+	}
+	fmt.Fprintf(w, "Job %s (%s, in partition %s) waits: %s", j.DisplayID(), whose, j.Spec.Partition, e.Reason)
+	if e.Message != "" {
+		fmt.Fprintf(w, ", %s", e.Message)
+	}
+	fmt.Fprintf(w, ".\nIt asks for %s with %v each.\n\nOf %s\n", countNodes(e.Nodes), e.Need, countNodes(e.Total))
+	t := view.Table{Columns: []view.Column{view.Right(""), view.Left("")}}
+	for _, r := range e.Rules {
+		examples := core.FoldHosts(r.Examples)
+		if more := int(r.Nodes) - len(r.Examples); more > 0 {
+			examples += fmt.Sprintf(" and %d more", more)
+		}
+		t.Add("  "+strconv.FormatUint(uint64(r.Nodes), 10), r.Rule+": "+examples)
+	}
+	t.Add("  "+strconv.FormatUint(uint64(e.Free), 10), "have room now")
+	if err := t.Write(w, false); err != nil {
+		return err
+	}
+	ahead := "\nNo job is ahead of it"
+	if e.Ahead > 0 {
+		ahead = fmt.Sprintf("\n%d jobs of its partition are looked at before it", e.Ahead)
+	}
+	expected := "when it starts nobody can say yet"
+	if !e.Expected.At.IsZero() {
+		expected = fmt.Sprintf("it is expected to start at %s on %s if every job runs to its time limit", notation.Time(e.Expected.At), core.FoldHosts(e.Expected.Nodes))
+		if e.Expected.At.Before(now) {
+			expected = "it is expected to start any moment on " + core.FoldHosts(e.Expected.Nodes)
+		}
+	}
+	_, err := fmt.Fprintf(w, "%s; %s.\n", ahead, expected)
+	return err
+}
+
+func countNodes(n uint32) string {
+	if n == 1 {
+		return "1 node"
+	}
+	return fmt.Sprintf("%d nodes", n)
+}

@@ -1,0 +1,127 @@
+package jobcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// historyOutput is what history --json prints.
+type historyOutput struct {
+	Jobs      []view.Job `json:"jobs"`      // newest first
+	Truncated bool       `json:"truncated"` // --limit cut some off
+}
+
+func History(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "history",
+		Category: command.CategoryJobs,
+		Usage:    "list jobs of the past and present",
+		Description: command.Manual(`Lists jobs, newest first, live ones included. ExitCode is the job's exit code and the signal that ended it.
+--format takes the columns of sacct (docs/slurm.md). Times are 2006-01-02, 2006-01-02T15:04:05, 15:04, today or now-2hours.`,
+			`rowel history -S today -u alice
+			rowel history -s FAILED,TIMEOUT -n 20 --json
+			rowel history -A physics --format jobid,elapsed,totalcpu,maxrss -P`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these jobs"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.StringSliceFlag{Name: "states", Aliases: []string{"s", "state"}, Usage: "`STATES` only jobs in these states, names or codes"},
+			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only jobs that ended, or still ran, at or after it"},
+			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
+			&cli.UintFlag{Name: "limit", Aliases: []string{"n"}, Value: defaultHistoryLimit, Usage: "`N` at most so many, the newest"},
+			&cli.BoolFlag{Name: "noheader", Usage: "print no header"},
+			remote.StaleFlag(), command.JSONFlag(),
+		)...),
+		Action: func(c *cli.Context) error { return history(c, now()) },
+	}
+}
+
+// defaultHistoryLimit is how many jobs are listed unless told otherwise.
+const defaultHistoryLimit = 1000
+
+func history(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	filter, err := historyFilter(c, now)
+	if err != nil {
+		return err
+	}
+	var layout *columns.Layout[*core.Job]
+	if format := c.String("format"); format != "" || c.Bool("parsable") || c.Bool("parsable2") {
+		if layout, err = columns.ParseNames(view.AccountingFields(now), cmp.Or(format, view.AccountingFormat), "%"); err != nil {
+			return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
+		}
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	jobs, truncated, err := client.History(c.Context, filter)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, historyOutput{view.ToJobs(jobs, now), truncated})
+	}
+	if layout != nil {
+		err = jobflag.WriteRecords(c, layout, jobs)
+	} else {
+		err = writeHistory(c.App.Writer, jobs, now, !c.Bool("noheader"))
+	}
+	if err != nil {
+		return err
+	}
+	if truncated {
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d: narrow the list, or raise --limit", filter.Limit))
+	}
+	return nil
+}
+
+func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
+	filter := api.HistoryFilter{Users: c.StringSlice("user"), Limit: int(min(c.Uint("limit"), 1<<20)), Stale: c.Bool("stale")}
+	if filter.Limit == 0 {
+		return filter, command.UsageErrorf("%s: --limit must be at least 1", command.Name(c))
+	}
+	var err error
+	if filter.IDs, err = jobflag.ParseIDs(c.StringSlice("jobs")); err != nil {
+		return filter, err
+	}
+	if filter.States, err = jobflag.ParseStates(c.StringSlice("states")); err != nil {
+		return filter, err
+	}
+	if filter.Since, filter.Until, err = jobflag.TimeRange(c, "", now); err != nil {
+		return filter, err
+	}
+	return filter, jobflag.ApplyHistoryFlags(c, &filter)
+}
+
+func writeHistory(w io.Writer, jobs []*core.Job, now time.Time, header bool) error {
+	t := view.Table{Columns: []view.Column{
+		view.Left("JobID"), view.Left("JobName"), view.Left("User"), view.Left("Partition"), view.Left("State"), view.Right("ExitCode"),
+		view.Right("Elapsed"), view.Left("Start"), view.Left("End"), view.Left("NodeList"),
+	}}
+	for _, j := range jobs {
+		where := core.FoldHosts(view.PlacementNodes(j))
+		if where == "" {
+			where = "None assigned"
+		}
+		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.String(),
+			fmt.Sprintf("%d:%d", j.ExitCode, j.Signal), notation.Duration(j.Ran(now)),
+			notation.Time(j.StartedAt), notation.Time(j.EndedAt), where)
+	}
+	return t.Write(w, header)
+}

@@ -1,0 +1,70 @@
+package jobcmd
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+func Hold() *cli.Command {
+	return &cli.Command{
+		Name:      "hold",
+		Category:  command.CategoryJobs,
+		Usage:     "keep pending jobs from starting",
+		ArgsUsage: "[JOB...]",
+		Description: command.Manual(`Keeps jobs in the queue until they are released. What an operator holds only an operator releases, unless --releasable
+is given. `+namingJobs,
+			`rowel hold 7 12_3
+			rowel hold --user alice --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(selectionFlags(),
+			&cli.BoolFlag{Name: "releasable", Usage: "let the owners release the jobs (scontrol uhold)"}, command.JSONFlag())...),
+		Action: func(c *cli.Context) error {
+			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+				return client.Hold(ctx, jobs, c.Bool("releasable"))
+			})
+		},
+	}
+}
+
+func Release() *cli.Command {
+	return &cli.Command{
+		Name:      "release",
+		Category:  command.CategoryJobs,
+		Usage:     "let held jobs start",
+		ArgsUsage: "[JOB...]",
+		Description: command.Manual(`Undoes holds. A job that is not held is no error. `+namingJobs,
+			`rowel release 7
+			rowel release --me`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),
+		Action: func(c *cli.Context) error {
+			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+				return client.Release(ctx, jobs)
+			})
+		},
+	}
+}
+
+func Requeue() *cli.Command {
+	return &cli.Command{
+		Name:      "requeue",
+		Category:  command.CategoryJobs,
+		Usage:     "end running jobs and queue them again",
+		ArgsUsage: "[JOB...]",
+		Description: command.Manual(`Ends running jobs as cancel does and queues them again with the same number once their processes are gone. Jobs
+submitted with --no-requeue, and those that are over, are refused. `+namingJobs,
+			`rowel requeue 7
+			rowel requeue --hold --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(selectionFlags(),
+			&cli.BoolFlag{Name: "hold", Usage: "hold the jobs at the same time (scontrol requeuehold)"}, command.JSONFlag())...),
+		Action: func(c *cli.Context) error {
+			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+				return client.Requeue(ctx, jobs, c.Bool("hold"))
+			})
+		},
+	}
+}

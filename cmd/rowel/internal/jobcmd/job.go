@@ -1,0 +1,156 @@
+package jobcmd
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// jobShowOutput is what job show --json prints.
+type jobShowOutput struct {
+	Jobs    []view.Job     `json:"jobs"`
+	Payload *payloadOutput `json:"payload"` // null once the job is over
+}
+
+// payloadOutput is what a job runs. Its environment is left out: it may hold secrets.
+type payloadOutput struct {
+	Script *string  `json:"script"` // null: argv is the command
+	Argv   []string `json:"argv"`
+}
+
+func Job(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "job",
+		Category: command.CategoryJobs,
+		Usage:    "look at one job",
+		Subcommands: []*cli.Command{jobScriptCommand(), {
+			Name:      "show",
+			Usage:     "print all that is known of a job",
+			ArgsUsage: "[JOB]",
+			Description: command.Manual("Prints a job's record, as scontrol show job does; for an array, each of its records; without a job, all that are not over.",
+				`rowel job show 7
+				rowel job show 12_3 --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
+			Action: func(c *cli.Context) error { return jobShow(c, now()) },
+		}},
+	}
+}
+
+func jobShow(c *cli.Context, now time.Time) error {
+	jobs, payload, err := askedJobs(c)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, jobShowOutput{view.ToJobs(jobs, now), toPayloadOutput(payload)})
+	}
+	for i, j := range jobs {
+		if i > 0 {
+			fmt.Fprintln(c.App.Writer)
+		}
+		if err := writeJob(c.App.Writer, j, payload, now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// askedJobs returns the records of the job that is named, and what it runs, or else all that are not over.
+func askedJobs(c *cli.Context) ([]*core.Job, *core.Payload, error) {
+	if err := command.WantArgs(c, 0, 1); err != nil {
+		return nil, nil, err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer client.Close()
+	if c.NArg() == 0 {
+		jobs, err := client.Jobs(c.Context, api.JobFilter{Stale: c.Bool("stale")})
+		return jobs, nil, err
+	}
+	ref, err := jobflag.ParseRef(c.Args().First())
+	if err != nil {
+		return nil, nil, err
+	}
+	return client.Job(c.Context, ref, c.Bool("stale"))
+}
+
+func toPayloadOutput(p *core.Payload) *payloadOutput {
+	if p == nil {
+		return nil
+	}
+	out := &payloadOutput{Argv: append([]string{}, p.Argv...)}
+	if len(p.Script) > 0 {
+		script := string(p.Script)
+		out.Script = &script
+	}
+	return out
+}
+
+// writeJob prints one record in scontrol's form: key=value, related ones on one line.
+func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) error {
+	s := j.Spec
+	lines := []string{
+		fmt.Sprintf("JobId=%d JobName=%s", j.ID, s.Name),
+	}
+	if j.ArrayID != 0 {
+		lines = append(lines, fmt.Sprintf("ArrayJobId=%d ArrayTaskId=%s", j.ArrayID, view.ArrayTask(j)))
+	}
+	lines = append(lines,
+		fmt.Sprintf("UserId=%s(%d) GroupId=%d", s.User, s.UID, s.GID),
+		fmt.Sprintf("Priority=%d Nice=%d Partition=%s", j.Priority, s.Nice, s.Partition),
+		fmt.Sprintf("JobState=%s Reason=%s Attempt=%d", j.State, j.Reason, j.Attempt),
+	)
+	lines = append(lines, view.ConstraintLines(s)...)
+	if j.Message != "" {
+		lines = append(lines, "Message="+j.Message)
+	}
+	if j.CancelledBy != "" {
+		lines = append(lines, "CancelledBy="+j.CancelledBy)
+	}
+	if other := j.Paused().PreemptedBy; other != 0 {
+		lines = append(lines, fmt.Sprintf("PreemptedBy=%d", other))
+	}
+	if j.RequeuedBy != "" {
+		lines = append(lines, "RequeuedBy="+j.RequeuedBy)
+	}
+	lines = append(lines,
+		fmt.Sprintf("ExitCode=%d:%d", j.ExitCode, j.Signal),
+		fmt.Sprintf("RunTime=%s TimeLimit=%s", notation.Duration(j.Ran(now)), notation.TimeLimit(s.TimeLimit)),
+		fmt.Sprintf("SubmitTime=%s StartTime=%s EndTime=%s", notation.Time(j.SubmittedAt), notation.Time(j.StartedAt), notation.Time(view.EndTime(j))),
+		fmt.Sprintf("NumNodes=%d NumTasks=%d CPUs/Task=%d %s", s.Nodes, s.Tasks, s.CPUsPerTask, memoryAsked(s)),
+		fmt.Sprintf("NodeList=%s", core.FoldHosts(view.PlacementNodes(j))),
+		fmt.Sprintf("Policy=%s Cycle=%d", j.PlacedBy().Policy, j.PlacedBy().Cycle),
+	)
+	if s.Comment != "" {
+		lines = append(lines, "Comment="+s.Comment)
+	}
+	if payload != nil && len(payload.Script) == 0 {
+		lines = append(lines, "Command="+strings.Join(payload.Argv, " "))
+	}
+	lines = append(lines, "WorkDir="+s.WorkDir, "StdOut="+s.Output, "StdErr="+view.ErrorFile(s))
+	for i, line := range lines {
+		lines[i] = view.Printable(line)
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
+	return err
+}
+
+func memoryAsked(s *core.JobSpec) string {
+	if s.MemPerCPU > 0 {
+		return "MinMemoryCPU=" + notation.Memory(s.MemPerCPU)
+	}
+	return "MinMemoryNode=" + notation.Memory(s.MemoryMiB)
+}

@@ -1,0 +1,83 @@
+package jobcmd
+
+import (
+	"io"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// prioritiesOutput is what priority --json prints.
+type prioritiesOutput struct {
+	Jobs    []priorityOutput `json:"jobs"`    // the first of the queue first
+	Weights cluster.Factors  `json:"weights"` // the most that each factor adds
+}
+
+type priorityOutput struct {
+	ID        string          `json:"id"`
+	User      string          `json:"user"`
+	Account   string          `json:"account"`
+	Partition string          `json:"partition"`
+	QOS       string          `json:"qos"`
+	Priority  uint32          `json:"priority"`
+	Factors   cluster.Factors `json:"factors"`
+}
+
+func Priority() *cli.Command {
+	return &cli.Command{
+		Name:      "priority",
+		Category:  command.CategoryJobs,
+		Usage:     "show what the priority of waiting jobs is made of",
+		ArgsUsage: "[JOB...]",
+		Description: command.Manual(`Lists jobs that wait, the first of the queue first, with what each factor adds to their priority. The weights are in
+the cluster's specification; without any, jobs differ by --nice alone. An operator's own priority stands under BASE.`,
+			`rowel priority
+			rowel priority --user ann --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.StringSliceFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` only jobs of these partitions"},
+			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
+		),
+		Action: priority,
+	}
+}
+
+func priority(c *cli.Context) error {
+	jobs, weights, err := jobflag.FetchPriorities(c, c.Args().Slice())
+	if err != nil {
+		return err
+	}
+	if !c.Bool("json") {
+		return writePriorities(c.App.Writer, jobs, !c.Bool("noheader"))
+	}
+	output := prioritiesOutput{Jobs: []priorityOutput{}, Weights: weights}
+	for _, j := range jobs {
+		s := j.Job.Spec
+		output.Jobs = append(output.Jobs, priorityOutput{
+			ID: j.Job.DisplayID(), User: s.User, Account: s.Account, Partition: s.Partition, QOS: s.QOS, Priority: j.Job.Priority, Factors: j.Factors,
+		})
+	}
+	return view.WriteJSON(c.App.Writer, output)
+}
+
+func writePriorities(w io.Writer, jobs []api.JobPriority, header bool) error {
+	t := view.Table{Columns: []view.Column{
+		view.Right("JOBID"), view.Left("USER"), view.Left("PARTITION"), view.Right("PRIORITY"), view.Right("BASE"), view.Right("AGE"), view.Right("FAIRSHARE"),
+		view.Right("SIZE"), view.Right("PARTITION"), view.Right("QOS"), view.Right("NICE"),
+	}}
+	for _, j := range jobs {
+		cells := []string{j.Job.DisplayID(), j.Job.Spec.User, j.Job.Spec.Partition, view.Decimal(j.Job.Priority)}
+		f := j.Factors
+		for _, n := range []uint32{f.Base, f.Age, f.FairShare, f.JobSize, f.Partition, f.QOS, f.Nice} {
+			cells = append(cells, view.Decimal(n))
+		}
+		t.Add(cells...)
+	}
+	return t.Write(w, header)
+}

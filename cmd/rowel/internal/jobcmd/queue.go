@@ -1,0 +1,104 @@
+package jobcmd
+
+import (
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+func Queue(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "queue",
+		Category: command.CategoryJobs,
+		Usage:    "list jobs that wait or run",
+		Description: command.Manual("Lists jobs, running ones first, then pending ones by priority. A pending job shows why it waits.",
+			`rowel queue --me
+			rowel queue -t PD,R --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
+			&cli.StringSliceFlag{Name: "states", Aliases: []string{"t", "state"}, Usage: "`STATES` only jobs in these states, names or codes, or all"},
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these jobs"},
+			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "also jobs that are over and still kept"},
+			&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "also account, QOS, priority and time limit"},
+			&cli.BoolFlag{Name: "start", Usage: "when and where jobs that wait are expected to start, as far as the policy has said"},
+			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
+		),
+		Action: func(c *cli.Context) error { return queue(c, now()) },
+	}
+}
+
+func queue(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	ids, err := jobflag.ParseIDs(c.StringSlice("jobs"))
+	if err != nil {
+		return err
+	}
+	states, err := jobflag.ParseStates(c.StringSlice("states"))
+	if err != nil {
+		return err
+	}
+	filter := api.JobFilter{IDs: ids, Users: c.StringSlice("user"), States: states, All: c.Bool("all"), Stale: c.Bool("stale")}
+	if c.Bool("me") {
+		filter.Users = append(filter.Users, jobflag.UserName())
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	jobs, err := client.Jobs(c.Context, filter)
+	if err != nil {
+		return err
+	}
+	if c.Bool("start") {
+		starts, err := client.Expected(c.Context)
+		if err != nil {
+			return err
+		}
+		waiting, known := view.ExpectedStarts(jobs, starts)
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, toStartsOutput(waiting, known))
+		}
+		return writeStarts(c.App.Writer, waiting, known, !c.Bool("noheader"))
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now)})
+	}
+	return writeQueue(c.App.Writer, jobs, now, c.Bool("long"), !c.Bool("noheader"))
+}
+
+func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool) error {
+	t := view.Table{Columns: []view.Column{
+		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Right("TIME"), view.Right("NODES"), view.Left("NODELIST(REASON)"),
+	}}
+	more := []view.Column{view.Left("ACCOUNT"), view.Left("QOS"), view.Right("PRIORITY"), view.Right("TIME_LIMIT")}
+	const at = 4 // where these stand
+	if long {
+		t.Columns = slices.Insert(t.Columns, at, more...)
+	}
+	for _, j := range jobs {
+		cells := []string{
+			j.DisplayID(), j.Spec.Partition, j.Spec.Name, j.Spec.User, j.State.Code(),
+			notation.Elapsed(j.Ran(now)), strconv.FormatUint(uint64(j.Spec.Nodes), 10), view.NodesOrReason(j),
+		}
+		if long {
+			cells = slices.Insert(cells, at, j.Spec.Account, j.Spec.QOS, view.Decimal(j.Priority), view.TimeLimit(j.Spec.TimeLimit))
+		}
+		t.Add(cells...)
+	}
+	return t.Write(w, header)
+}

@@ -1,0 +1,46 @@
+package jobcmd
+
+import (
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// startsOutput is what queue --start --json prints.
+type startsOutput struct {
+	Starts []startOutput `json:"starts"`
+}
+
+type startOutput struct {
+	Job             string     `json:"job"` // as squeue shows it
+	ExpectedStartAt *time.Time `json:"expected_start_at"`
+	ExpectedNodes   []string   `json:"expected_nodes"`
+	Reason          string     `json:"reason"`
+}
+
+func writeStarts(w io.Writer, waiting []*core.Job, known map[core.JobID]core.ExpectedStart, header bool) error {
+	t := view.Table{Columns: []view.Column{
+		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Left("START_TIME"), view.Right("NODES"), view.Left("SCHEDNODES"), view.Left("NODELIST(REASON)"),
+	}}
+	for _, j := range waiting {
+		at, nodes := "N/A", "(null)"
+		if s := known[j.ID]; !s.At.IsZero() {
+			at, nodes = notation.Time(s.At), core.FoldHosts(s.Nodes)
+		}
+		t.Add(j.DisplayID(), j.Spec.Partition, j.Spec.Name, j.Spec.User, j.State.Code(), at, strconv.FormatUint(uint64(j.Spec.Nodes), 10), nodes, view.NodesOrReason(j))
+	}
+	return t.Write(w, header)
+}
+
+func toStartsOutput(waiting []*core.Job, known map[core.JobID]core.ExpectedStart) startsOutput {
+	out := startsOutput{Starts: []startOutput{}}
+	for _, j := range waiting {
+		s := known[j.ID]
+		out.Starts = append(out.Starts, startOutput{j.DisplayID(), view.TimeOrNull(s.At), append([]string{}, s.Nodes...), j.Reason.String()})
+	}
+	return out
+}

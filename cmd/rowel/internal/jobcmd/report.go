@@ -1,0 +1,191 @@
+package jobcmd
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// reportOutput is what report --json prints.
+type reportOutput struct {
+	Since       *time.Time        `json:"since"`
+	Until       *time.Time        `json:"until"`
+	CPUs        uint64            `json:"cpus"`        // of all nodes now
+	Utilisation *float64          `json:"utilisation"` // of these; null: there are none
+	All         reportSumOutput   `json:"all"`
+	Users       []reportSumOutput `json:"users"`
+	Accounts    []reportSumOutput `json:"accounts"`
+	Partitions  []reportSumOutput `json:"partitions"`
+	Waits       []view.Job        `json:"waits"` // jobs that waited longest
+}
+
+type reportSumOutput struct {
+	Name               string  `json:"name"`
+	Jobs               uint64  `json:"jobs"` // that started
+	Failed             uint64  `json:"failed"`
+	CPUSeconds         float64 `json:"cpu_seconds"` // that they had CPUs
+	GPUSeconds         float64 `json:"gpu_seconds"`
+	UsedCPUSeconds     float64 `json:"used_cpu_seconds"` // that their processes used
+	WaitMeanSeconds    float64 `json:"wait_mean_seconds"`
+	WaitLongestSeconds float64 `json:"wait_longest_seconds"`
+}
+
+func Report(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "report",
+		Category: command.CategoryJobs,
+		Usage:    "sum up what jobs took",
+		Description: command.Manual(`Says how much of the cluster jobs had in a span of time, by user, account and partition, how long they waited, and
+which waited longest. Utilisation is of the CPUs that there are now. Who does not see others' jobs gets the sums of their own.`,
+			`rowel report -S now-30days
+			rowel report -S 2026-01-01 -E 2026-02-01 -A physics --plot january.svg`, command.ExitDone, command.ExitUsage, command.ExitUnavailable, "73 the plot cannot be written"),
+		Flags: remote.Flags(
+			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` where the span begins; default: a week ago"},
+			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` where it ends; default: now"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
+			&cli.StringSliceFlag{Name: "partition", Aliases: []string{"r"}, Usage: "`NAMES` only jobs of these partitions"},
+			&cli.StringFlag{Name: "plot", Usage: "`FILE` draw CPUs in use and jobs that wait as SVG"},
+			&cli.BoolFlag{Name: "archive", Usage: "from the PostgreSQL database, which may keep jobs longer"},
+			remote.StaleFlag(), command.JSONFlag(),
+		),
+		Action: func(c *cli.Context) error { return sumUp(c, now()) },
+	}
+}
+
+func sumUp(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	since, until, err := jobflag.TimeRange(c, "now-7days", now)
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	r, err := client.Report(c.Context, &wire.ReportRequest{
+		Since: wire.FromTime(since), Until: wire.FromTime(until), Users: c.StringSlice("user"), Accounts: c.StringSlice("accounts"),
+		Partitions: c.StringSlice("partition"), Stale: c.Bool("stale"), Archive: c.Bool("archive"),
+	})
+	if err != nil {
+		return err
+	}
+	if path := c.String("plot"); path != "" {
+		if err := os.WriteFile(path, plotReport(r), 0o644); err != nil {
+			return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the plot: %w", command.TrimPathError(err))}
+		}
+	}
+	out, err := toReportOutput(r, now)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, out)
+	}
+	return writeReport(c.App.Writer, out)
+}
+
+func toReportOutput(r *wire.ReportResponse, now time.Time) (reportOutput, error) {
+	out := reportOutput{
+		Since: view.ProtoTime(r.GetSince()), Until: view.ProtoTime(r.GetUntil()), CPUs: r.GetCpus(), All: toReportSum(r.GetAll()),
+		Users: toReportSums(r.GetUsers()), Accounts: toReportSums(r.GetAccounts()), Partitions: toReportSums(r.GetPartitions()), Waits: []view.Job{},
+	}
+	if whole := float64(r.GetCpus()) * r.GetUntil().AsTime().Sub(r.GetSince().AsTime()).Seconds(); whole > 0 {
+		part := r.GetAll().GetCpuSeconds() / whole
+		out.Utilisation = &part
+	}
+	for _, m := range r.GetWaits() {
+		job, err := wire.ToJob(m)
+		if err != nil {
+			return out, err
+		}
+		out.Waits = append(out.Waits, view.ToJob(job, now))
+	}
+	return out, nil
+}
+
+func toReportSums(sums []*wire.ReportSum) []reportSumOutput {
+	out := make([]reportSumOutput, len(sums))
+	for i, s := range sums {
+		out[i] = toReportSum(s)
+	}
+	return out
+}
+
+func toReportSum(s *wire.ReportSum) reportSumOutput {
+	return reportSumOutput{
+		Name: s.GetName(), Jobs: s.GetJobs(), Failed: s.GetFailed(), CPUSeconds: s.GetCpuSeconds(), GPUSeconds: s.GetGpuSeconds(),
+		UsedCPUSeconds: s.GetUsedCpuSeconds(), WaitMeanSeconds: s.GetWaitSeconds() / float64(max(s.GetJobs(), 1)), WaitLongestSeconds: s.GetLongestWaitSeconds(),
+	}
+}
+
+// reportRows is how many users, accounts and partitions are told of each.
+const reportRows = 20
+
+func writeReport(w io.Writer, r reportOutput) error {
+	part := "there are no nodes"
+	if r.Utilisation != nil {
+		part = fmt.Sprintf("%.1f%% of %d CPUs", 100**r.Utilisation, r.CPUs)
+	}
+	if _, err := fmt.Fprintf(w, "%s to %s: %s\n\n", notation.Time(*r.Since), notation.Time(*r.Until), part); err != nil {
+		return err
+	}
+	hours := func(seconds float64) string { return strconv.FormatFloat(seconds/3600, 'f', 1, 64) }
+	for _, by := range []struct {
+		title string
+		sums  []reportSumOutput
+	}{{"ACCOUNT", r.Accounts}, {"USER", r.Users}, {"PARTITION", r.Partitions}} {
+		t := view.Table{Columns: []view.Column{view.Left(by.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"), view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST")}}
+		all := r.All
+		all.Name = "all"
+		for _, s := range append(slices.Clone(by.sums[:min(len(by.sums), reportRows)]), all) {
+			if s.Name == "" {
+				s.Name = "none"
+			}
+			t.Add(s.Name, strconv.FormatUint(s.Jobs, 10), strconv.FormatUint(s.Failed, 10), hours(s.CPUSeconds), hours(s.UsedCPUSeconds), hours(s.GPUSeconds),
+				view.Duration(seconds(s.WaitMeanSeconds)), view.Duration(seconds(s.WaitLongestSeconds)))
+		}
+		if err := t.Write(w, true); err != nil {
+			return err
+		}
+		fmt.Fprintln(w)
+	}
+	t := view.Table{Columns: []view.Column{view.Right("WAITED"), view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Right("CPUS")}}
+	for _, j := range r.Waits {
+		t.Add(view.Duration(j.StartedAt.Sub(*j.SubmittedAt)), j.ID, j.Name, j.User, j.Partition, strconv.FormatUint(uint64(j.Tasks*j.CPUsPerTask), 10))
+	}
+	return t.Write(w, true)
+}
+
+func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
+
+// plotReport draws what jobs had of the CPUs, and how many waited.
+func plotReport(r *wire.ReportResponse) []byte {
+	since, step := r.GetSince().AsTime(), r.GetStep().AsDuration()
+	most := func(values []float64, least float64) float64 { return max(least, slices.Max(append(values, 0))) }
+	p := &view.Plot{
+		Names: []string{"Rowel"}, Duration: r.GetUntil().AsTime().Sub(since),
+		TimeLabel: func(d time.Duration) string { return since.Add(d).Local().Format("2006-01-02 15:04") },
+		Panels: []view.Panel{
+			{Title: "CPUs in use", Max: most(r.GetBusy(), float64(r.GetCpus())), Curves: []view.Curve{{Step: step, Values: r.GetBusy()}}},
+			{Title: "jobs that wait", Max: most(r.GetWaiting(), 1), Curves: []view.Curve{{Step: step, Values: r.GetWaiting()}}},
+		},
+	}
+	return p.SVG()
+}

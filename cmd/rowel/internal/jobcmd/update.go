@@ -1,0 +1,162 @@
+package jobcmd
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+func Update(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:      "update",
+		Category:  command.CategoryJobs,
+		Usage:     "change what jobs ask for",
+		ArgsUsage: "JOB...",
+		Description: command.Manual(`Changes pending jobs; of running ones only the name and the comment can still be changed. Only operators raise a
+priority. --nice sets the priority anew. Jobs are named by number (7), element (7_3) or elements (7_[1-3]).
+Admission rules and limits judge the changed job as they judge a submission.`,
+			`rowel update 7 --time=2:00:00 --partition=long
+			rowel update 12 --array-limit=20`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringFlag{Name: "time", Aliases: []string{"t"}, Usage: "`LIMIT` time limit, as submit takes it"},
+			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` name"},
+			&cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` partition, or a comma-separated list"},
+			&cli.StringFlag{Name: "comment", Usage: "`TEXT` remark; empty for none"},
+			&cli.StringFlag{Name: "nice", Usage: "`N` lower the priority by N from the usual"},
+			&cli.StringFlag{Name: "priority", Usage: "`N` place in the queue, higher first"},
+			&cli.BoolFlag{Name: "first", Usage: "give them a priority before all that wait of the same owner, partition, account and QOS; for operators"},
+			&cli.StringFlag{Name: "array-limit", Usage: "`N` elements of an array that run at once; 0 for all"},
+			&cli.StringFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAME` account that pays"},
+			&cli.StringFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAME` quality of service"},
+			&cli.StringFlag{Name: "constraint", Aliases: []string{"C"}, Usage: "`FEATURES` that nodes must have; empty for any"},
+			&cli.StringFlag{Name: "nodelist", Aliases: []string{"w"}, Usage: "`NODES` that must be among the job's; empty for any"},
+			&cli.StringFlag{Name: "exclude", Aliases: []string{"x"}, Usage: "`NODES` that must not be; empty for none"},
+			&cli.StringFlag{Name: "begin", Aliases: []string{"b"}, Usage: "`TIME` before which it does not start; empty for none"},
+			&cli.StringFlag{Name: "deadline", Usage: "`TIME` by which it must be over; empty for none"},
+			&cli.StringFlag{Name: "dependency", Aliases: []string{"d"}, Usage: "`LIST` of jobs that it waits for; empty for none"},
+			command.JSONFlag(),
+		),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, -1); err != nil {
+				return err
+			}
+			changes, err := jobChanges(c, now())
+			if err != nil {
+				return err
+			}
+			refs, err := jobflag.ParseRefs(c.Args().Slice())
+			if err != nil {
+				return err
+			}
+			return controlSelection(c, core.JobSelection{Refs: refs}, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+				if c.Bool("first") {
+					priority, err := firstPriority(ctx, client, jobs.Refs)
+					if err != nil {
+						return core.Controlled{}, err
+					}
+					changes.Priority = &priority
+				}
+				return client.Update(ctx, jobs, changes)
+			})
+		},
+	}
+}
+
+// firstPriority returns the least priority that puts jobs before the others that wait of their class.
+func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) (uint32, error) {
+	waiting, _, err := client.Priorities(ctx, api.PriorityFilter{})
+	if err != nil {
+		return 0, err
+	}
+	named := func(j api.JobPriority) bool {
+		return slices.ContainsFunc(refs, func(ref core.JobRef) bool { return ref.ID == j.Job.PayloadID() || ref.ID == j.Job.ID })
+	}
+	var of *cluster.Key
+	for _, j := range waiting {
+		key := cluster.KeyOf(j.Job.Spec)
+		if named(j) && of != nil && *of != key {
+			return 0, core.Errorf(core.Invalid, "the jobs have several owners, partitions, accounts or QOS: put them first one by one")
+		} else if named(j) {
+			of = &key
+		}
+	}
+	priority := uint32(core.BasePriority)
+	for _, j := range waiting { // the first of the queue first
+		if of != nil && cluster.KeyOf(j.Job.Spec) == *of && !named(j) {
+			priority = j.Job.Priority + 1
+			break
+		}
+	}
+	return priority, nil
+}
+
+// jobChanges reads what is to be changed.
+func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
+	var changes core.JobChanges
+	for name, field := range map[string]**string{
+		"job-name": &changes.Name, "partition": &changes.Partition, "comment": &changes.Comment,
+		"account": &changes.Account, "qos": &changes.QOS, "constraint": &changes.Constraint, "nodelist": &changes.NodeList, "exclude": &changes.Exclude,
+	} {
+		if c.IsSet(name) {
+			text := c.String(name)
+			*field = &text
+		}
+	}
+	for name, field := range map[string]**uint32{
+		"nice": &changes.Nice, "priority": &changes.Priority, "array-limit": &changes.MaxAtOnce,
+	} {
+		if !c.IsSet(name) {
+			continue
+		}
+		n, err := strconv.ParseUint(c.String(name), 10, 32)
+		if err != nil {
+			return core.JobChanges{}, command.UsageErrorf("%s: --%s: %.80q is not a number from 0 on", command.Name(c), name, c.String(name))
+		}
+		value := uint32(n)
+		*field = &value
+	}
+	for name, field := range map[string]**time.Time{"begin": &changes.Begin, "deadline": &changes.End} {
+		if !c.IsSet(name) {
+			continue
+		}
+		var at time.Time
+		if text := c.String(name); text != "" {
+			var err error
+			if at, err = notation.ParseNext(text, now); err != nil {
+				return core.JobChanges{}, command.UsageErrorf("%s: --%s: %w", command.Name(c), name, err)
+			}
+		}
+		*field = &at
+	}
+	if c.IsSet("dependency") {
+		list, anyOf, err := batch.ParseDependencies(c.String("dependency"))
+		if err != nil {
+			return core.JobChanges{}, command.UsageErrorf("%s: --dependency: %w", command.Name(c), err)
+		}
+		changes.Dependencies = &core.Dependencies{List: list, AnyOf: anyOf}
+	}
+	if c.IsSet("time") {
+		limit, err := notation.ParseTimeLimit(c.String("time"))
+		if err != nil {
+			return core.JobChanges{}, command.UsageErrorf("%s: --time: %w", command.Name(c), err)
+		}
+		limit = limit.Truncate(time.Second)
+		changes.TimeLimit = &limit
+	}
+	if changes.Empty() && !c.Bool("first") {
+		return core.JobChanges{}, command.UsageErrorf("%s: say what to change, such as --time or --priority", command.Name(c))
+	}
+	return changes, nil
+}

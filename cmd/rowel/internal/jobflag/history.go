@@ -1,0 +1,80 @@
+package jobflag
+
+import (
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// HistoryFlags narrow what history and sacct list, with sacct's names.
+func HistoryFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
+		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"r"}, Usage: "`NAMES` only jobs of these partitions"},
+		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs of these QOS"},
+		&cli.StringSliceFlag{Name: "name", Usage: "`NAMES` only jobs called so"},
+		&cli.StringFlag{Name: "nodelist", Aliases: []string{"N"}, Usage: "`NODES` only jobs that had a part of these, such as n[1-4]"},
+		&cli.BoolFlag{Name: "duplicates", Aliases: []string{"D"}, Usage: "each attempt of jobs that were queued again"},
+		&cli.BoolFlag{Name: "archive", Usage: "from the PostgreSQL database, which may keep them longer"},
+	}
+}
+
+// ApplyHistoryFlags puts what pastFlags say into a filter.
+func ApplyHistoryFlags(c *cli.Context, filter *api.HistoryFilter) error {
+	filter.Accounts, filter.Partitions = c.StringSlice("accounts"), c.StringSlice("partition")
+	filter.QOS, filter.Names = c.StringSlice("qos"), c.StringSlice("name")
+	filter.Attempts, filter.Archive = c.Bool("duplicates"), c.Bool("archive")
+	if list := c.String("nodelist"); list != "" {
+		nodes, err := core.ExpandHosts(list)
+		if err != nil {
+			return command.UsageErrorf("%s: --nodelist: %w", command.Name(c), err)
+		}
+		filter.Nodes = nodes
+	}
+	return nil
+}
+
+// TimeRange reads a span of time from --starttime and --endtime; from is the start unless one
+// is given, and may be empty.
+func TimeRange(c *cli.Context, from string, now time.Time) (since, until time.Time, err error) {
+	if given := c.String("starttime"); given != "" {
+		from = given
+	}
+	for _, point := range []struct {
+		name, text string
+		to         *time.Time
+	}{{"starttime", from, &since}, {"endtime", c.String("endtime"), &until}} {
+		if point.text == "" {
+			continue
+		}
+		if *point.to, err = notation.ParsePoint(point.text, now); err != nil {
+			return since, until, command.UsageErrorf("%s: --%s: %w", command.Name(c), point.name, err)
+		}
+	}
+	return since, until, nil
+}
+
+// FormatFlags choose columns and how they are told apart, as sacct does.
+func FormatFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`LIST` columns: jobid,state%20"},
+		&cli.BoolFlag{Name: "parsable", Aliases: []string{"p"}, Usage: "separate with | and end in one"},
+		&cli.BoolFlag{Name: "parsable2", Aliases: []string{"P"}, Usage: "separate with |"},
+		&cli.StringFlag{Name: "delimiter", Value: "|", Usage: "`TEXT` separator instead of |"},
+	}
+}
+
+// WriteRecords prints jobs in the columns of a format, as separatedFlags say.
+func WriteRecords(c *cli.Context, layout *columns.Layout[*core.Job], jobs []*core.Job) error {
+	header := !c.Bool("noheader")
+	if c.Bool("parsable") || c.Bool("parsable2") {
+		return layout.WriteSeparated(c.App.Writer, jobs, header, c.String("delimiter"), c.Bool("parsable"))
+	}
+	return layout.WriteRuled(c.App.Writer, jobs, header)
+}

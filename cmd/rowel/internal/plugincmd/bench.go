@@ -1,0 +1,87 @@
+package plugincmd
+
+import (
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/trial"
+)
+
+// pluginBenchOutput is what plugin bench prints with --json.
+type pluginBenchOutput struct {
+	Nodes    int                      `json:"nodes"`
+	Jobs     int                      `json:"jobs"`
+	Clusters []pluginComparisonOutput `json:"clusters"`
+}
+
+type pluginComparisonOutput struct {
+	Cluster  string              `json:"cluster"`
+	Plugin   pluginFiguresOutput `json:"plugin"`
+	Embedded pluginFiguresOutput `json:"embedded"`
+}
+
+type pluginFiguresOutput struct {
+	Policy         string  `json:"policy"`
+	Rounds         int     `json:"rounds"`
+	MedianSeconds  float64 `json:"median_seconds"`
+	SlowestSeconds float64 `json:"slowest_seconds"`
+	Fuel           int64   `json:"fuel"`
+	Starts         int     `json:"starts"`
+	CPUs           uint64  `json:"cpus"`
+}
+
+func pluginBenchCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "bench",
+		Usage:     "measure a policy beside the embedded one",
+		ArgsUsage: "FILE.wasm",
+		Description: command.Manual(`Runs cycles of the policy and of the embedded one, in turn, on the same made-up clusters: full, busy to 70 % and
+idle. Prints what a cycle took, its fuel in millions of units, how many jobs it started and on how many CPUs. What one
+cycle starts says nothing of how long jobs wait in the end.`,
+			"rowel plugin bench patience.wasm --nodes 5000 --jobs 10000",
+			command.ExitDone, command.ExitUsage, exitBroken),
+		Flags:  append(trialFlags(), command.JSONFlag()),
+		Action: pluginBench,
+	}
+}
+
+func pluginBench(c *cli.Context) error {
+	module, with, err := openTrial(c)
+	if err != nil {
+		return err
+	}
+	compared, err := trial.Bench(c.Context, c.Args().First(), module, with)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(with, compared))
+	}
+	rows := view.Table{Columns: []view.Column{
+		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Right("STARTS"), view.Right("CPUS"),
+	}}
+	for _, at := range compared {
+		addFigures(&rows, at.Cluster, at.Mine)
+		addFigures(&rows, at.Cluster, at.Embedded)
+	}
+	return rows.Write(c.App.Writer, true)
+}
+
+func addFigures(rows *view.Table, cluster string, f trial.Figures) {
+	rows.Add(cluster, f.Policy.String(), fmt.Sprint(roundTime(f.Median)), fmt.Sprint(roundTime(f.Slowest)), megafuel(f.Fuel),
+		fmt.Sprint(f.Starts), fmt.Sprint(f.CPUs))
+}
+
+func toPluginBenchOutput(with trial.Config, compared []trial.Comparison) pluginBenchOutput {
+	figures := func(f trial.Figures) pluginFiguresOutput {
+		return pluginFiguresOutput{f.Policy.String(), f.Rounds, f.Median.Seconds(), f.Slowest.Seconds(), f.Fuel, f.Starts, f.CPUs}
+	}
+	out := pluginBenchOutput{Nodes: with.Nodes, Jobs: with.Jobs, Clusters: []pluginComparisonOutput{}}
+	for _, at := range compared {
+		out.Clusters = append(out.Clusters, pluginComparisonOutput{at.Cluster, figures(at.Mine), figures(at.Embedded)})
+	}
+	return out
+}

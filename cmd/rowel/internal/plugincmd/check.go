@@ -1,0 +1,224 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/trial"
+)
+
+// pluginCheckOutput is what plugin check prints with --json.
+type pluginCheckOutput struct {
+	Name         string                `json:"name"`
+	Version      string                `json:"version"`
+	Kind         string                `json:"kind"`
+	Description  string                `json:"description"`
+	ConfigSchema *string               `json:"config_schema"` // null: it takes no configuration
+	Grants       []string              `json:"grants"`
+	OnFailure    *string               `json:"on_failure"` // null: of a policy
+	SHA256       string                `json:"sha256"`
+	Bytes        int                   `json:"bytes"`
+	LoadSeconds  float64               `json:"load_seconds"`
+	StartSeconds float64               `json:"start_seconds"`
+	MemoryBytes  int64                 `json:"memory_bytes"`
+	Calls        []pluginCallOutput    `json:"calls"`
+	Problems     []pluginProblemOutput `json:"problems"`
+}
+
+type pluginCallOutput struct {
+	Question       string  `json:"question"`
+	Rounds         int     `json:"rounds"`
+	MedianSeconds  float64 `json:"median_seconds"`
+	SlowestSeconds float64 `json:"slowest_seconds"`
+	Fuel           int64   `json:"fuel"`
+	Answer         string  `json:"answer"`
+}
+
+type pluginProblemOutput struct {
+	Question string `json:"question"`
+	Text     string `json:"text"`
+}
+
+const exitBroken = "65 the file is no plugin, or breaks a rule"
+
+func pluginCheckCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "check",
+		Usage:     "try a plugin's file on made-up clusters",
+		ArgsUsage: "FILE.wasm",
+		Description: command.Manual(`Loads the file in the host and with the limits of a controller, prints what it says of itself and what it takes,
+and asks it several times about clusters, nodes or submissions that are made up. Every rule that it breaks is told: an
+answer that is none or that the core would refuse, a trap, a limit, another answer to the same question. No cluster is asked.`,
+			`rowel plugin check patience.wasm
+			rowel plugin check patience.wasm --nodes 5000 --jobs 10000 --config patience.json`,
+			"0 it breaks no rule", command.ExitUsage, exitBroken),
+		Flags:  append(trialFlags(), command.JSONFlag()),
+		Action: pluginCheck,
+	}
+}
+
+// trialFlags are those of the commands that try a plugin here.
+func trialFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.IntFlag{Name: "nodes", Value: 1000, Usage: "`N` nodes of the made-up cluster"},
+		&cli.IntFlag{Name: "jobs", Value: 1000, Usage: "`N` jobs that wait there"},
+		&cli.StringFlag{Name: "config", Usage: "`FILE.json` the plugin's configuration; default: {}"},
+		&cli.BoolFlag{Name: "grant", Usage: "give it what it asks for"},
+		&cli.StringFlag{Name: "memory", Value: "256MiB", Usage: "`SIZE` as plugins.memory of a controller"},
+		&cli.Int64Flag{Name: "fuel", Value: 20_000, Usage: "`N` millions of units, as plugins.fuel"},
+		&cli.DurationFlag{Name: "deadline", Value: 5 * time.Second, Usage: "`TIME` as plugins.deadline"},
+	}
+}
+
+// mostRows keeps a made-up cluster within a laptop's memory.
+const mostRows = 1_000_000
+
+// openTrial reads the file, and what it is to be tried with.
+func openTrial(c *cli.Context) (module []byte, with trial.Config, err error) {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return nil, with, err
+	}
+	for _, name := range []string{"nodes", "jobs"} {
+		if n := c.Int(name); n < 1 || n > mostRows {
+			return nil, with, command.UsageErrorf("%s: --%s is from 1 to %d, not %d", command.Name(c), name, mostRows, n)
+		}
+	}
+	memory, err := config.ParseSize(c.String("memory"))
+	if err != nil {
+		return nil, with, command.UsageErrorf("%s: --memory: %w", command.Name(c), err)
+	}
+	fuel, deadline := c.Int64("fuel"), c.Duration("deadline")
+	if fuel < 1 || fuel > 1_000_000 || deadline <= 0 {
+		return nil, with, command.UsageErrorf("%s: --fuel is from 1 to 1000000, and --deadline positive", command.Name(c))
+	}
+	with = trial.Config{
+		Limits: plugin.Limits{Memory: int64(memory), Fuel: fuel * 1_000_000, Deadline: deadline},
+		Grant:  c.Bool("grant"), Nodes: c.Int("nodes"), Jobs: c.Int("jobs"),
+	}
+	if name := c.String("config"); name != "" {
+		if with.Config, err = inputfile.ReadJSON(name); err != nil {
+			return nil, with, core.Errorf(core.Invalid, "read the configuration: %w", err)
+		}
+	}
+	if module, err = readModule(c.Args().First()); err != nil {
+		return nil, with, err
+	}
+	with.Host, err = plugin.Open(c.Context, plugin.Config{})
+	return module, with, err
+}
+
+func pluginCheck(c *cli.Context) error {
+	module, with, err := openTrial(c)
+	if err != nil {
+		return err
+	}
+	report, err := trial.Check(c.Context, c.Args().First(), module, with)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		err = view.WriteJSON(c.App.Writer, toPluginCheckOutput(report))
+	} else {
+		err = writeTrial(c.App.Writer, report)
+	}
+	if err == nil && len(report.Problems) > 0 {
+		err = broken(report)
+	}
+	return err
+}
+
+// broken tells every rule that the plugin breaks, a line each.
+func broken(r *trial.Report) error {
+	var told []string
+	for _, p := range r.Problems {
+		told = append(told, p.Question+": "+p.Text)
+	}
+	return core.Errorf(core.Invalid, "%s@%s breaks a rule:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(told, "\n"))
+}
+
+func writeTrial(w io.Writer, r *trial.Report) error {
+	m := r.Manifest
+	takes := "nothing"
+	if m.ConfigSchema != "" {
+		takes = "by its schema"
+	}
+	asks := "nothing"
+	if len(m.Grants) > 0 {
+		asks = strings.Join(m.Grants, " ")
+	}
+	lines := [][2]string{
+		{"plugin", m.Name + "@" + m.Version + ", " + m.Kind},
+		{"description", m.Description},
+		{"on failure", m.OnFailure},
+		{"configuration", takes},
+		{"asks for", asks},
+		{"file", fmt.Sprintf("%s, sha256 %s", fileSize(int64(r.Bytes)), r.SHA256)},
+		{"load", fmt.Sprintf("%v with compiling", roundTime(r.Load))},
+		{"start", fmt.Sprint(roundTime(r.Start))},
+		{"memory", fmt.Sprintf("%.1f MiB", float64(r.MemoryBytes)/(1<<20))},
+	}
+	for _, line := range lines {
+		if line[1] == "" {
+			continue
+		}
+		if _, err := fmt.Fprintf(w, "%-14s %s\n", line[0], view.Printable(line[1])); err != nil {
+			return err
+		}
+	}
+	if _, err := fmt.Fprintln(w); err != nil {
+		return err
+	}
+	calls := view.Table{Columns: []view.Column{view.Left("ASKED ABOUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER")}}
+	for _, call := range r.Calls {
+		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)), megafuel(call.Fuel), call.Answer)
+	}
+	return calls.Write(w, true)
+}
+
+// fileSize is a size for people: guests in C have kilobytes, those in Go megabytes.
+func fileSize(bytes int64) string {
+	if bytes < 1<<20 {
+		return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
+	}
+	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+}
+
+func megafuel(units int64) string { return fmt.Sprintf("%.2f", float64(units)/1e6) }
+
+// roundTime keeps three digits or so.
+func roundTime(d time.Duration) time.Duration {
+	unit := time.Duration(1)
+	for d/unit >= 1000 {
+		unit *= 10
+	}
+	return d.Round(unit)
+}
+
+func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
+	m := r.Manifest
+	out := pluginCheckOutput{
+		Name: m.Name, Version: m.Version, Kind: m.Kind, Description: m.Description,
+		ConfigSchema: view.OrNull(m.ConfigSchema), Grants: append([]string{}, m.Grants...), OnFailure: view.OrNull(m.OnFailure),
+		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(), MemoryBytes: r.MemoryBytes,
+		Calls: []pluginCallOutput{}, Problems: []pluginProblemOutput{},
+	}
+	for _, call := range r.Calls {
+		out.Calls = append(out.Calls, pluginCallOutput{
+			call.Question, call.Rounds, call.Median.Seconds(), call.Slowest.Seconds(), call.Fuel, call.Answer,
+		})
+	}
+	for _, p := range r.Problems {
+		out.Problems = append(out.Problems, pluginProblemOutput(p))
+	}
+	return out
+}

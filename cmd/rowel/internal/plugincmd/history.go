@@ -1,0 +1,89 @@
+package plugincmd
+
+import (
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// pluginHistoryOutput is what plugin history prints with --json.
+type pluginHistoryOutput struct {
+	Events []pluginEventOutput `json:"events"` // newest first
+}
+
+// pluginEventOutput is one thing that was done to a plugin.
+type pluginEventOutput struct {
+	Number    uint64            `json:"number"`
+	Action    core.PluginAction `json:"action"`
+	Name      string            `json:"name"`
+	Version   string            `json:"version"`
+	SHA256    string            `json:"sha256"`
+	Partition *string           `json:"partition"`
+	Config    *string           `json:"config"`
+	Grants    []string          `json:"grants"`
+	By        string            `json:"by"`
+	At        *time.Time        `json:"at"`
+}
+
+func pluginHistoryCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "history",
+		Usage:     "tell who did what to plugins, newest first",
+		ArgsUsage: "[NAME]",
+		Description: command.Manual("Lists installations, activations and removals, of one plugin if it is named. The cluster remembers the last "+
+			strconv.Itoa(core.MaxPluginEvents)+".",
+			`rowel plugin history
+			rowel plugin history strict --limit 5`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.IntFlag{Name: "limit", Value: 100, Usage: "`N` how many at most"},
+			command.NoHeaderFlag(), command.JSONFlag(),
+		),
+		Action: pluginHistory,
+	}
+}
+
+func pluginHistory(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 1); err != nil {
+		return err
+	}
+	if c.Int("limit") < 1 {
+		return command.UsageErrorf("%s: --limit must be 1 or more", command.Name(c))
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	events, err := client.PluginEvents(c.Context, c.Args().First(), c.Int("limit"))
+	if err != nil {
+		return err
+	}
+	if !c.Bool("json") {
+		return writePluginEvents(c.App.Writer, events, !c.Bool("noheader"))
+	}
+	output := pluginHistoryOutput{Events: []pluginEventOutput{}}
+	for _, e := range events {
+		output.Events = append(output.Events, pluginEventOutput{
+			Number: e.Number, Action: e.Action, Name: e.Name, Version: e.Version, SHA256: e.SHA256,
+			Partition: view.OrNull(e.Partition), Config: view.OrNull(e.Config), Grants: append([]string{}, e.Grants...), By: e.By, At: view.TimeOrNull(e.At),
+		})
+	}
+	return view.WriteJSON(c.App.Writer, output)
+}
+
+func writePluginEvents(w io.Writer, events []*core.PluginEvent, header bool) error {
+	t := view.Table{Columns: []view.Column{view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"), view.Left("BY"), view.Left("CONFIG")}}
+	for _, e := range events {
+		t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action), strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, oneLine(e.Config))
+	}
+	return t.Write(w, header)
+}

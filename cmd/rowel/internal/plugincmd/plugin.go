@@ -1,0 +1,175 @@
+package plugincmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+const exitModule = "65 the file is no plugin that this cluster takes"
+
+func Plugin() *cli.Command {
+	return &cli.Command{
+		Name:     "plugin",
+		Category: command.CategoryCluster,
+		Usage:    "write plugins, install them, put them to work, undo that",
+		Subcommands: []*cli.Command{
+			pluginNewCommand(),
+			pluginBuildCommand(),
+			pluginTestCommand(),
+			pluginCheckCommand(),
+			pluginBenchCommand(),
+			pluginRecordCommand(),
+			pluginReplayCommand(),
+			pluginShadowCommand(),
+			pluginInstallCommand(),
+			pluginActivateCommand(),
+			pluginDeactivateCommand(),
+			pluginRollbackCommand(),
+			pluginResetCommand(),
+			pluginListCommand(),
+			pluginShowCommand(),
+			pluginHistoryCommand(),
+			pluginRemoveCommand(),
+		},
+	}
+}
+
+// pluginInstallOutput is what plugin install prints with --json.
+type pluginInstallOutput struct {
+	Plugin    pluginOutput `json:"plugin"`
+	Duplicate bool         `json:"duplicate"` // the same bytes were there before
+}
+
+func pluginInstallCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "install",
+		Usage:     "put a plugin's file into the cluster",
+		ArgsUsage: "FILE.wasm",
+		Description: command.Manual(`The leader looks at the file in the host that will run it, refuses what is no plugin, and replicates the
+bytes to every controller. An installed plugin does nothing until it is activated. Installing the same bytes again changes nothing; other
+bytes need another version.`,
+			`rowel plugin install strict.wasm
+			rowel plugin install strict.wasm --sha256 "$(cut -d' ' -f1 strict.wasm.sha256)"`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, exitModule, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless this is its SHA-256"},
+			&cli.StringFlag{Name: "signature", Usage: "`FILE` that minisign made of it; default: FILE.wasm.minisig if there is one"},
+			command.JSONFlag(),
+		),
+		Action: pluginInstall,
+	}
+}
+
+func pluginInstall(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	module, err := readModule(c.Args().First())
+	if err != nil {
+		return err
+	}
+	signature, err := readSignature(c.String("signature"), c.Args().First())
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	bar := view.NewProgress(c.App.ErrWriter, len(module))
+	plugin, duplicate, err := client.InstallPlugin(c.Context, module, c.String("sha256"), signature, bar.Update)
+	bar.Finish()
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate})
+	}
+	verb := "Installed"
+	if duplicate {
+		verb = "Already installed:"
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "%s %s %s (sha256 %s)\n", verb, plugin.Kind, plugin.Ref(), plugin.SHA256)
+	return err
+}
+
+// readModule reads a plugin's file, of which the cluster takes only so much.
+func readModule(path string) ([]byte, error) {
+	module, err := inputfile.Read(path, core.MaxPluginBytes)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "read the plugin: %w", err)
+	}
+	return module, nil
+}
+
+// readSignature reads the signature of a plugin, or the one that lies beside it. Empty:
+// there is none.
+func readSignature(path, module string) (string, error) {
+	text, err := inputfile.ReadSmall(cmp.Or(path, module+".minisig"))
+	if path == "" && errors.Is(err, os.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", core.Errorf(core.Invalid, "read the signature: %w", err)
+	}
+	return string(text), nil
+}
+
+// pluginRemoveOutput is what plugin remove prints with --json.
+type pluginRemoveOutput struct {
+	Name    string `json:"name"`
+	Version string `json:"version"`
+}
+
+func pluginRemoveCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "remove",
+		Usage:     "forget an installed plugin",
+		ArgsUsage: "NAME@VERSION",
+		Description: command.Manual("Removes one version of a plugin from every controller, and from what can be rolled back to. One that is active is not removed.",
+			"rowel plugin remove strict@1.0.0", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, 1); err != nil {
+				return err
+			}
+			ref, err := pluginRef(c)
+			if err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			if err := client.RemovePlugin(c.Context, ref); err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, pluginRemoveOutput{Name: ref.Name, Version: ref.Version})
+			}
+			_, err = fmt.Fprintf(c.App.Writer, "Removed %s\n", ref)
+			return err
+		},
+	}
+}
+
+// pluginRef returns the plugin that the first argument names.
+func pluginRef(c *cli.Context) (core.PluginRef, error) {
+	ref, err := core.ParsePluginRef(c.Args().First())
+	if err != nil {
+		return ref, command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	return ref, nil
+}

@@ -1,0 +1,163 @@
+package plugincmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/recording"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// pluginRecordOutput is what plugin record prints with --json.
+type pluginRecordOutput struct {
+	File   string `json:"file"`
+	Bytes  int64  `json:"bytes"`
+	Calls  int    `json:"calls"`
+	Missed uint64 `json:"missed"` // came faster than they could be sent
+	End    string `json:"end"`    // interrupt, duration, size
+}
+
+func pluginRecordCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "record",
+		Usage:     "record what policies are asked and answer",
+		ArgsUsage: "FILE",
+		Description: command.Manual(`Writes every call of a policy to FILE as it happens: the picture, the plan, fuel and time. Runs until Ctrl-C, until
+--duration is over or FILE has the --size, through changes of leader. Scheduling does not wait for it. rowel plugin replay
+repeats what was recorded. FILE tells the names of users and what their jobs ask for.`,
+			`rowel plugin record cycles.bin --duration 10m`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
+		Flags: remote.Flags(
+			&cli.DurationFlag{Name: "duration", Usage: "`TIME` to record for, such as 10m; default: until Ctrl-C"},
+			&cli.StringFlag{Name: "size", Value: "256MiB", Usage: "`SIZE` that ends the recording"},
+			command.JSONFlag(),
+		),
+		Action: pluginRecord,
+	}
+}
+
+func pluginRecord(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	most, err := config.ParseSize(c.String("size"))
+	if err != nil {
+		return command.UsageErrorf("%s: --size: %w", command.Name(c), err)
+	}
+	ctx, stop := command.SignalContext(c.Context)
+	defer stop()
+	if d := c.Duration("duration"); d != 0 {
+		if d < 0 {
+			return command.UsageErrorf("%s: --duration must be longer than zero", command.Name(c))
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, d)
+		defer cancel()
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	r := &cycleFile{path: c.Args().First(), most: int64(most), stderr: c.App.ErrWriter}
+	err = client.RecordCycles(ctx, r.begin, r.add)
+	out, err := r.end(ctx, err)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, out)
+	}
+	missed := ""
+	if out.Missed > 0 {
+		missed = fmt.Sprintf("; %d came too fast and are missing", out.Missed)
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Recorded %d calls in %s, %s%s\n", out.Calls, out.File, fileSize(out.Bytes), missed)
+	return err
+}
+
+// cycleFile is the file of a recording while it grows.
+type cycleFile struct {
+	path   string
+	most   int64
+	stderr io.Writer
+
+	file   *os.File // nil: no leader has begun to tell
+	writer *recording.Writer
+	failed error
+	out    pluginRecordOutput
+	drawn  time.Time // when somebody at a terminal was last told
+}
+
+// errFull ends a recording that has its size.
+var errFull = errors.New("the recording has its size")
+
+// begin makes the file, once there is somebody who has cycles to tell.
+func (r *cycleFile) begin() error {
+	if r.file != nil {
+		return nil // another leader goes on
+	}
+	if r.file, r.failed = os.OpenFile(r.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); r.failed != nil {
+		return r.failed
+	}
+	if r.writer, r.failed = recording.NewWriter(r.file); r.failed != nil {
+		return r.failed
+	}
+	fmt.Fprintf(r.stderr, "Recording to %s; Ctrl-C ends it\n", r.path)
+	return nil
+}
+
+func (r *cycleFile) add(call *wire.RecordedCycle) error {
+	if r.failed = r.writer.Write(call); r.failed != nil {
+		return r.failed
+	}
+	r.out.Calls++
+	r.out.Missed += call.GetMissed()
+	if view.IsTerminal(r.stderr) && time.Since(r.drawn) > 200*time.Millisecond {
+		r.drawn = time.Now()
+		fmt.Fprintf(r.stderr, "\r%d calls, %s ", r.out.Calls, fileSize(r.writer.Size()))
+	}
+	if r.writer.Size() >= r.most {
+		return errFull
+	}
+	return nil
+}
+
+// end closes the file and says what is in it, or what went wrong.
+func (r *cycleFile) end(ctx context.Context, err error) (pluginRecordOutput, error) {
+	if !r.drawn.IsZero() {
+		fmt.Fprintln(r.stderr)
+	}
+	r.out.File, r.out.End = r.path, "interrupt"
+	switch {
+	case errors.Is(err, errFull):
+		r.out.End, err = "size", nil
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		r.out.End = "duration"
+	}
+	if r.writer != nil && r.failed == nil {
+		r.failed = r.writer.Close()
+		r.out.Bytes = r.writer.Size()
+	}
+	if r.file != nil {
+		r.failed = errors.Join(r.failed, r.file.Close())
+	}
+	switch {
+	case r.failed != nil:
+		return r.out, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.failed))}
+	case err == nil && r.file == nil:
+		return r.out, core.Errorf(core.Unavailable, "no leader had any cycles to tell: nothing was recorded")
+	}
+	return r.out, err
+}

@@ -1,0 +1,233 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/trial"
+)
+
+// pluginReplayOutput is what plugin replay prints with --json.
+type pluginReplayOutput struct {
+	Plugin      string                  `json:"plugin"`
+	SHA256      string                  `json:"sha256"`
+	Recorded    []recordedPolicyOutput  `json:"recorded"`
+	Missed      uint64                  `json:"missed"`
+	CutShort    bool                    `json:"cut_short"`
+	SamePlugin  bool                    `json:"same_plugin"` // its very bytes were recorded: only their calls were replayed
+	Calls       int                     `json:"calls"`
+	EqualPlans  int                     `json:"equal_plans"`
+	EqualFuel   int                     `json:"equal_fuel"`
+	Then        tookOutput              `json:"then"`
+	Now         tookOutput              `json:"now"`
+	Differences []cycleDifferenceOutput `json:"differences"`
+}
+
+type recordedPolicyOutput struct {
+	Policy string     `json:"policy"`
+	SHA256 string     `json:"sha256"`
+	Calls  int        `json:"calls"`
+	First  *time.Time `json:"first"`
+	Last   *time.Time `json:"last"`
+}
+
+type tookOutput struct {
+	MedianSeconds  float64 `json:"median_seconds"`
+	SlowestSeconds float64 `json:"slowest_seconds"`
+	Fuel           int64   `json:"fuel"`
+}
+
+type cycleDifferenceOutput struct {
+	Cycle     uint64                `json:"cycle"`
+	At        *time.Time            `json:"at"`
+	FuelThen  int64                 `json:"fuel_then"`
+	FuelNow   int64                 `json:"fuel_now"`
+	FaultThen *string               `json:"fault_then"` // null: it answered
+	FaultNow  *string               `json:"fault_now"`
+	Jobs      []jobDifferenceOutput `json:"jobs"`
+}
+
+type jobDifferenceOutput struct {
+	Job  uint64 `json:"job"`
+	Then string `json:"then"`
+	Now  string `json:"now"`
+}
+
+func pluginReplayCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "replay",
+		Usage:     "ask a policy again what was recorded",
+		ArgsUsage: "FILE.wasm RECORDING",
+		Description: command.Manual(`Gives the pictures of a recording to a policy, in the real host, and compares what it answers with what was answered then. If the
+recording has calls of the very same file, only those are repeated, and plans and fuel have to be equal to the bit. With
+another version, or another policy, it tells what would have been decided otherwise. No cluster is asked.`,
+			`rowel plugin replay strict.wasm cycles.bin
+			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
+			"0 everything is equal", "1 something differs", command.ExitUsage, "65 a file is not what it should be, or the policy does not take its configuration"),
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "config", Usage: "`FILE.json` the policy's configuration; default: as recorded"},
+			command.JSONFlag(),
+		},
+		Action: pluginReplay,
+	}
+}
+
+func pluginReplay(c *cli.Context) error {
+	if err := command.WantArgs(c, 2, 2); err != nil {
+		return err
+	}
+	module, err := readModule(c.Args().First())
+	if err != nil {
+		return err
+	}
+	var settings string
+	if path := c.String("config"); path != "" {
+		if settings, err = readPluginConfig(path); err != nil {
+			return err
+		}
+	}
+	from, err := os.Open(c.Args().Get(1))
+	if err != nil {
+		return core.Errorf(core.Invalid, "read the recording: %w", command.TrimPathError(err))
+	}
+	defer from.Close()
+	host, err := plugin.Open(c.Context, plugin.Config{})
+	if err != nil {
+		return err
+	}
+	replayed, err := trial.Replayed(c.Context, host, c.Args().First(), module, []byte(settings), from)
+	if err != nil {
+		return err
+	}
+	if replayed.CutShort != nil {
+		command.Warn(c.App.ErrWriter, replayed.CutShort.Error())
+	}
+	if c.Bool("json") {
+		err = view.WriteJSON(c.App.Writer, toPluginReplayOutput(replayed))
+	} else {
+		err = writeReplay(c.App.Writer, replayed)
+	}
+	if err == nil && len(replayed.Differences) > 0 {
+		return command.ExitWith(core.ExitFailure)
+	}
+	return err
+}
+
+// shownDifferences is how many jobs of which something else was said are told in a table.
+const shownDifferences = 20
+
+func writeReplay(w io.Writer, r *trial.Replay) error {
+	var recorded []string
+	for _, of := range r.Recorded {
+		recorded = append(recorded, fmt.Sprintf("%d calls of %s from %s to %s", of.Calls, of.Policy, notation.Time(of.First), notation.Time(of.Last)))
+	}
+	if r.Missed > 0 {
+		recorded = append(recorded, fmt.Sprintf("%d are missing", r.Missed))
+	}
+	with := r.Policy.String()
+	if r.Same {
+		with += ", the very file that was recorded"
+	}
+	lines := [][2]string{
+		{"recorded", strings.Join(recorded, "; ")},
+		{"replayed", fmt.Sprintf("%d calls with %s", r.Calls, with)},
+		{"plans", equalText(r.EqualPlans, r.Calls)},
+		{"fuel", fmt.Sprintf("%s; %s million units then, %s now", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel))},
+		{"time", fmt.Sprintf("median %v then, %v now; slowest %v then, %v now",
+			roundTime(r.Then.Median), roundTime(r.Now.Median), roundTime(r.Then.Slowest), roundTime(r.Now.Slowest))},
+	}
+	for _, line := range lines {
+		if _, err := fmt.Fprintf(w, "%-9s %s\n", line[0], view.Printable(line[1])); err != nil {
+			return err
+		}
+	}
+	return writeDifferences(w, r.Differences)
+}
+
+func equalText(equal, of int) string {
+	if equal == of {
+		return "all equal"
+	}
+	return fmt.Sprintf("%d equal, %d differ", equal, of-equal)
+}
+
+func writeDifferences(w io.Writer, differences []trial.Difference) error {
+	rows := view.Table{Columns: []view.Column{view.Right("CYCLE"), view.Left("TIME"), view.Right("JOB"), view.Left("THEN"), view.Left("NOW")}}
+	left := 0
+	add := func(d trial.Difference, job, then, now string) {
+		if len(rows.Rows) == shownDifferences {
+			left++
+			return
+		}
+		rows.Add(fmt.Sprint(d.Cycle), notation.Time(d.At), job, then, now)
+	}
+	for _, d := range differences {
+		switch {
+		case d.FaultThen != d.FaultNow:
+			add(d, "", faultText(d.FaultThen), faultText(d.FaultNow))
+		case len(d.Jobs) == 0:
+			add(d, "", fmt.Sprintf("%d units of fuel", d.FuelThen), fmt.Sprintf("%d units", d.FuelNow))
+		}
+		for _, job := range d.Jobs {
+			if d.FaultThen == d.FaultNow {
+				add(d, fmt.Sprint(job.Job), orNothing(job.Then), orNothing(job.Now))
+			}
+		}
+	}
+	if len(rows.Rows) == 0 {
+		return nil
+	}
+	fmt.Fprintln(w)
+	if err := rows.Write(w, true); err != nil || left == 0 {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "and %d more: --json has all\n", left)
+	return err
+}
+
+func faultText(kind string) string {
+	if kind == "" {
+		return "answers"
+	}
+	return "fails: " + kind
+}
+
+func orNothing(said string) string {
+	if said == "" {
+		return "says nothing"
+	}
+	return said
+}
+
+func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
+	took := func(t trial.Took) tookOutput { return tookOutput{t.Median.Seconds(), t.Slowest.Seconds(), t.Fuel} }
+	out := pluginReplayOutput{
+		Plugin: r.Policy.String(), SHA256: r.SHA256, Recorded: []recordedPolicyOutput{}, Missed: r.Missed, CutShort: r.CutShort != nil,
+		SamePlugin: r.Same, Calls: r.Calls, EqualPlans: r.EqualPlans, EqualFuel: r.EqualFuel,
+		Then: took(r.Then), Now: took(r.Now), Differences: []cycleDifferenceOutput{},
+	}
+	for _, of := range r.Recorded {
+		out.Recorded = append(out.Recorded, recordedPolicyOutput{of.Policy.String(), of.SHA256, of.Calls, view.TimeOrNull(of.First), view.TimeOrNull(of.Last)})
+	}
+	for _, d := range r.Differences {
+		told := cycleDifferenceOutput{
+			Cycle: d.Cycle, At: view.TimeOrNull(d.At), FuelThen: d.FuelThen, FuelNow: d.FuelNow,
+			FaultThen: view.OrNull(d.FaultThen), FaultNow: view.OrNull(d.FaultNow), Jobs: []jobDifferenceOutput{},
+		}
+		for _, job := range d.Jobs {
+			told.Jobs = append(told.Jobs, jobDifferenceOutput(job))
+		}
+		out.Differences = append(out.Differences, told)
+	}
+	return out
+}

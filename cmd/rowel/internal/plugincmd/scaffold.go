@@ -1,0 +1,111 @@
+package plugincmd
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scaffold"
+)
+
+// pluginNewOutput is what plugin new prints with --json.
+type pluginNewOutput struct {
+	Kind      core.PluginKind `json:"kind"`
+	Name      string          `json:"name"`
+	Directory string          `json:"directory"`
+}
+
+func pluginNewCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "new",
+		Usage:     "write the module of a new plugin",
+		ArgsUsage: "policy|check|admission NAME",
+		Description: command.Manual(`Writes a small plugin in Go with its configuration's schema and a test, to a new directory. It builds and its test
+passes with the Go toolchain alone: the SDK is copied into the module, below vendor, and nothing is fetched. With
+--sdk the module builds on a checkout of Rowel instead.`,
+			`rowel plugin new policy patience
+			cd patience && go test . && rowel plugin build`,
+			command.ExitDone, "1 the directory is not empty", command.ExitUsage, "65 there is no such kind, name or checkout"),
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "dir", Usage: "`DIR` to write to, instead of NAME"},
+			&cli.StringFlag{Name: "sdk", Usage: "`DIR` a checkout of Rowel to build on"},
+			command.JSONFlag(),
+		},
+		Action: pluginNew,
+	}
+}
+
+func pluginNew(c *cli.Context) error {
+	if err := command.WantArgs(c, 2, 2); err != nil {
+		return err
+	}
+	m := scaffold.Module{Kind: core.PluginKind(c.Args().Get(0)), Name: c.Args().Get(1), SDK: c.String("sdk")}
+	dir := c.String("dir")
+	if dir == "" {
+		dir = m.Name
+	}
+	if err := scaffold.New(dir, m); err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir})
+	}
+	_, err := fmt.Fprintf(c.App.Writer, "Wrote %s %s to %s: go test . there, then rowel plugin build\n", m.Kind, m.Name, dir)
+	return err
+}
+
+// pluginBuildOutput is what plugin build prints with --json.
+type pluginBuildOutput struct {
+	File   string `json:"file"`
+	Bytes  int64  `json:"bytes"`
+	SHA256 string `json:"sha256"`
+	Go     string `json:"go"` // the toolchain
+}
+
+func pluginBuildCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "build",
+		Usage:     "build a plugin's module to its file",
+		ArgsUsage: "[DIR]",
+		Description: command.Manual(`Builds the Go module in DIR, by default here, to WebAssembly with the Go toolchain on PATH or in /usr/local/go:
+stripped, and without paths in it, so that equal sources give equal bytes.`,
+			`rowel plugin build
+			rowel plugin build patience -o /tmp/patience.wasm`,
+			command.ExitDone, command.ExitUsage, "65 the module does not build", "69 there is no Go"),
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FILE` to write, instead of the directory's name and .wasm"},
+			command.JSONFlag(),
+		},
+		Action: pluginBuild,
+	}
+}
+
+func pluginBuild(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 1); err != nil {
+		return err
+	}
+	dir, file := c.Args().First(), c.String("output")
+	if dir == "" {
+		dir = "."
+	}
+	if file == "" {
+		whole, err := filepath.Abs(dir)
+		if err != nil {
+			return core.Errorf(core.Invalid, "find the module: %w", err)
+		}
+		file = filepath.Base(whole) + ".wasm"
+	}
+	built, err := scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, pluginBuildOutput(built))
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Built %s with %s: %s (sha256 %s)\n", file, built.Go, fileSize(built.Bytes), built.SHA256)
+	return err
+}

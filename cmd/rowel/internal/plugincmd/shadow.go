@@ -1,0 +1,211 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/shadow"
+)
+
+// pluginShadowOutput is what plugin shadow report prints with --json.
+type pluginShadowOutput struct {
+	Policy          *string          `json:"policy"` // null: none is tried
+	Since           *time.Time       `json:"since"`
+	Cycles          uint64           `json:"cycles"`
+	Skipped         uint64           `json:"skipped"`
+	Faults          uint64           `json:"faults"`
+	LastFault       *string          `json:"last_fault"`
+	SameJobs        uint64           `json:"same_jobs"`
+	SameNodes       uint64           `json:"same_nodes"`
+	StartedSame     uint64           `json:"started_same"`
+	StartedEarlier  uint64           `json:"started_earlier"`
+	EarlierSeconds  float64          `json:"earlier_seconds"` // of all of these
+	StartedLater    uint64           `json:"started_later"`
+	StartedUnjudged uint64           `json:"started_unjudged"`
+	Ahead           uint64           `json:"ahead"`
+	Deciding        shadowSideOutput `json:"deciding"`
+	Shadow          shadowSideOutput `json:"shadow"`
+}
+
+type shadowSideOutput struct {
+	Utilisation float64 `json:"utilisation"`
+	Seconds     float64 `json:"seconds"`
+	Fuel        int64   `json:"fuel"`
+	Waited      float64 `json:"waited_seconds"`
+}
+
+func pluginShadowCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "shadow",
+		Usage:     "try a policy beside the one that decides",
+		ArgsUsage: "NAME@VERSION|report|stop",
+		Description: command.Manual(`Has the leader ask an installed policy what it would do with the same jobs and nodes. Nothing of it is applied, and the policy that
+decides does not wait: cycles that come while the other is busy are skipped. It goes on under the next leader, until it is stopped;
+"report" says how the two compare since the leader came or the trial began.`,
+			`rowel plugin shadow strict@2.0.0 --config strict.json
+			rowel plugin shadow report
+			rowel plugin shadow stop`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 there is no such configuration file, or the policy does not take it", command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.StringFlag{Name: "config", Usage: "`FILE` the policy's configuration, in JSON"},
+			command.JSONFlag(),
+		),
+		Action: pluginShadow,
+	}
+}
+
+func pluginShadow(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	action := c.Args().First()
+	cmd := core.ActivatePlugin{Partition: core.ShadowSlot}
+	if action != "report" && action != "stop" {
+		var err error
+		if cmd.Plugin, err = pluginRef(c); err != nil {
+			return err
+		}
+		if path := c.String("config"); path != "" {
+			if cmd.Config, err = readPluginConfig(path); err != nil {
+				return err
+			}
+		}
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	switch action {
+	case "report":
+		return shadowReport(c, client)
+	case "stop":
+		return shadowStop(c, client)
+	}
+	at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged})
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Trying %s beside the policy that decides: rowel plugin shadow report\n", at.PluginRef)
+	return err
+}
+
+// shadowStop ends whatever trial there is.
+func shadowStop(c *cli.Context, client *api.Client) error {
+	list, err := client.Plugins(c.Context)
+	if err != nil {
+		return err
+	}
+	for _, slot := range list.Slots {
+		if slot.Name != core.ShadowSlot || slot.Active == nil {
+			continue
+		}
+		if err := client.DeactivatePlugin(c.Context, slot.Active.Name, core.ShadowSlot); err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, pluginResetOutput{Name: slot.Active.Name})
+		}
+		_, err := fmt.Fprintf(c.App.Writer, "Stopped trying %s\n", slot.Active.PluginRef)
+		return err
+	}
+	return errNoShadow
+}
+
+var errNoShadow = core.Errorf(core.NotFound, "no policy is being tried: rowel plugin shadow NAME@VERSION begins it")
+
+func shadowReport(c *cli.Context, client *api.Client) error {
+	r, err := client.ShadowReport(c.Context)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, toPluginShadowOutput(r))
+	}
+	if r.Policy.Name == "" {
+		return errNoShadow
+	}
+	return writeShadow(c.App.Writer, r)
+}
+
+func writeShadow(w io.Writer, r shadow.Report) error {
+	share := func(part, of uint64) string {
+		if of == 0 {
+			return "none yet"
+		}
+		return fmt.Sprintf("%d of %d, %.1f%%", part, of, 100*float64(part)/float64(of))
+	}
+	earlier := fmt.Sprint(r.Earlier)
+	if r.Earlier > 0 {
+		earlier += fmt.Sprintf(", by %v on average", roundTime(r.EarlierBy/time.Duration(r.Earlier)))
+	}
+	wait := "none started yet"
+	if r.Same+r.Earlier+r.Later > 0 {
+		wait = fmt.Sprintf("%v on average, with it %v", roundTime(r.Deciding.Waited), roundTime(r.Shadow.Waited))
+		if r.Later > 0 {
+			wait += " or more"
+		}
+	}
+	lines := [][2]string{
+		{"policy", fmt.Sprintf("%s since %s", r.Policy, notation.Time(r.Since))},
+		{"cycles", fmt.Sprintf("%d compared, %d skipped, %d failed", r.Cycles, r.Skipped, r.Faults)},
+		{"last fault", r.LastFault},
+		{"same jobs started", share(r.SameJobs, r.Cycles)},
+		{"on the same nodes", share(r.SameNodes, r.Cycles)},
+		{"", ""},
+		{"of the jobs that were started, it would have started", ""},
+		{"  in the same cycle", fmt.Sprint(r.Same)},
+		{"  earlier", earlier},
+		{"  later", fmt.Sprintf("%d, nobody knows how much", r.Later)},
+		{"  unknown", fmt.Sprintf("%d, in cycles that were skipped", r.Unjudged)},
+		{"and jobs that wait yet", fmt.Sprint(r.Ahead)},
+		{"started jobs waited", wait},
+		{"", ""},
+		{"after a cycle", "deciding | " + r.Policy.Name},
+		{"  CPUs in use", fmt.Sprintf("%.1f%% | %.1f%%", 100*r.Deciding.Busy, 100*r.Shadow.Busy)},
+		{"  time", fmt.Sprintf("%v | %v", roundTime(r.Deciding.Took), roundTime(r.Shadow.Took))},
+		{"  fuel, millions", megafuel(r.Deciding.Fuel) + " | " + megafuel(r.Shadow.Fuel)},
+	}
+	for _, line := range lines {
+		var err error
+		switch {
+		case line[0] == "last fault" && line[1] == "":
+		case line[1] == "":
+			_, err = fmt.Fprintln(w, line[0])
+		default:
+			_, err = fmt.Fprintf(w, "%-22s %s\n", line[0], view.Printable(line[1]))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func toPluginShadowOutput(r shadow.Report) pluginShadowOutput {
+	side := func(s shadow.Side) shadowSideOutput {
+		return shadowSideOutput{s.Busy, s.Took.Seconds(), s.Fuel, s.Waited.Seconds()}
+	}
+	out := pluginShadowOutput{
+		Since: view.TimeOrNull(r.Since), Cycles: r.Cycles, Skipped: r.Skipped, Faults: r.Faults, LastFault: view.OrNull(r.LastFault),
+		SameJobs: r.SameJobs, SameNodes: r.SameNodes, StartedSame: r.Same, StartedEarlier: r.Earlier, EarlierSeconds: r.EarlierBy.Seconds(),
+		StartedLater: r.Later, StartedUnjudged: r.Unjudged, Ahead: r.Ahead, Deciding: side(r.Deciding), Shadow: side(r.Shadow),
+	}
+	if r.Policy.Name != "" {
+		policy := r.Policy.String()
+		out.Policy = &policy
+	}
+	return out
+}

@@ -1,0 +1,297 @@
+package plugincmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// pluginListOutput is what plugin list and plugin show print with --json.
+type pluginListOutput struct {
+	Plugins []pluginOutput     `json:"plugins"`
+	Slots   []pluginSlotOutput `json:"slots"` // policies, then admissions and checks in their order
+	// Standings say how those do on the leader, and the policies outside the state.
+	Standings []standingOutput `json:"standings"`
+}
+
+// pluginOutput is one installed plugin.
+type pluginOutput struct {
+	Name         string          `json:"name"`
+	Version      string          `json:"version"`
+	Kind         core.PluginKind `json:"kind"`
+	Description  string          `json:"description"`
+	ConfigSchema *string         `json:"config_schema"` // null: it takes no configuration
+	Grants       []string        `json:"grants"`        // that it asks for
+	OnFailure    *string         `json:"on_failure"`    // null: of a policy
+	SHA256       string          `json:"sha256"`
+	Size         uint64          `json:"size"` // bytes
+	Signed       bool            `json:"signed"`
+	InstalledBy  string          `json:"installed_by"`
+	InstalledAt  *time.Time      `json:"installed_at"`
+}
+
+// pluginSlotOutput is a place where one plugin at a time is active.
+type pluginSlotOutput struct {
+	Kind     core.PluginKind    `json:"kind"`
+	Name     string             `json:"name"`     // of a policy: its partition, empty for the cluster's; of the others: the plugin
+	Position uint32             `json:"position"` // of admissions and checks that are active, from 1
+	Active   *activationOutput  `json:"active"`   // null: none
+	Before   []activationOutput `json:"before"`   // what rollback brings back, the last one first
+}
+
+// activationOutput is one version of a plugin at work.
+type activationOutput struct {
+	Name    string        `json:"name"`
+	Version string        `json:"version"`
+	SHA256  string        `json:"sha256"`
+	Config  *string       `json:"config"` // JSON, as it was given; null: none
+	Grants  []string      `json:"grants"`
+	Routine *core.Routine `json:"routine"` // of a check, without what has its default; null: all has
+	By      string        `json:"by"`
+	At      *time.Time    `json:"at"`
+	Index   uint64        `json:"index"`
+}
+
+// standingOutput is how one plugin does on the leader.
+type standingOutput struct {
+	Name            string                   `json:"name"`
+	Version         string                   `json:"version"`
+	Kind            core.PluginKind          `json:"kind"`
+	Slot            string                   `json:"slot"`  // the name of its slot
+	Index           uint64                   `json:"index"` // of the activation; 0: a policy outside the state
+	SHA256          string                   `json:"sha256"`
+	State           activation.StandingState `json:"state"`
+	Calls           uint64                   `json:"calls"`
+	Strikes         uint64                   `json:"strikes"`
+	LastFault       *string                  `json:"last_fault"`
+	LastFaultAt     *time.Time               `json:"last_fault_at"`
+	LastCallSeconds float64                  `json:"last_call_seconds"`
+	LastFuel        int64                    `json:"last_fuel"`
+}
+
+func toStandingOutput(s activation.Standing) standingOutput {
+	return standingOutput{
+		Name: s.Name, Version: s.Version, Kind: s.Kind, Slot: s.Slot, Index: s.Index, SHA256: s.SHA256, State: s.State,
+		Calls: s.Calls, Strikes: s.Strikes, LastFault: view.OrNull(s.Fault), LastFaultAt: view.TimeOrNull(s.FaultAt),
+		LastCallSeconds: s.Last.Seconds(), LastFuel: s.Fuel,
+	}
+}
+
+func toPluginListOutput(list *api.PluginList) pluginListOutput {
+	out := pluginListOutput{Plugins: []pluginOutput{}, Slots: []pluginSlotOutput{}, Standings: []standingOutput{}}
+	for _, s := range list.Standings {
+		out.Standings = append(out.Standings, toStandingOutput(s))
+	}
+	for _, p := range list.Plugins {
+		out.Plugins = append(out.Plugins, toPluginOutput(p))
+	}
+	for _, s := range list.Slots {
+		slot := pluginSlotOutput{Kind: s.Kind, Name: s.Name, Position: s.Position, Before: []activationOutput{}}
+		if s.Active != nil {
+			active := toActivationOutput(s.Active)
+			slot.Active = &active
+		}
+		for i := range s.Before {
+			slot.Before = append(slot.Before, toActivationOutput(&s.Before[i]))
+		}
+		out.Slots = append(out.Slots, slot)
+	}
+	return out
+}
+
+func toPluginOutput(p *core.Plugin) pluginOutput {
+	return pluginOutput{
+		Name: p.Name, Version: p.Version, Kind: p.Kind, Description: p.Description, ConfigSchema: view.OrNull(p.ConfigSchema),
+		Grants: append([]string{}, p.Grants...), OnFailure: view.OrNull(p.OnFailure), SHA256: p.SHA256, Size: p.Size, Signed: p.Signature != "",
+		InstalledBy: p.InstalledBy, InstalledAt: view.TimeOrNull(p.InstalledAt),
+	}
+}
+
+func toActivationOutput(a *core.Activation) activationOutput {
+	return activationOutput{
+		Name: a.Name, Version: a.Version, SHA256: a.SHA256, Config: view.OrNull(a.Config), Grants: append([]string{}, a.Grants...),
+		Routine: view.OrNull(a.Routine), By: a.By, At: view.TimeOrNull(a.At), Index: a.Index,
+	}
+}
+
+func pluginListCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "list",
+		Usage: "list the plugins that are installed, and how they do",
+		Description: command.Manual(`Lists every version of every installed plugin by name, with the place where it is active and how it does there:
+active; open: it has failed too often and is not asked; starting; failed: it does not start, and what worked before goes on; standby:
+another one decides.`,
+			`rowel plugin list
+			rowel plugin list --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.NoHeaderFlag(), command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 0, 0); err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			list, err := client.Plugins(c.Context)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, toPluginListOutput(list))
+			}
+			return writePlugins(c.App.Writer, list, !c.Bool("noheader"))
+		},
+	}
+}
+
+func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
+	t := view.Table{Columns: []view.Column{view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"), view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS")}}
+	for _, p := range list.Plugins {
+		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), shortDigest(p.SHA256), notation.Time(p.InstalledAt), p.InstalledBy, stateOf(p.Ref(), list.Standings),
+			strings.Join(placesOf(p.Ref(), list.Slots), ", "))
+	}
+	return t.Write(w, header)
+}
+
+// placesOf says where a version of a plugin is active.
+func placesOf(ref core.PluginRef, slots []*core.PluginSlot) []string {
+	var places []string
+	for _, s := range slots {
+		if s.Active == nil || s.Active.PluginRef != ref {
+			continue
+		}
+		place := s.Title()
+		if s.Kind != core.PluginPolicy {
+			place = fmt.Sprintf("%s %d", s.Kind, s.Position)
+		}
+		places = append(places, place)
+	}
+	return places
+}
+
+// stateOf says how a version of a plugin does wherever it is active.
+func stateOf(ref core.PluginRef, standings []activation.Standing) string {
+	var states []string
+	for _, s := range standings {
+		if s.Index != 0 && s.PluginRef == ref {
+			states = append(states, string(s.State))
+		}
+	}
+	return strings.Join(states, ", ")
+}
+
+func sizeText(bytes uint64) string {
+	if bytes < 1<<20 {
+		return strconv.FormatUint((bytes+1<<10-1)>>10, 10) + "K"
+	}
+	return fmt.Sprintf("%.1fM", float64(bytes)/(1<<20))
+}
+
+func shortDigest(sha256 string) string { return sha256[:min(len(sha256), 12)] }
+
+func pluginShowCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "show",
+		Usage:     "print all that is known of a plugin",
+		ArgsUsage: "NAME[@VERSION]",
+		Description: command.Manual("Prints how the installed versions of a plugin describe themselves, where they are active and with which configuration.",
+			"rowel plugin show strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, 1); err != nil {
+				return err
+			}
+			name, version, _ := strings.Cut(c.Args().First(), "@")
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			list, err := client.Plugin(c.Context, name, version)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, toPluginListOutput(list))
+			}
+			for _, p := range list.Plugins {
+				if err := writePlugin(c.App.Writer, p, list); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// writePlugin prints a plugin in scontrol's form.
+func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
+	lines := []string{
+		fmt.Sprintf("Plugin=%s Kind=%s", p.Ref(), p.Kind),
+		"Description=" + p.Description,
+		fmt.Sprintf("SHA256=%s Size=%d Signed=%t", p.SHA256, p.Size, p.Signature != ""),
+		fmt.Sprintf("InstalledBy=%s InstalledAt=%s", p.InstalledBy, notation.Time(p.InstalledAt)),
+	}
+	if p.OnFailure != "" {
+		lines = append(lines, "OnFailure="+p.OnFailure)
+	}
+	if len(p.Grants) > 0 {
+		lines = append(lines, "AsksFor="+strings.Join(p.Grants, ","))
+	}
+	if p.ConfigSchema != "" {
+		lines = append(lines, "ConfigSchema="+oneLine(p.ConfigSchema))
+	}
+	for _, s := range list.Slots {
+		if a := s.Active; a != nil && a.PluginRef == p.Ref() {
+			lines = append(lines, fmt.Sprintf("ActiveAs=%s By=%s At=%s", s.Title(), a.By, notation.Time(a.At)))
+			if a.Config != "" {
+				lines = append(lines, "Config="+oneLine(a.Config))
+			}
+			if len(a.Grants) > 0 {
+				lines = append(lines, "Grants="+strings.Join(a.Grants, ","))
+			}
+			if s.Kind == core.PluginCheck {
+				lines = append(lines, routineText(a.Routine))
+			}
+		}
+	}
+	for _, s := range list.Standings {
+		if s.Index != 0 && s.PluginRef == p.Ref() {
+			lines = append(lines, fmt.Sprintf("State=%s Calls=%d LastCall=%s LastFuel=%d Strikes=%d", s.State, s.Calls, view.Seconds(s.Last.Seconds()), s.Fuel, s.Strikes))
+			if s.Fault != "" {
+				lines = append(lines, fmt.Sprintf("LastFault=%s %s", notation.Time(s.FaultAt), oneLine(s.Fault)))
+			}
+		}
+	}
+	for i, line := range lines {
+		lines[i] = view.Printable(line)
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
+	return err
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// routineText writes a check's routine as a line of rowel plugin show.
+func routineText(r core.Routine) string {
+	r = r.WithDefaults()
+	text := fmt.Sprintf("Interval=%s FailAfter=%d RecoverAfter=%d On=%s", r.Interval, r.FailAfter, r.RecoverAfter, cmp.Or(r.On, "nodes"))
+	if r.When != "" {
+		text += fmt.Sprintf(" When=%s MaxUnavailable=%d", r.When, r.MaxUnavailable)
+	}
+	return text
+}

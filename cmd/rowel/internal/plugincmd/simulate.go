@@ -1,0 +1,334 @@
+package plugincmd
+
+import (
+	"bufio"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/simulation"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+func Simulate() *cli.Command {
+	return &cli.Command{
+		Name:     "simulate",
+		Category: command.CategoryCluster,
+		Usage:    "say what a policy would have done with a workload",
+		Description: command.Manual(`Runs a trace of jobs through the scheduler and the state of a controller by a clock of its own, and prints how long jobs
+waited, how much of the cluster was in use and who was served how. --trace reads the Standard Workload Format of the Parallel
+Workloads Archive, --from-history takes the jobs and nodes of a cluster; without either a trace is made up. With --against a second
+policy gets the same trace.`,
+			`rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
+			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
+			command.ExitDone, command.ExitUsage, "65 a file is not what it should be, or a policy does not take its configuration", command.ExitUnavailable, command.ExitCannotCreate),
+		Flags: remote.Flags(
+			&cli.StringFlag{Name: "policy", Value: embeddedName, Usage: "`POLICY` a file; the name of one that is installed, also NAME@VERSION; or backfill, the embedded one"},
+			&cli.StringFlag{Name: "config", Usage: "`FILE.json` its configuration; default: by which it is active, if it is"},
+			&cli.StringFlag{Name: "against", Usage: "`POLICY` another one to compare with"},
+			&cli.StringFlag{Name: "against-config", Usage: "`FILE.json` its configuration"},
+			&cli.StringFlag{Name: "trace", Usage: "`FILE.swf` the workload; may be compressed with gzip"},
+			&cli.BoolFlag{Name: "from-history", Usage: "take the workload and the nodes of the cluster, its last 100000 jobs at most"},
+			&cli.StringFlag{Name: "nodes", Usage: "`NxCPUS[xMEMORY]` the nodes, such as 200x64x256G; several by commas"},
+			&cli.IntFlag{Name: "jobs", Value: 5000, Usage: "`N` jobs of a workload that is made up"},
+			&cli.Float64Flag{Name: "load", Value: 0.9, Usage: "`PART` of the cluster that it would use without gaps"},
+			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` another one makes up another workload"},
+			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` to draw use and queue over time in"},
+			command.JSONFlag(),
+		),
+		Action: simulate,
+	}
+}
+
+// embeddedName stands for the policy that is part of the program.
+const embeddedName = "backfill"
+
+func simulate(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	s, err := openSimulation(c)
+	if err != nil {
+		return err
+	}
+	policies := [][2]string{{c.String("policy"), c.String("config")}}
+	if c.IsSet("against") {
+		policies = append(policies, [2]string{c.String("against"), c.String("against-config")})
+	}
+	results, err := s.run(c, policies)
+	if err != nil {
+		return err
+	}
+	if path := c.String("plot"); path != "" {
+		if err := os.WriteFile(path, plotSimulations(results), 0o644); err != nil {
+			return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the plot: %w", command.TrimPathError(err))}
+		}
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, s.output(results))
+	}
+	return s.write(c.App.Writer, results)
+}
+
+// workload is what is simulated.
+type workload struct {
+	title string // where the jobs are from
+	trace *simulation.Trace
+	nodes []simulation.Nodes
+}
+
+// openSimulation reads or makes the trace and the nodes.
+func openSimulation(c *cli.Context) (*workload, error) {
+	s := &workload{}
+	var err error
+	if text := c.String("nodes"); text != "" {
+		if s.nodes, err = parseNodes(text); err != nil {
+			return nil, command.UsageErrorf("%s: --nodes: %w", command.Name(c), err)
+		}
+	}
+	switch {
+	case c.IsSet("trace") && c.Bool("from-history"):
+		return nil, command.UsageErrorf("%s: --trace and --from-history exclude each other: give one of them", command.Name(c))
+	case c.IsSet("trace"):
+		err = s.read(c.String("trace"))
+	case c.Bool("from-history"):
+		err = s.fetch(c)
+	default:
+		err = s.invent(c)
+	}
+	return s, err
+}
+
+// parseNodes reads "200x64x256G,10x128".
+func parseNodes(text string) ([]simulation.Nodes, error) {
+	var nodes []simulation.Nodes
+	for _, kind := range command.SplitList(text) {
+		parts := strings.SplitN(kind, "x", 3)
+		count, err := strconv.ParseUint(parts[0], 10, 17)
+		cpus := uint64(0)
+		if err == nil && len(parts) > 1 {
+			cpus, err = strconv.ParseUint(parts[1], 10, 16)
+		}
+		if err != nil || count == 0 || cpus == 0 {
+			return nil, fmt.Errorf("%.80q is no number of nodes and their CPUs, such as 200x64 or 200x64x256G", kind)
+		}
+		memory := uint64(core.MaxMemoryMiB) // none is short of it
+		if len(parts) == 3 {
+			if memory, err = notation.ParseMemory(parts[2]); err != nil {
+				return nil, err
+			}
+		}
+		nodes = append(nodes, simulation.Nodes{Count: int(count), Capacity: core.Resources{CPUs: uint32(cpus), MemoryMiB: memory}})
+	}
+	return nodes, nil
+}
+
+// Limits of a trace file.
+const (
+	maxTraceBytes = 2 << 30
+	maxTraceNodes = 1 << 20
+)
+
+// read takes the trace from a file, and the nodes too if they are not given.
+func (s *workload) read(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return core.Errorf(core.Invalid, "read the trace: %w", command.TrimPathError(err))
+	}
+	defer file.Close()
+	plain := io.Reader(bufio.NewReader(file))
+	if magic, _ := plain.(*bufio.Reader).Peek(2); string(magic) == "\x1f\x8b" {
+		if plain, err = gzip.NewReader(plain); err != nil {
+			return core.Errorf(core.Invalid, "%s: %w", path, err)
+		}
+	}
+	if s.trace, err = simulation.ReadSWF(inputfile.Limit(plain, "uncompressed", maxTraceBytes)); err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", path, err)
+	}
+	s.title = path
+	if s.nodes != nil {
+		return nil
+	}
+	nodes, cpus := s.trace.MaxNodes, s.trace.MaxCPUs
+	if cpus == 0 {
+		return core.Errorf(core.Invalid, "%s does not say how large its machine was: give --nodes", path)
+	}
+	if nodes = max(nodes, 1); nodes > cpus {
+		nodes = cpus
+	}
+	if nodes > maxTraceNodes {
+		return core.Errorf(core.Invalid, "%s: MaxNodes is %d, the limit is %d: correct it or give --nodes", path, nodes, maxTraceNodes)
+	}
+	s.nodes = []simulation.Nodes{{Count: int(nodes), Capacity: core.Resources{CPUs: cpus / nodes, MemoryMiB: core.MaxMemoryMiB}}}
+	return nil
+}
+
+// fetch takes the jobs from a cluster's history, and its nodes if none are given.
+func (s *workload) fetch(c *cli.Context) error {
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	jobs, _, err := client.History(c.Context, api.HistoryFilter{Limit: 100_000})
+	if err != nil {
+		return err
+	}
+	s.trace, s.title = simulation.FromHistory(jobs), "the cluster's history"
+	if len(s.trace.Jobs) == 0 {
+		return core.Errorf(core.NotFound, "the cluster's history has no job that ran and is over")
+	}
+	if s.nodes != nil {
+		return nil
+	}
+	nodes, err := client.Nodes(c.Context, false)
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes {
+		s.nodes = append(s.nodes, simulation.Nodes{Count: 1, Capacity: core.Resources{CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB}})
+	}
+	if len(s.nodes) == 0 {
+		return core.Errorf(core.NotFound, "the cluster has no nodes: give --nodes")
+	}
+	return nil
+}
+
+// invent makes up a trace.
+func (s *workload) invent(c *cli.Context) error {
+	jobs, load := c.Int("jobs"), c.Float64("load")
+	if jobs < 1 || jobs > 10_000_000 || load <= 0 || load > 10 {
+		return command.UsageErrorf("%s: --jobs is from 1 to 10000000, --load above 0 and at most 10", command.Name(c))
+	}
+	if s.nodes == nil {
+		s.nodes = []simulation.Nodes{{Count: 100, Capacity: core.Resources{CPUs: 64, MemoryMiB: core.MaxMemoryMiB}}}
+	}
+	cpus := uint64(0)
+	for _, nodes := range s.nodes {
+		cpus += uint64(nodes.Count) * uint64(nodes.Capacity.CPUs)
+	}
+	s.trace = simulation.Synthetic(c.Uint64("seed"), jobs, uint32(min(cpus, 1<<31)), load)
+	s.title = fmt.Sprintf("made up, seed %d, load %g", c.Uint64("seed"), load)
+	return nil
+}
+
+// run simulates the trace with each policy, all at the same time.
+func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Result, error) {
+	cache, err := os.MkdirTemp("", "rowel-simulate-") // the embedded policy is needed for each: compile it once
+	if err != nil {
+		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+	}
+	defer os.RemoveAll(cache)
+	host, err := plugin.Open(c.Context, plugin.Config{CacheDir: cache})
+	if err != nil {
+		return nil, err
+	}
+	results, over := make([]*simulation.Result, len(policies)), make([]int, len(policies))
+	bar := view.NewItemProgress(c.App.ErrWriter, len(policies)*len(s.trace.Jobs))
+	defer bar.Finish()
+	var drawing sync.Mutex
+	group, ctx := errgroup.WithContext(c.Context)
+	for i, policy := range policies {
+		group.Go(func() error {
+			config := simulation.Config{Nodes: s.nodes, Progress: func(jobs int) {
+				drawing.Lock()
+				defer drawing.Unlock()
+				over[i] = jobs
+				done := 0
+				for _, jobs := range over {
+					done += jobs
+				}
+				bar.Update(done)
+			}}
+			var err error
+			if config.Policy, err = loadPolicy(ctx, c, host, policy[0], policy[1]); err != nil {
+				return err
+			}
+			defer config.Policy.Close(context.WithoutCancel(ctx)) // nobody else has it
+			if config.Fallback, err = loadPolicy(ctx, c, host, embeddedName, ""); err != nil {
+				return err
+			}
+			defer config.Fallback.Close(context.WithoutCancel(ctx))
+			results[i], err = simulation.Run(ctx, s.trace, config)
+			return err
+		})
+	}
+	return results, group.Wait()
+}
+
+// loadPolicy loads the policy that a name stands for, with the configuration in a file if one is named.
+func loadPolicy(ctx context.Context, c *cli.Context, host *plugin.Host, name, config string) (*plugin.Plugin, error) {
+	module, settings, err := findPolicy(ctx, c, name)
+	if err == nil && config != "" {
+		settings, err = readPluginConfig(config)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, err := host.Load(ctx, name, module, plugin.Limits{})
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "%w", err)
+	}
+	if kind := p.Manifest().Kind; kind != abi.KindPolicy {
+		err = fmt.Errorf("%s is a plugin of kind %s, not a policy", name, kind)
+	} else {
+		err = p.Configure(ctx, plugin.Settings{Config: []byte(settings)})
+	}
+	if err != nil {
+		_ = p.Close(context.WithoutCancel(ctx))
+		return nil, core.Errorf(core.Invalid, "%w", err)
+	}
+	return p, nil
+}
+
+// findPolicy returns the module that a name stands for: the embedded one, a file, or one that is installed in the
+// cluster; of the last also the configuration by which it is active.
+func findPolicy(ctx context.Context, c *cli.Context, name string) (module []byte, config string, err error) {
+	if name == embeddedName {
+		return plugin.Embedded(), "", nil
+	}
+	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") {
+		module, err = readModule(name)
+		return module, "", err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return nil, "", err
+	}
+	defer client.Close()
+	wanted, version, _ := strings.Cut(name, "@")
+	list, err := client.Plugin(ctx, wanted, version)
+	if err != nil {
+		return nil, "", err
+	}
+	chosen := list.Plugins[len(list.Plugins)-1]
+	for _, slot := range list.Slots {
+		if a := slot.Active; a == nil || a.Name != wanted || version != "" && a.Version != version {
+			continue
+		}
+		for _, installed := range list.Plugins {
+			if installed.Ref() == slot.Active.PluginRef {
+				chosen, config = installed, slot.Active.Config
+			}
+		}
+		break
+	}
+	module, err = client.FetchPlugin(ctx, chosen)
+	return module, config, err
+}

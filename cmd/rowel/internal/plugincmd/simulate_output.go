@@ -1,0 +1,142 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/simulation"
+)
+
+// simulateOutput is what simulate prints with --json.
+type simulateOutput struct {
+	Workload string            `json:"workload"`
+	Jobs     int               `json:"jobs"`
+	LeftOut  int               `json:"left_out"` // of the trace: cancelled in the queue, or without size
+	Nodes    int               `json:"nodes"`
+	CPUs     uint64            `json:"cpus"`
+	Policies []simulatedOutput `json:"policies"`
+}
+
+type simulatedOutput struct {
+	Policy             string                `json:"policy"`
+	Jobs               int                   `json:"jobs"`
+	NeverStarted       int                   `json:"never_started"`
+	MakespanSeconds    float64               `json:"makespan_seconds"`
+	Utilisation        float64               `json:"utilisation"`
+	WaitMeanSeconds    float64               `json:"wait_mean_seconds"`
+	WaitMedianSeconds  float64               `json:"wait_median_seconds"`
+	WaitP95Seconds     float64               `json:"wait_p95_seconds"`
+	WaitP99Seconds     float64               `json:"wait_p99_seconds"`
+	WaitLongestSeconds float64               `json:"wait_longest_seconds"`
+	BoundedSlowdown    float64               `json:"bounded_slowdown"`
+	Backfilled         int                   `json:"backfilled"`
+	Fairness           float64               `json:"fairness"`
+	Cycles             uint64                `json:"cycles"`
+	Fallbacks          uint64                `json:"fallbacks"`
+	PolicySeconds      float64               `json:"policy_seconds"`
+	Fuel               int64                 `json:"fuel"`
+	Users              []simulatedUserOutput `json:"users"`
+}
+
+type simulatedUserOutput struct {
+	User            string  `json:"user"`
+	Jobs            int     `json:"jobs"`
+	CPUSeconds      float64 `json:"cpu_seconds"`
+	WaitMeanSeconds float64 `json:"wait_mean_seconds"`
+	BoundedSlowdown float64 `json:"bounded_slowdown"`
+}
+
+func (s *workload) output(results []*simulation.Result) simulateOutput {
+	out := simulateOutput{Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, CPUs: results[0].CPUs, Nodes: s.size()}
+	for _, r := range results {
+		told := simulatedOutput{
+			Policy: r.Policy, Jobs: r.Jobs, NeverStarted: r.Unfit, MakespanSeconds: r.Makespan.Seconds(), Utilisation: r.Utilisation(),
+			WaitMeanSeconds: r.Wait.Mean.Seconds(), WaitMedianSeconds: r.Wait.Median.Seconds(), WaitP95Seconds: r.Wait.P95.Seconds(),
+			WaitP99Seconds: r.Wait.P99.Seconds(), WaitLongestSeconds: r.Wait.Most.Seconds(), BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled,
+			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(), Fuel: r.Fuel, Users: []simulatedUserOutput{},
+		}
+		for _, user := range r.Users {
+			told.Users = append(told.Users, simulatedUserOutput{user.Name, user.Jobs, user.CPUSeconds, user.Wait.Seconds(), user.Slowdown})
+		}
+		out.Policies = append(out.Policies, told)
+	}
+	return out
+}
+
+func (s *workload) size() (nodes int) {
+	for _, kind := range s.nodes {
+		nodes += kind.Count
+	}
+	return nodes
+}
+
+// shownUsers is how many users are told of, those who used the most.
+const shownUsers = 10
+
+func (s *workload) write(w io.Writer, results []*simulation.Result) error {
+	if _, err := fmt.Fprintf(w, "%d jobs (%s) on %d nodes with %d CPUs\n\n", len(s.trace.Jobs), s.title, s.size(), results[0].CPUs); err != nil {
+		return err
+	}
+	figures := view.Table{Columns: []view.Column{view.Left("")}}
+	for _, r := range results {
+		figures.Columns = append(figures.Columns, view.Right(r.Policy))
+	}
+	for _, line := range []struct {
+		name string
+		of   func(*simulation.Result) string
+	}{
+		{"jobs that ran", func(r *simulation.Result) string { return fmt.Sprint(r.Jobs) }},
+		{"jobs that never started", func(r *simulation.Result) string { return fmt.Sprint(r.Unfit) }},
+		{"makespan", func(r *simulation.Result) string { return view.Duration(r.Makespan) }},
+		{"utilisation", func(r *simulation.Result) string { return fmt.Sprintf("%.1f%%", 100*r.Utilisation()) }},
+		{"wait, mean", func(r *simulation.Result) string { return view.Duration(r.Wait.Mean) }},
+		{"wait, median", func(r *simulation.Result) string { return view.Duration(r.Wait.Median) }},
+		{"wait, 95 of 100 below", func(r *simulation.Result) string { return view.Duration(r.Wait.P95) }},
+		{"wait, 99 of 100 below", func(r *simulation.Result) string { return view.Duration(r.Wait.P99) }},
+		{"bounded slowdown", func(r *simulation.Result) string { return fmt.Sprintf("%.2f", r.Slowdown) }},
+		{"backfilled jobs", func(r *simulation.Result) string { return fmt.Sprint(r.Backfilled) }},
+		{"fairness among users", func(r *simulation.Result) string { return fmt.Sprintf("%.3f", r.Fairness) }},
+		{"cycles", func(r *simulation.Result) string { return fmt.Sprint(r.Cycles) }},
+		{"cycles that failed", func(r *simulation.Result) string { return fmt.Sprint(r.Fallbacks) }},
+		{"policy's time in a cycle", func(r *simulation.Result) string {
+			return fmt.Sprint(roundTime(r.PolicyTime / time.Duration(max(r.Cycles, 1))))
+		}},
+	} {
+		cells := []string{line.name}
+		for _, r := range results {
+			cells = append(cells, line.of(r))
+		}
+		figures.Add(cells...)
+	}
+	if err := figures.Write(w, true); err != nil {
+		return err
+	}
+	return writeUsers(w, results)
+}
+
+// writeUsers tells how those who used the most were served by each policy.
+func writeUsers(w io.Writer, results []*simulation.Result) error {
+	users := view.Table{Columns: []view.Column{view.Left("USER"), view.Right("JOBS"), view.Right("CPU-HOURS")}}
+	served := make([]map[string]simulation.User, len(results))
+	for i, r := range results {
+		users.Columns = append(users.Columns, view.Right("WAIT"), view.Right("SLOWDOWN"))
+		served[i] = map[string]simulation.User{}
+		for _, user := range r.Users {
+			served[i][user.Name] = user
+		}
+	}
+	for _, user := range results[0].Users[:min(len(results[0].Users), shownUsers)] {
+		cells := []string{user.Name, fmt.Sprint(user.Jobs), fmt.Sprintf("%.0f", user.CPUSeconds/3600)}
+		for i := range results {
+			got := served[i][user.Name]
+			cells = append(cells, view.Duration(got.Wait), fmt.Sprintf("%.2f", got.Slowdown))
+		}
+		users.Add(cells...)
+	}
+	if _, err := fmt.Fprintln(w); err != nil {
+		return err
+	}
+	return users.Write(w, true)
+}

@@ -1,0 +1,82 @@
+package plugincmd
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/scaffold"
+	"github.com/rowelhq/rowel/core/trial"
+	"github.com/rowelhq/rowel/sdk/sdktest"
+)
+
+func pluginTestCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "test",
+		Usage:     "run a plugin's tests on its compiled file",
+		ArgsUsage: "[DIR]",
+		Description: command.Manual(`Builds the Go module in DIR, by default here, loads the file in the host that a controller has, and runs the
+module's tests. Whatever they ask through package sdktest, the compiled plugin answers. go test runs the same tests natively.`,
+			`rowel plugin test
+			rowel plugin test patience`,
+			"0 they pass", command.ExitUsage, "65 the module does not build, or a test fails", "69 there is no Go"),
+		Action: pluginTest,
+	}
+}
+
+func pluginTest(c *cli.Context) error {
+	if err := command.WantArgs(c, 0, 1); err != nil {
+		return err
+	}
+	dir := c.Args().First()
+	if dir == "" {
+		dir = "."
+	}
+	scratch, err := os.MkdirTemp("", "rowel-plugin-test-")
+	if err != nil {
+		return core.Errorf(core.Unavailable, "make a directory for the build: %w", err)
+	}
+	defer os.RemoveAll(scratch)
+	built, err := scaffold.Build(c.Context, dir, filepath.Join(scratch, "plugin.wasm"), c.App.ErrWriter)
+	if err != nil {
+		return err
+	}
+	module, err := readModule(built.File)
+	if err != nil {
+		return err
+	}
+	host, err := plugin.Open(c.Context, plugin.Config{})
+	if err != nil {
+		return err
+	}
+	subject, err := trial.NewSubject(c.Context, dir, module, trial.Config{Host: host})
+	if err != nil {
+		return err
+	}
+	defer subject.Close(c.Context)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return core.Errorf(core.Unavailable, "listen for the tests: %w", err)
+	}
+	server := &http.Server{Handler: subject, ReadHeaderTimeout: time.Minute}
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(listener) }()
+	err = scaffold.Test(c.Context, dir, []string{sdktest.HostVariable + "=http://" + listener.Addr().String()}, c.App.Writer)
+	return errors.Join(err, server.Close(), closed(<-served))
+}
+
+// closed is nil for a server that ended because it was asked to.
+func closed(err error) error {
+	if errors.Is(err, http.ErrServerClosed) {
+		return nil
+	}
+	return err
+}

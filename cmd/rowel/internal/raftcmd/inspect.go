@@ -1,0 +1,260 @@
+package raftcmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core/consensus"
+)
+
+func raftInspectCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "inspect",
+		Usage:     "print what the data directory of a stopped controller holds",
+		ArgsUsage: "DIR",
+		Description: command.Manual(`Prints whose data it is, the Raft term and vote, the newest list of members, the snapshots and the last entries of
+the log. DIR is the controller's data_dir. Nothing is written, and a controller cannot start there meanwhile. Entries
+at the end of the log need not be committed.`,
+			`rowel raft inspect /var/lib/rowel
+			rowel raft inspect /var/lib/rowel --from 4711 --entries 20 --json`,
+			exitWhole, command.ExitUsage, exitDamaged, exitLocked),
+		Flags: []cli.Flag{
+			&cli.Uint64Flag{Name: "entries", Value: 5, Usage: "`N` how many entries of the log to show at most"},
+			&cli.Uint64Flag{Name: "from", Usage: "`INDEX` the first entry to show; without it, the last ones"},
+			command.JSONFlag(),
+		},
+		Action: raftInspect,
+	}
+}
+
+func raftInspect(c *cli.Context) error {
+	offline, err := openOffline(c)
+	if err != nil {
+		return err
+	}
+	defer offline.Close()
+	found, err := offline.Inspect(consensus.Selection{Count: c.Uint64("entries"), From: c.Uint64("from")})
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		err = view.WriteJSON(c.App.Writer, toRaftInspectOutput(found))
+	} else {
+		err = writeInspection(c.App.Writer, found)
+	}
+	if err != nil {
+		return err
+	}
+	return damaged(found.Dir, found.Damage)
+}
+
+// raftInspectOutput is what raft inspect prints with --json.
+type raftInspectOutput struct {
+	Dir            string               `json:"dir"` // that holds raft.db
+	StoreBytes     int64                `json:"store_bytes"`
+	ServerID       *string              `json:"server_id"` // null: cannot be read
+	Name           *string              `json:"name"`
+	ClusterID      *string              `json:"cluster_id"`      // null: belongs to none
+	Quarantine     *string              `json:"quarantine"`      // why it does not start any more
+	PendingCluster *string              `json:"pending_cluster"` // prepared for, not joined
+	InvitedAt      *uint64              `json:"invited_at"`      // index; null: founded the cluster
+	Term           uint64               `json:"term"`
+	VoteTerm       *uint64              `json:"vote_term"` // null: never voted
+	Vote           *string              `json:"vote"`      // Raft address of whom it voted for
+	FirstIndex     uint64               `json:"first_index"`
+	LastIndex      uint64               `json:"last_index"`
+	Configuration  *configurationOutput `json:"configuration"` // null: none
+	Snapshots      []raftSnapshotOutput `json:"snapshots"`     // newest first
+	Unfinished     []string             `json:"unfinished_snapshots"`
+	Entries        []raftEntryOutput    `json:"entries"`
+	Damage         []damageOutput       `json:"damage"`
+}
+
+// configurationOutput is who belongs to the cluster as of an index.
+type configurationOutput struct {
+	Index   uint64                   `json:"index"`
+	Servers []configuredServerOutput `json:"servers"`
+}
+
+type configuredServerOutput struct {
+	ServerID    string `json:"server_id"`
+	Name        string `json:"name"`
+	RaftAddress string `json:"raft_address"`
+	Voter       bool   `json:"voter"`
+	Standby     bool   `json:"standby"` // demoted by an operator
+}
+
+type raftSnapshotOutput struct {
+	ID            string              `json:"id"`
+	Index         uint64              `json:"index"`
+	Term          uint64              `json:"term"`
+	Bytes         int64               `json:"bytes"`
+	WrittenAt     *time.Time          `json:"written_at"`
+	StateAt       *time.Time          `json:"state_at"` // of the last command in it
+	ClusterID     *string             `json:"cluster_id"`
+	Configuration configurationOutput `json:"configuration"`
+}
+
+type raftEntryOutput struct {
+	Index    uint64                   `json:"index"`
+	Term     uint64                   `json:"term"`
+	Type     string                   `json:"type"` // command, checkpoint, noop, barrier, configuration
+	At       *time.Time               `json:"at"`
+	File     string                   `json:"file"` // raft.db, or raft.wal for the newest
+	Bytes    int                      `json:"bytes"`
+	Offset   int64                    `json:"offset"` // in the file
+	Commands []string                 `json:"commands"`
+	Servers  []configuredServerOutput `json:"servers"` // of a configuration
+}
+
+func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {
+	out := raftInspectOutput{
+		Dir: i.Dir, StoreBytes: i.StoreBytes, ServerID: view.OrNull(i.ServerID), Name: view.OrNull(i.Name), ClusterID: view.OrNull(i.ClusterID),
+		Quarantine: view.OrNull(i.Quarantine), PendingCluster: view.OrNull(i.PendingCluster), InvitedAt: view.OrNull(i.InvitedAt),
+		Term: i.Term, VoteTerm: view.OrNull(i.VoteTerm), Vote: view.OrNull(i.Vote), FirstIndex: i.FirstIndex, LastIndex: i.LastIndex,
+		Snapshots: []raftSnapshotOutput{}, Unfinished: append([]string{}, i.Unfinished...), Entries: []raftEntryOutput{},
+		Damage: toDamageOutputs(i.Damage),
+	}
+	if i.Configuration != nil {
+		c := toConfigurationOutput(*i.Configuration)
+		out.Configuration = &c
+	}
+	for _, s := range i.Snapshots {
+		out.Snapshots = append(out.Snapshots, raftSnapshotOutput{
+			ID: s.ID, Index: s.Index, Term: s.Term, Bytes: s.Bytes, WrittenAt: view.TimeOrNull(s.WrittenAt), StateAt: view.TimeOrNull(s.StateAt),
+			ClusterID: view.OrNull(s.ClusterID), Configuration: toConfigurationOutput(s.Configuration),
+		})
+	}
+	for _, e := range i.Entries {
+		out.Entries = append(out.Entries, raftEntryOutput{
+			Index: e.Index, Term: e.Term, Type: e.Type, At: view.TimeOrNull(e.At), File: e.File, Bytes: e.Bytes, Offset: e.Offset,
+			Commands: append([]string{}, e.Commands...), Servers: toConfiguredServers(e.Servers),
+		})
+	}
+	return out
+}
+
+func toConfigurationOutput(c consensus.Configuration) configurationOutput {
+	return configurationOutput{Index: c.Index, Servers: toConfiguredServers(c.Servers)}
+}
+
+func toConfiguredServers(servers []consensus.Server) []configuredServerOutput {
+	out := []configuredServerOutput{}
+	for _, s := range servers {
+		out = append(out, configuredServerOutput{ServerID: s.ID, Name: s.Name, RaftAddress: s.Address, Voter: s.Voter, Standby: s.Standby})
+	}
+	return out
+}
+
+func writeInspection(w io.Writer, i consensus.Inspection) error {
+	var b strings.Builder
+	fact := func(name, format string, args ...any) {
+		fmt.Fprintf(&b, "%-14s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
+	}
+	fact("Directory", "%s, raft.db has %d bytes", i.Dir, i.StoreBytes)
+	fact("Server", "%s", i.ServerID)
+	fact("Cluster", "%s", clusterText(i))
+	if i.Quarantine != "" {
+		fact("Quarantined", "%s", i.Quarantine)
+	}
+	fact("Term", "%d", i.Term)
+	if i.VoteTerm > 0 {
+		fact("Vote", "for %s in term %d", i.Vote, i.VoteTerm)
+	}
+	if i.FirstIndex > 0 {
+		fact("Log", "entries %d to %d", i.FirstIndex, i.LastIndex)
+	} else {
+		fact("Log", "empty")
+	}
+	for _, s := range i.Snapshots {
+		fact("Snapshot", "up to entry %d of term %d, %d bytes, written %s, members as of entry %d",
+			s.Index, s.Term, s.Bytes, notation.Time(s.WrittenAt), s.Configuration.Index)
+	}
+	for _, name := range i.Unfinished {
+		fact("Unfinished", "snapshot %s, half written or half removed when a process ended; of no use", name)
+	}
+	if i.Configuration != nil {
+		fact("Members", "as of entry %d", i.Configuration.Index)
+	}
+	if _, err := io.WriteString(w, b.String()); err != nil {
+		return err
+	}
+	if i.Configuration != nil {
+		if err := writeConfigured(w, i.Configuration.Servers); err != nil {
+			return err
+		}
+	}
+	return writeEntries(w, i.Entries)
+}
+
+func clusterText(i consensus.Inspection) string {
+	switch {
+	case i.ClusterID == "" && i.PendingCluster != "":
+		return "none; prepared for " + i.PendingCluster
+	case i.ClusterID == "":
+		return "none"
+	case i.InvitedAt > 0:
+		return fmt.Sprintf("%s, joined as of entry %d", i.ClusterID, i.InvitedAt)
+	}
+	return i.ClusterID + ", founded by this server or with it"
+}
+
+func writeConfigured(w io.Writer, servers []consensus.Server) error {
+	t := view.Table{Columns: []view.Column{view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("SERVER-ID")}}
+	for _, s := range servers {
+		t.Add(s.Name, roleOf(s), s.Address, s.ID)
+	}
+	fmt.Fprintln(w)
+	return t.Write(w, true)
+}
+
+func roleOf(s consensus.Server) string {
+	switch {
+	case s.Voter:
+		return "voter"
+	case s.Standby:
+		return "standby"
+	}
+	return "non-voter"
+}
+
+func writeEntries(w io.Writer, entries []consensus.Entry) error {
+	if len(entries) == 0 {
+		return nil
+	}
+	t := view.Table{Columns: []view.Column{view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"), view.Left("HOLDS")}}
+	for _, e := range entries {
+		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At), strconv.Itoa(e.Bytes), holds(e))
+	}
+	fmt.Fprintln(w)
+	return t.Write(w, true)
+}
+
+// holds says what is in an entry: "submit_jobs x12, cancel_jobs", or a configuration's
+// members.
+func holds(e consensus.Entry) string {
+	var parts []string
+	for _, s := range e.Servers {
+		parts = append(parts, s.Name+" ("+roleOf(s)+")")
+	}
+	count := map[string]int{}
+	for _, cmd := range e.Commands {
+		count[cmd]++
+	}
+	for _, cmd := range slices.Compact(slices.Sorted(slices.Values(e.Commands))) {
+		if n := count[cmd]; n > 1 {
+			cmd += " x" + strconv.Itoa(n)
+		}
+		parts = append(parts, cmd)
+	}
+	return strings.Join(parts, ", ")
+}

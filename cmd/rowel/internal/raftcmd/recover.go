@@ -1,0 +1,130 @@
+package raftcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus"
+)
+
+func raftRecoverCommand(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:      "recover",
+		Usage:     "let one controller go on alone when most others are lost for good",
+		ArgsUsage: "DIR",
+		Description: command.Manual(`Makes the stopped controller the only member of a new cluster that holds all that its data directory holds. Entries
+that only the lost controllers had are lost, even if they were acknowledged. The others join with empty directories; one that
+comes back with its old directory is refused. Refused while any other member answers on its Raft port. The old directory
+is kept beside the new one. DIR is the controller's data_dir. Read docs/recovery.md first.`,
+			`rowel raft recover /var/lib/rowel --dry-run
+			rowel raft recover /var/lib/rowel --accept-data-loss`,
+			"0 done, or it could be done (--dry-run)", "1 refused, and why", command.ExitUsage, "65 what is needed for it cannot be read", exitLocked),
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "dry-run", Usage: "tell what would be done, and change nothing"},
+			&cli.BoolFlag{Name: "accept-data-loss", Usage: "do it"},
+			command.JSONFlag(),
+		},
+		Action: func(c *cli.Context) error { return raftRecover(c, now()) },
+	}
+}
+
+// raftRecoverOutput is what raft recover prints with --json.
+type raftRecoverOutput struct {
+	Dir            string                   `json:"dir"`
+	Done           bool                     `json:"done"` // false: only planned
+	Name           string                   `json:"name"`
+	ServerID       string                   `json:"server_id"`
+	ClusterID      string                   `json:"cluster_id"`
+	NewServerID    *string                  `json:"new_server_id"`
+	NewClusterID   *string                  `json:"new_cluster_id"`
+	Backup         *string                  `json:"backup"`      // where the old directory is
+	LeftBehind     []configuredServerOutput `json:"left_behind"` // must join with empty directories
+	StateIndex     uint64                   `json:"state_index"` // last entry that is kept
+	StateTerm      uint64                   `json:"state_term"`
+	StateAt        *time.Time               `json:"state_at"` // of the last command that is kept
+	LastIndex      uint64                   `json:"last_index"`
+	UnconfirmedMax uint64                   `json:"unconfirmed_entries_max"` // kept, and perhaps never acknowledged
+	Damage         []damageOutput           `json:"damage"`
+}
+
+func raftRecover(c *cli.Context, now time.Time) error {
+	offline, err := openOffline(c)
+	if err != nil {
+		return err
+	}
+	defer offline.Close()
+	r, err := offline.PlanRecovery(c.Context)
+	if err != nil {
+		return recoverError(err)
+	}
+	done := c.Bool("accept-data-loss") && !c.Bool("dry-run")
+	if done {
+		if r, err = offline.Recover(r, now); err != nil {
+			return recoverError(err)
+		}
+	}
+	if c.Bool("json") {
+		err = view.WriteJSON(c.App.Writer, toRaftRecoverOutput(r, done))
+	} else {
+		err = writeRecovery(c.App.Writer, r, done)
+	}
+	if err != nil {
+		return err
+	}
+	for _, d := range r.Damage {
+		command.Warn(c.App.ErrWriter, "not kept: "+view.Printable(d.String()))
+	}
+	if !done && !c.Bool("dry-run") {
+		return core.Errorf(core.Conflict, "nothing was changed: say --accept-data-loss to do it")
+	}
+	return nil
+}
+
+func recoverError(err error) error {
+	if errors.Is(err, consensus.ErrCorrupt) {
+		return &command.ExitError{Code: core.ExitBadInput, Err: err}
+	}
+	return err
+}
+
+func toRaftRecoverOutput(r consensus.Recovery, done bool) raftRecoverOutput {
+	return raftRecoverOutput{
+		Dir: r.Dir, Done: done, Name: r.Name, ServerID: r.OldServer, ClusterID: r.OldID,
+		NewServerID: view.OrNull(r.NewServer), NewClusterID: view.OrNull(r.NewID), Backup: view.OrNull(r.Backup),
+		LeftBehind: toConfiguredServers(r.LeftBehind), StateIndex: r.StateIndex, StateTerm: r.StateTerm, StateAt: view.TimeOrNull(r.StateAt),
+		LastIndex: r.LastIndex, UnconfirmedMax: r.Unconfirmed, Damage: toDamageOutputs(r.Damage),
+	}
+}
+
+func writeRecovery(w io.Writer, r consensus.Recovery, done bool) error {
+	var b strings.Builder
+	fact := func(name, format string, args ...any) {
+		fmt.Fprintf(&b, "%-11s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
+	}
+	fact("Server", "%s of cluster %s", r.OldServer, r.OldID)
+	fact("Kept", "the state as of entry %d of term %d, last changed %s", r.StateIndex, r.StateTerm, notation.Time(r.StateAt))
+	if r.LastIndex > r.StateIndex {
+		fact("Unreadable", "entries %d to %d of its log are not kept, at least one of them is damaged", r.StateIndex+1, r.LastIndex)
+	}
+	if r.Unconfirmed > 0 {
+		fact("Unconfirmed", "the last %d entries are kept, and may be newer than what was acknowledged", r.Unconfirmed)
+	}
+	for _, s := range r.LeftBehind {
+		fact("Left behind", "%s (%s) at %s: must join with an empty directory; entries that only it holds are lost", s.Name, roleOf(s), s.Address)
+	}
+	if done {
+		fact("New", "%s of cluster %s", r.NewServer, r.NewID)
+		fact("Old data", "%s", r.Backup)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}

@@ -1,0 +1,222 @@
+package raftcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/controller"
+)
+
+const exitBadSnapshot = "65 the file is no snapshot, or is damaged"
+
+func Snapshot() *cli.Command {
+	return &cli.Command{
+		Name:     "snapshot",
+		Category: command.CategoryCluster,
+		Usage:    "save the cluster's state, look at what was saved, restore it",
+		Subcommands: []*cli.Command{
+			snapshotSaveCommand(),
+			snapshotInspectCommand(),
+			snapshotRestoreCommand(),
+		},
+	}
+}
+
+func snapshotSaveCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "save",
+		Usage:     "save the cluster's state to a file while it runs",
+		ArgsUsage: "FILE",
+		Description: command.Manual(`Everything that the cluster acknowledged before the command began is in the file: jobs with their scripts and
+environments, nodes, plugins. Job history is not. FILE appears, readable by its owner alone, once it is complete, on disk
+and has been read back; a file of that name is replaced then. With --stale any controller answers from what it has, also
+when none leads.`,
+			`rowel snapshot save /backup/rowel-$(date +%F).snap`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
+		Flags: remote.Flags(
+			&cli.BoolFlag{Name: "stale", Usage: "save what the controller has that answers, without asking the leader"},
+			command.JSONFlag(),
+		),
+		Action: snapshotSave,
+	}
+}
+
+func snapshotSave(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	path := c.Args().First()
+	file, err := newSnapshotFile(path)
+	if err != nil {
+		return err
+	}
+	defer file.discard()
+	ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM) // the unfinished file goes too
+	defer stop()
+	bar := view.NewProgress(c.App.ErrWriter, 0)
+	err = client.SaveSnapshot(ctx, c.Bool("stale"), func(size int64) (io.Writer, error) {
+		bar.Finish()
+		bar = view.NewProgress(c.App.ErrWriter, int(size))
+		return file.begin(bar.Update)
+	})
+	bar.Finish()
+	if err != nil {
+		return err
+	}
+	contents, size, err := file.complete()
+	if err != nil {
+		return err
+	}
+	out := toSnapshotOutput(path, size, contents)
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, out)
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins; %s has %d bytes\n",
+		contents.ClusterID, out.Index, contents.Jobs.Total(), out.Nodes, out.Plugins, path, size)
+	return err
+}
+
+func snapshotInspectCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "inspect",
+		Usage:     "say what a saved state holds, and whether it is whole",
+		ArgsUsage: "FILE",
+		Description: command.Manual(`Reads all of FILE as restoring it would, without a controller, and checks its checksums. The state.bin of a
+controller's own snapshots, in raft/snapshots of its data_dir, is such a file too.`,
+			`rowel snapshot inspect /backup/rowel-2026-12-01.snap`,
+			"0 the file is whole", command.ExitUsage, exitBadSnapshot),
+		Flags:  []cli.Flag{command.JSONFlag()},
+		Action: snapshotInspect,
+	}
+}
+
+func snapshotInspect(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	path := c.Args().First()
+	file, err := os.Open(path)
+	if err != nil {
+		return core.Errorf(core.Invalid, "read the snapshot: %w", command.TrimPathError(err))
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return core.Errorf(core.Invalid, "read the snapshot: %w", err)
+	}
+	contents, damage := controller.InspectSnapshot(file)
+	out := toSnapshotOutput(path, info.Size(), contents)
+	if damage != nil {
+		damage = core.Errorf(core.Invalid, "%s: %w", path, damage)
+		out.Whole = false
+	}
+	switch {
+	case c.Bool("json"):
+		err = view.WriteJSON(c.App.Writer, out)
+	case contents.Format > 0: // the header could be read
+		err = writeSnapshot(c.App.Writer, out)
+	}
+	return errors.Join(damage, err)
+}
+
+// snapshotOutput is what snapshot save and inspect print with --json.
+type snapshotOutput struct {
+	File      string            `json:"file"`
+	Bytes     int64             `json:"bytes"`
+	Whole     bool              `json:"whole"` // read to its end, and every checksum is right
+	Format    int               `json:"format"`
+	ClusterID *string           `json:"cluster_id"`
+	Cluster   *string           `json:"cluster"` // the human name; null in format 1
+	Index     uint64            `json:"index"`
+	Term      *uint64           `json:"term"`    // null in format 1
+	At        *time.Time        `json:"at"`      // of the last change in it
+	Version   *string           `json:"version"` // of the Rowel that wrote it; null in format 1
+	SHA256    *string           `json:"sha256"`  // null in format 1
+	NextJob   uint64            `json:"next_job"`
+	Jobs      map[string]uint64 `json:"jobs"` // by state
+	Nodes     int               `json:"nodes"`
+	Members   int               `json:"members"` // controllers that it knows the addresses of
+	Plugins   int               `json:"plugins"`
+}
+
+func toSnapshotOutput(path string, size int64, s controller.SnapshotContents) snapshotOutput {
+	out := snapshotOutput{
+		File: path, Bytes: size, Whole: true, Format: s.Format, ClusterID: view.OrNull(s.ClusterID), Cluster: view.OrNull(s.Cluster),
+		Index: s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version), SHA256: view.OrNull(s.SHA256),
+		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
+	}
+	for state := core.JobPending; state.Known(); state++ {
+		if n := s.Jobs.Of(state); n > 0 {
+			out.Jobs[state.String()] = n
+		}
+	}
+	return out
+}
+
+func writeSnapshot(w io.Writer, s snapshotOutput) error {
+	var b strings.Builder
+	fact := func(name, format string, args ...any) {
+		fmt.Fprintf(&b, "%-9s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
+	}
+	fact("File", "%s, %d bytes, format %d", s.File, s.Bytes, s.Format)
+	if s.Cluster != nil {
+		fact("Cluster", "%s (%s)", *s.Cluster, text(s.ClusterID))
+	} else {
+		fact("Cluster", "%s", text(s.ClusterID))
+	}
+	if s.Term != nil {
+		fact("State", "up to entry %d of term %d, last changed %s", s.Index, *s.Term, notation.Time(timeOrZero(s.At)))
+	} else {
+		fact("State", "up to entry %d, last changed %s", s.Index, notation.Time(timeOrZero(s.At)))
+	}
+	if s.Version != nil {
+		fact("Version", "%s", *s.Version)
+	}
+	if !s.Whole {
+		fact("Checksum", "WRONG")
+		_, err := io.WriteString(w, b.String())
+		return err
+	}
+	if s.SHA256 != nil {
+		fact("Checksum", "right, SHA-256 %s", *s.SHA256)
+	} else {
+		fact("Checksum", "right")
+	}
+	fact("Jobs", "%s; the next is %d", view.StateCounts(s.Jobs, view.JobStateNames()), s.NextJob)
+	fact("Nodes", "%d", s.Nodes)
+	fact("Plugins", "%d", s.Plugins)
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func text(s *string) string {
+	if s == nil {
+		return ""
+	}
+	return *s
+}
+
+func timeOrZero(t *time.Time) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return *t
+}

@@ -1,0 +1,84 @@
+package raftcmd
+
+import (
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/consensus"
+)
+
+func raftVerifyCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "verify",
+		Usage:     "look for damage in the data directory of a stopped controller",
+		ArgsUsage: "DIR",
+		Description: command.Manual(`Reads every page, every entry of the log and every snapshot, compares all checksums, restores the snapshots and
+replays the log in memory, which takes as much of it as the controller does. Each damaged place is a line on standard
+error with its file and byte. DIR is the controller's data_dir. Nothing is written, and a controller cannot start there
+meanwhile.`,
+			`rowel raft verify /var/lib/rowel
+			rowel raft verify --json /mnt/backup/rowel`,
+			"0 everything is as it was written", command.ExitUsage, exitDamaged, exitLocked),
+		Flags:  []cli.Flag{command.JSONFlag()},
+		Action: raftVerify,
+	}
+}
+
+// raftVerifyOutput is what raft verify prints with --json.
+type raftVerifyOutput struct {
+	Dir        string         `json:"dir"` // that holds raft.db
+	Whole      bool           `json:"whole"`
+	StoreBytes int64          `json:"store_bytes"`
+	Pages      int            `json:"pages"`       // of raft.db that hold something
+	FirstIndex uint64         `json:"first_index"` // 0: the log is empty
+	LastIndex  uint64         `json:"last_index"`
+	Snapshots  int            `json:"snapshots"`   // that were read to their end
+	StateIndex uint64         `json:"state_index"` // last entry up to which the state was replayed
+	Quarantine *string        `json:"quarantine"`  // why it does not start any more; null: it does
+	Diagnosis  *string        `json:"diagnosis"`   // of a quarantined store: what the replay says of the cause
+	Damage     []damageOutput `json:"damage"`
+}
+
+func raftVerify(c *cli.Context) error {
+	offline, err := openOffline(c)
+	if err != nil {
+		return err
+	}
+	defer offline.Close()
+	v, err := offline.Verify()
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		err = view.WriteJSON(c.App.Writer, raftVerifyOutput{
+			Dir: v.Dir, Whole: len(v.Damage) == 0, StoreBytes: v.StoreBytes, Pages: v.Pages, FirstIndex: v.FirstIndex, LastIndex: v.LastIndex,
+			Snapshots: v.Snapshots, StateIndex: v.StateIndex,
+			Quarantine: view.OrNull(v.Quarantine), Diagnosis: view.OrNull(v.Diagnosis), Damage: toDamageOutputs(v.Damage),
+		})
+	} else {
+		_, err = fmt.Fprint(c.App.Writer, verificationText(v))
+	}
+	if err != nil {
+		return err
+	}
+	return damaged(v.Dir, v.Damage)
+}
+
+func verificationText(v consensus.Verification) string {
+	log := "no entries"
+	if v.FirstIndex > 0 {
+		log = fmt.Sprintf("entries %d to %d", v.FirstIndex, v.LastIndex)
+	}
+	text := fmt.Sprintf("Read %s in %d pages, and %d snapshots to their end; replayed the state up to entry %d.\n",
+		log, v.Pages, v.Snapshots, v.StateIndex)
+	if v.Quarantine != "" {
+		text += fmt.Sprintf("It is quarantined: %s; %s.\n", v.Quarantine, v.Diagnosis)
+	}
+	if len(v.Damage) == 0 {
+		text += v.Dir + " is whole.\n"
+	}
+	return text
+}

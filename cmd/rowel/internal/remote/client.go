@@ -1,0 +1,76 @@
+package remote
+
+import (
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// defaultAddress is the local controller's socket in the default data directory.
+const defaultAddress = "unix:/var/lib/rowel/rowel.sock"
+
+func AddressFlag() cli.Flag {
+	return &cli.StringFlag{
+		Name:  "address",
+		Usage: "`LIST` controllers by commas, host:port or unix:/path, tried in turn; default: ROWEL_ADDR, the login, the local socket",
+	}
+}
+
+func PatienceFlag() cli.Flag {
+	return &cli.DurationFlag{
+		Name:  "patience",
+		Value: api.DefaultPatience,
+		Usage: "`TIME` how long to go on looking for a controller that can answer",
+	}
+}
+
+func StaleFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "stale", Usage: "take what the controller that answers has, even if it is behind or has no leader"}
+}
+
+// Flags are the flags of a command that talks to a controller, before its own.
+func Flags(own ...cli.Flag) []cli.Flag {
+	return append(own, AddressFlag(), PatienceFlag())
+}
+
+// NewClient returns a client for the controllers that the command line, else ROWEL_ADDR, else
+// the login, else the local socket names. It shows them what the login has. Close it after
+// use.
+func NewClient(c *cli.Context) (*api.Client, error) {
+	patience := c.Duration("patience")
+	if patience <= 0 {
+		return nil, command.UsageErrorf("--patience must be longer than zero, such as 15s")
+	}
+	login, err := savedLogin()
+	if err != nil {
+		return nil, err
+	}
+	var options []api.Option
+	byDefault := []string{defaultAddress}
+	if login != nil {
+		if options, err = login.Options(); err != nil {
+			return nil, err
+		}
+		byDefault = login.Addresses
+	}
+	if c.IsSet("address") {
+		client, err := api.NewClient(command.SplitList(c.String("address")), patience, options...)
+		if core.KindOf(err) == core.Invalid {
+			return nil, command.UsageErrorf("--address: %w", err)
+		}
+		return client, err
+	}
+	addresses := command.SplitList(os.Getenv("ROWEL_ADDR"))
+	if len(addresses) == 0 {
+		addresses = byDefault
+	}
+	client, err := api.NewClient(addresses, patience, options...)
+	if core.KindOf(err) == core.Invalid {
+		return nil, command.UsageErrorf("ROWEL_ADDR: %w", err)
+	}
+	return client, err
+}

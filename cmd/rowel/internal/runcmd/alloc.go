@@ -1,0 +1,253 @@
+package runcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/shim"
+	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func Alloc(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:      "alloc",
+		Aliases:   []string{"salloc"},
+		Category:  command.CategoryJobs,
+		Usage:     "get nodes, and a shell here to use them from",
+		ArgsUsage: "[[--] COMMAND [arguments]]",
+		Description: command.Manual(`Queues a job that runs nothing by itself. Once it has its nodes, it starts a shell on this machine,
+or the command: there "rowel run" starts tasks on the nodes. The job ends with the shell, and a while after this
+machine is lost.`,
+			`rowel alloc -N2 -n8 --time=1:00:00
+			rowel alloc -N4 -- rowel run hostname`,
+			"N the exit code of the shell or the command", "1 the job ended before it had nodes, which is said on standard error", command.ExitUsage,
+			"65 the cluster cannot accept what the job asks for", command.ExitUnavailable),
+		Flags:  remote.Flags(command.OptionFlags(batch.OnAlloc)...),
+		Action: func(c *cli.Context) error { return alloc(c, now()) },
+	}
+}
+
+func alloc(c *cli.Context, now time.Time) error {
+	r := batch.New(now)
+	if err := r.Apply(command.OptionSettings(c, batch.OnAlloc)); err != nil {
+		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	argv := c.Args().Slice()
+	if len(argv) == 0 {
+		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
+	}
+	return withNodes(c, r, "interactive", func(ctx context.Context, asked *core.Submission, _ *core.Job, variables []string) (int, error) {
+		for _, variable := range asked.Payload.Environment { // the image is for the tasks
+			if strings.HasPrefix(variable, "ROWEL_CONTAINER_") {
+				variables = append(variables, variable)
+			}
+		}
+		return runHere(ctx, c, argv, variables)
+	})
+}
+
+// runHere runs a command on this machine until it is over. When the job is over before it, ctx is done, and the
+// command is told to hang up.
+func runHere(ctx context.Context, c *cli.Context, argv, variables []string) (int, error) {
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGHUP) }
+	cmd.Env = append(os.Environ(), variables...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.App.Reader, c.App.Writer, c.App.ErrWriter
+	ignored := make(chan os.Signal, 1) // of the terminal: they are for the shell, which must not inherit that they are ignored
+	signal.Notify(ignored, unix.SIGINT, unix.SIGQUIT)
+	defer signal.Stop(ignored)
+	err := cmd.Run()
+	var exit *exec.ExitError
+	if err != nil && !errors.As(err, &exit) {
+		return core.ExitFailure, core.Errorf(core.Invalid, "%w", err)
+	}
+	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return signalBase + int(status.Signal()), nil
+	}
+	return cmd.ProcessState.ExitCode(), nil
+}
+
+// runTasks runs the tasks of a job of their own, tied to this process as those of a step are.
+func runTasks(c *cli.Context, r *batch.Request, input batch.Input, argv []string) error {
+	return withNodes(c, r, filepath.Base(argv[0]), func(ctx context.Context, asked *core.Submission, job *core.Job, variables []string) (int, error) {
+		shares, err := allocationOf(job).spread(job.Spec, uint32(len(job.Placements)))
+		if err != nil {
+			return core.ExitFailure, err
+		}
+		asked.Payload = core.Payload{Argv: argv, Environment: append(asked.Payload.Environment, variables...)}
+		return runOutside(ctx, c, r, input, &step.Call{Job: job.ID, Attempt: job.Attempt, Nodes: shares}, asked)
+	})
+}
+
+// errJobOver is the cause of leaving what uses a job's nodes.
+var errJobOver = errors.New("the job is over")
+
+// withNodes queues a job that runs nothing by itself, has its nodes used once it has them, and ends it with the
+// exit code that comes of that. variables describe the job.
+func withNodes(c *cli.Context, r *batch.Request, name string, use func(ctx context.Context, asked *core.Submission, job *core.Job, variables []string) (int, error)) error {
+	by, err := Submitter()
+	if err != nil {
+		return err
+	}
+	asked, notes, err := r.Submission(core.Payload{Argv: []string{core.HoldCommand}}, name, by)
+	if err != nil {
+		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	command.WarnAll(c.App.ErrWriter, notes)
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithCancelCause(c.Context)
+	defer cancel(nil)
+	job, hold, err := awaitNodes(ctx, c, client, asked)
+	if err != nil {
+		return err
+	}
+	watching, unwatch := context.WithCancel(ctx)
+	defer unwatch()
+	go func() {
+		if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
+			command.Warn(c.App.ErrWriter, cmp.Or(jobEnd(ended[0]), errJobOver.Error()))
+			cancel(errJobOver)
+		}
+	}()
+	addresses, err := addressesOf(ctx, client, job)
+	if err != nil {
+		return errors.Join(err, cancelJob(client, job.ID))
+	}
+	code, err := use(ctx, asked, job, shim.Variables(job, addresses))
+	if context.Cause(ctx) == errJobOver {
+		return command.ExitWith(max(code, core.ExitFailure))
+	}
+	unwatch()
+	if !hold.End(code, 5*time.Second) {
+		err = errors.Join(err, cancelJob(client, job.ID))
+	}
+	return errors.Join(command.ExitWith(code), err)
+}
+
+func takeHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	name := step.NewName()
+	held := make(chan *step.Hold, 1)
+	var hold *step.Hold
+	way, err := followSteps(ctx, cancel, c, name, func(m *wire.StepMessage) {
+		if hold == nil {
+			hold = <-held
+		}
+		hold.Take(m)
+	})
+	if err != nil {
+		cancel(err)
+		return nil, err
+	}
+	h := step.NewHold(way, job, name)
+	held <- h
+	go h.Keep(ctx)
+	return h, nil
+}
+
+// awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
+// holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job.
+func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, asked *core.Submission) (*core.Job, *step.Hold, error) {
+	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
+	defer stop()
+	job := *asked
+	job.Payload.Environment = nil // that is for what uses the nodes
+	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
+	if err != nil {
+		return nil, nil, err
+	}
+	command.WarnAll(c.App.ErrWriter, submitted.Notes)
+	ref := core.JobRef{ID: submitted.Jobs[0]}
+	var refused error // by a node of the attempt that was tried last
+	var hold *step.Hold
+	for tried := uint32(0); ; {
+		running, err := awaitRunning(ctx, c, client, ref)
+		if err != nil {
+			return nil, nil, err
+		}
+		if running.Attempt == tried { // it was not requeued
+			if !hold.End(core.ExitFailure, 5*time.Second) {
+				refused = errors.Join(refused, cancelJob(client, ref.ID))
+			}
+			return nil, nil, errors.Join(command.ExitWith(core.ExitFailure), refused)
+		}
+		if hold, err = takeHold(holding, c, running); err != nil {
+			return nil, nil, errors.Join(err, cancelJob(client, ref.ID))
+		}
+		if tried, refused = running.Attempt, hold.Ready(ctx); refused == nil {
+			return running, hold, nil
+		}
+	}
+}
+
+// awaitRunning returns a job once it runs, and cancels it if ctx is done first.
+func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef) (*core.Job, error) {
+	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
+	explaining, explained := context.WithCancel(ctx)
+	defer explained()
+	go a.explainWaiting(explaining, client, ref)
+	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 300*time.Millisecond) {
+		jobs, _, err := client.Job(ctx, ref, false)
+		switch {
+		case ctx.Err() != nil:
+			return nil, errors.Join(command.ExitWith(exitInterrupted), cancelJob(client, ref.ID))
+		case err != nil:
+			return nil, err
+		case jobs[0].State.Terminal():
+			return nil, exitAs(jobs, c.App.ErrWriter)
+		case jobs[0].State == core.JobRunning:
+			return jobs[0], nil
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
+	}
+}
+
+// cancelJob gives up a job whatever became of the command's own context.
+func cancelJob(client *api.Client, id core.JobID) error {
+	done, err := client.Cancel(context.Background(), core.JobSelection{Refs: []core.JobRef{{ID: id}}})
+	if err == nil && len(done.Errors) > 0 && core.KindOf(done.Errors[0]) != core.Conflict { // it is over
+		err = done.Errors[0]
+	}
+	return err
+}
+
+// addressesOf returns where the nodes of a job can be reached.
+func addressesOf(ctx context.Context, client *api.Client, job *core.Job) ([]string, error) {
+	nodes, err := client.Nodes(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	at := map[string]string{}
+	for _, node := range nodes {
+		at[node.Name] = node.Address
+	}
+	var addresses []string
+	for _, placement := range job.Placements {
+		addresses = append(addresses, at[placement.Node])
+	}
+	return addresses, nil
+}

@@ -1,0 +1,65 @@
+package runcmd
+
+import (
+	"errors"
+	"fmt"
+	"os/signal"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func Attach() *cli.Command {
+	return &cli.Command{
+		Name:      "attach",
+		Category:  command.CategoryJobs,
+		Usage:     "follow a job as if it had been started here",
+		ArgsUsage: "JOB",
+		Description: command.Manual(`Shows a job's output from its beginning and as it comes, and exits as the job did, also across a change
+of leader. Interrupting (Ctrl-C) leaves the job to itself.`,
+			`rowel attach 7`,
+			"N the job's own exit code; 128+signal if a signal ended it",
+			"1 there is no such job, or it ended otherwise (TIMEOUT, CANCELLED, ...), which is said on standard error",
+			command.ExitUsage, command.ExitUnavailable, "130 interrupted: the job was left to itself"),
+		Flags:  remote.Flags(),
+		Action: attachJob,
+	}
+}
+
+func attachJob(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	ref, err := jobflag.ParseRef(c.Args().First())
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM)
+	defer stop()
+	show := &Attachment{Stdout: c.App.Writer, Stderr: &sharedWriter{to: c.App.ErrWriter}}
+	lost := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, show.show)
+	if core.KindOf(lost) == core.Denied {
+		return lost
+	}
+	jobs, err := client.Wait(ctx, ref)
+	switch {
+	case ctx.Err() != nil:
+		return command.ExitWith(exitInterrupted)
+	case err != nil:
+		return errors.Join(err, lost)
+	case lost != nil && !neverRan(jobs):
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("the output of job %s is lost to us: %v", c.Args().First(), lost))
+	}
+	return exitAs(jobs, c.App.ErrWriter)
+}

@@ -1,0 +1,28 @@
+package runcmd
+
+import (
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/container"
+)
+
+// Contain is what stands for a job's program that runs in an image.
+func Contain() *cli.Command {
+	return &cli.Command{
+		Name:      "contain",
+		Hidden:    true,
+		Usage:     "run a program in the image that the job asks for; agents start it",
+		ArgsUsage: "[--] COMMAND [arguments]",
+		Flags:     []cli.Flag{&cli.BoolFlag{Name: "script", Usage: "the command is a file of the node's"}},
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, -1); err != nil {
+				return err
+			}
+			return core.Errorf(core.Invalid, "%w", container.Exec(c.Args().Slice(), os.Environ(), c.Bool("script")))
+		},
+	}
+}

@@ -1,0 +1,154 @@
+package runcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Attachment ties a job to a terminal.
+type Attachment struct {
+	Stdout, Stderr io.Writer
+	Interrupts     <-chan os.Signal
+	ReasonInterval time.Duration // how long a job may wait before its reason is told
+}
+
+// Follow submits a job, shows its output and waits for its end, which it returns as the
+// exit code of an error. `rowel dev` runs its command with it too.
+func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *Attachment) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	a.Stderr = &sharedWriter{to: a.Stderr}
+	ids := make(chan core.JobID, 1)
+	var watching sync.WaitGroup
+	watching.Go(func() { a.watchInterrupts(ctx, cancel, client, ids) })
+	defer watching.Wait()
+	defer cancel(nil)
+
+	submitted, err := client.Submit(ctx, api.NewRequestKey(), []core.Submission{*job})
+	if err != nil {
+		return orInterrupted(ctx, err)
+	}
+	command.WarnAll(a.Stderr, submitted.Notes)
+	ref := core.JobRef{ID: submitted.Jobs[0]}
+	ids <- ref.ID
+	watching.Go(func() { a.explainWaiting(ctx, client, ref) })
+
+	lost := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, a.show)
+	jobs, err := client.Wait(ctx, ref)
+	if err != nil {
+		return orInterrupted(ctx, err)
+	}
+	if lost != nil && !neverRan(jobs) {
+		command.Warn(a.Stderr, fmt.Sprintf("the output of job %d is lost to us: %v", ref.ID, lost))
+	}
+	return exitAs(jobs, a.Stderr)
+}
+
+// neverRan reports whether a job ended before its first instruction: it has no output.
+func neverRan(jobs []*core.Job) bool {
+	return len(jobs) == 1 && (jobs[0].StartedAt.IsZero() || jobs[0].Reason == core.ReasonJobLaunchFailure)
+}
+
+// show writes a piece of output where it belongs.
+func (a *Attachment) show(stream wire.OutputStream, data []byte) error {
+	to := a.Stdout
+	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR {
+		to = a.Stderr
+	}
+	_, err := to.Write(data)
+	return err
+}
+
+// errDetached is the cause of leaving a job to itself.
+var errDetached = errors.New("interrupted")
+
+// orInterrupted returns the exit code of an interruption if there was one, else err.
+func orInterrupted(ctx context.Context, err error) error {
+	if errors.Is(context.Cause(ctx), errDetached) {
+		return command.ExitWith(exitInterrupted)
+	}
+	return err
+}
+
+// watchInterrupts cancels the job at the first interrupt and leaves it at the second. An
+// interrupt before the job is known to be queued ends the submission.
+func (a *Attachment) watchInterrupts(ctx context.Context, detach context.CancelCauseFunc, client *api.Client, ids <-chan core.JobID) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-a.Interrupts:
+	}
+	select {
+	case id := <-ids:
+		command.Warn(a.Stderr, fmt.Sprintf("cancelling job %d; interrupt again to leave it to itself", id))
+		var cancelling sync.WaitGroup
+		defer cancelling.Wait()
+		cancelling.Go(func() { a.cancelJob(ctx, client, id) })
+		select {
+		case <-ctx.Done():
+		case <-a.Interrupts:
+			command.Warn(a.Stderr, fmt.Sprintf("leaving job %d to itself; \"rowel job show %d\" says what became of it", id, id))
+			detach(errDetached)
+		}
+	default:
+		command.Warn(a.Stderr, "interrupted while submitting: the job may be queued; \"rowel queue --me\" tells")
+		detach(errDetached)
+	}
+}
+
+func (a *Attachment) cancelJob(ctx context.Context, client *api.Client, id core.JobID) {
+	done, err := client.Cancel(ctx, core.JobSelection{Refs: []core.JobRef{{ID: id}}})
+	if err == nil && len(done.Errors) > 0 {
+		err = done.Errors[0]
+	}
+	if err != nil && ctx.Err() == nil {
+		command.Warn(a.Stderr, fmt.Sprintf("cannot cancel job %d: %v", id, err))
+	}
+}
+
+// explainWaiting says why a job has not started, when it has not for a while and
+// whenever the reason changes.
+func (a *Attachment) explainWaiting(ctx context.Context, client *api.Client, ref core.JobRef) {
+	ticker := time.NewTicker(a.ReasonInterval)
+	defer ticker.Stop()
+	var told core.Reason
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		jobs, _, err := client.Job(ctx, ref, true)
+		if err != nil {
+			continue // the call that waits for the job tells
+		}
+		if len(jobs) == 0 || jobs[0].State != core.JobPending {
+			return
+		}
+		if j := jobs[0]; j.Reason != core.ReasonNone && j.Reason != told {
+			told = j.Reason
+			command.Warn(a.Stderr, fmt.Sprintf("job %s is waiting%s", j.DisplayID(), because(j)))
+		}
+	}
+}
+
+// sharedWriter lets several goroutines write whole pieces to one place.
+type sharedWriter struct {
+	mu sync.Mutex
+	to io.Writer // guarded by mu
+}
+
+func (w *sharedWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.to.Write(p)
+}

@@ -1,0 +1,53 @@
+package runcmd
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func Logs() *cli.Command {
+	return &cli.Command{
+		Name:      "logs",
+		Category:  command.CategoryJobs,
+		Usage:     "print a job's output",
+		ArgsUsage: "JOB",
+		Description: command.Manual(`Prints what a job has written, its standard output and error to ours. With --follow it goes on until the
+job is over, also across a change of leader.`,
+			`rowel logs 7
+			rowel logs -f 12_3`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until the job is over"},
+			&cli.StringFlag{Name: "stream", Usage: "`stdout|stderr` only this one"},
+		),
+		Action: logs,
+	}
+}
+
+func logs(c *cli.Context) error {
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	ref, err := jobflag.ParseRef(c.Args().First())
+	if err != nil {
+		return err
+	}
+	stream, ok := map[string]wire.OutputStream{
+		"":       wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED,
+		"stdout": wire.OutputStream_OUTPUT_STREAM_STDOUT,
+		"stderr": wire.OutputStream_OUTPUT_STREAM_STDERR,
+	}[c.String("stream")]
+	if !ok {
+		return command.UsageErrorf("%s: --stream is stdout or stderr, not %.80q", command.Name(c), c.String("stream"))
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	show := &Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}
+	return client.Logs(c.Context, ref, stream, c.Bool("follow"), show.show)
+}

@@ -1,0 +1,239 @@
+package runcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+// maxScriptBytes bounds a batch script.
+const maxScriptBytes = 4 << 20
+
+// submitOutput is what submit --json prints.
+type submitOutput struct {
+	JobID     core.JobID `json:"job_id"`
+	Duplicate bool       `json:"duplicate"`
+	Notes     []string   `json:"notes"` // of admission rules
+}
+
+func Submit(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "submit",
+		Aliases:  []string{"sbatch"},
+		Category: command.CategoryJobs,
+		Usage:    "queue a batch script or a command",
+		UsageText: strings.Join([]string{
+			"rowel submit [options] SCRIPT [arguments]",
+			"rowel submit [options] -- COMMAND [arguments]",
+			"rowel submit [options] --wrap 'SHELL LINE'",
+			"rowel submit [options] < SCRIPT",
+		}, "\n"),
+		ArgsUsage: "[SCRIPT | -- COMMAND] [arguments]",
+		Description: command.Manual(`Queues a job and prints its number. A script says what it needs in #SBATCH lines before its
+first command, with the options below; the command line wins over the script.
+What is not supported is refused, never ignored.`,
+			`rowel submit --time=10 --mem=2G train.sh fold-1
+			rowel submit -n4 -- make -j4
+			rowel submit --array=0-99%10 --wrap 'echo $SLURM_ARRAY_TASK_ID'`,
+			"0 the job is queued, whatever happens to this machine; with --wait: it succeeded", command.ExitRefused, command.ExitUsage,
+			"65 the script cannot be read or understood, or asks for what cannot be", command.ExitUnavailable,
+			"N with --wait: the job's own exit code, the highest of an array; 128+signal if a signal ended it"),
+		Flags:  remote.Flags(append(command.OptionFlags(batch.OnSubmit), command.JSONFlag())...),
+		Action: func(c *cli.Context) error { return submit(c, now()) },
+	}
+}
+
+func submit(c *cli.Context, now time.Time) error {
+	job, r, err := batchSubmission(c, now)
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	if r.ForOther && client.Remote() {
+		return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone", command.Name(c))
+	}
+	if r.TestOnly {
+		forecast, notes, err := client.TestSubmission(c.Context, job)
+		if err != nil {
+			return err
+		}
+		command.WarnAll(c.App.ErrWriter, notes)
+		return writeForecast(c, &forecast)
+	}
+	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{*job})
+	if err != nil {
+		return err
+	}
+	id := submitted.Jobs[0]
+	command.WarnAll(c.App.ErrWriter, submitted.Notes)
+	switch {
+	case c.Bool("json"):
+		err = view.WriteJSON(c.App.Writer, submitOutput{JobID: id, Duplicate: submitted.Duplicate, Notes: append([]string{}, submitted.Notes...)})
+	case r.Parsable:
+		_, err = fmt.Fprintln(c.App.Writer, id)
+	case r.Quiet:
+	default:
+		_, err = fmt.Fprintf(c.App.Writer, "Submitted batch job %d\n", id)
+	}
+	if err != nil || !r.Wait {
+		return err
+	}
+	return waitFor(c.Context, client, core.JobRef{ID: id}, c.App.ErrWriter)
+}
+
+// batchSubmission makes the submission that a command line asks for, and warns of what is
+// not quite as it was asked for.
+func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Request, error) {
+	payload, name, err := batchPayload(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	r := batch.New(now)
+	directives, err := applyScript(r, &payload)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", scriptLabel(c), err)
+	}
+	variables, err := batch.Variables(os.Environ())
+	if err == nil {
+		err = r.Apply(variables)
+	}
+	if err == nil {
+		err = r.Apply(command.OptionSettings(c, batch.OnSubmit))
+	}
+	if err != nil {
+		return nil, nil, command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	by, err := Submitter()
+	if err != nil {
+		return nil, nil, err
+	}
+	job, notes, err := r.Submission(payload, name, by)
+	switch {
+	case err != nil && directives == 0:
+		return nil, nil, command.UsageErrorf("%s: %w", command.Name(c), err)
+	case err != nil:
+		return nil, nil, err
+	}
+	if job.Spec.Output == "" {
+		job.Spec.Output = "slurm-%j.out"
+		if job.Spec.Array != nil {
+			job.Spec.Output = "slurm-%A_%a.out"
+		}
+	}
+	command.WarnAll(c.App.ErrWriter, notes)
+	return job, r, nil
+}
+
+// applyScript takes over the options in a script, if the payload has one, and returns
+// how many there were.
+func applyScript(r *batch.Request, payload *core.Payload) (directives int, err error) {
+	if len(payload.Script) == 0 {
+		return 0, nil
+	}
+	if err := payload.Validate(); err != nil {
+		return 0, err
+	}
+	settings, err := batch.Directives(payload.Script)
+	if err == nil {
+		err = command.AsInvalid(r.Apply(settings))
+	}
+	return len(settings), err
+}
+
+// batchPayload returns what to run and what to call it: a script from a file or from
+// standard input, a command, or a line for the shell.
+func batchPayload(c *cli.Context) (core.Payload, string, error) {
+	args := c.Args().Slice()
+	switch {
+	case c.IsSet("wrap") && len(args) > 0:
+		return core.Payload{}, "", command.UsageErrorf("%s: --wrap takes the place of a script: give one of them", command.Name(c))
+	case c.IsSet("wrap"):
+		return core.Payload{Script: []byte("#!/bin/sh\n# made by rowel submit --wrap\n\n" + c.String("wrap") + "\n")}, "wrap", nil
+	case len(args) > 0 && args[0] == "--":
+		payload, err := CommandPayload(c, args[1:])
+		if err != nil {
+			return core.Payload{}, "", err
+		}
+		return payload, filepath.Base(payload.Argv[0]), nil
+	case len(args) == 0 || args[0] == "-":
+		if view.IsTerminal(c.App.Reader) {
+			return core.Payload{}, "", command.UsageErrorf("%s: give a script, -- and a command, --wrap, or a script on standard input", command.Name(c))
+		}
+		script, err := readScript(c.App.Reader, "standard input")
+		return core.Payload{Script: script, Argv: args[min(1, len(args)):]}, "sbatch", err
+	}
+	if err := wantText(c, args); err != nil {
+		return core.Payload{}, "", err
+	}
+	file, err := os.Open(args[0])
+	if err != nil {
+		return core.Payload{}, "", core.Errorf(core.Invalid, "read script: %w", err)
+	}
+	defer file.Close()
+	script, err := readScript(file, args[0])
+	return core.Payload{Script: script, Argv: args[1:]}, filepath.Base(args[0]), err
+}
+
+// CommandPayload makes the payload of a command that no shell sees.
+func CommandPayload(c *cli.Context, argv []string) (core.Payload, error) {
+	if len(argv) == 0 || argv[0] == "" {
+		return core.Payload{}, command.UsageErrorf("%s: the command is missing. Type \"rowel %[1]s --help\" for an example", command.Name(c))
+	}
+	return core.Payload{Argv: argv}, wantText(c, argv)
+}
+
+// wantText refuses arguments that are not UTF-8: the wire cannot carry them.
+func wantText(c *cli.Context, args []string) error {
+	for _, arg := range args {
+		if !utf8.ValidString(arg) {
+			return command.UsageErrorf("%s: argument %.80q is not valid UTF-8", command.Name(c), arg)
+		}
+	}
+	return nil
+}
+
+func readScript(from io.Reader, name string) ([]byte, error) {
+	script, err := io.ReadAll(io.LimitReader(from, maxScriptBytes+1))
+	switch {
+	case err != nil:
+		return nil, core.Errorf(core.Invalid, "read script: %w", err)
+	case len(script) == 0:
+		return nil, core.Errorf(core.Invalid, "%s: the script is empty", name)
+	case len(script) > maxScriptBytes:
+		return nil, core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in files of its own", name, maxScriptBytes>>20)
+	}
+	if problem := cmp.Or(inputfile.CheckEncoding(script), inputfile.CheckCharacter(script, 0)); problem != nil {
+		return nil, core.Errorf(core.Invalid, "%s: %w", name, problem)
+	}
+	return script, nil
+}
+
+// scriptLabel names the script in errors.
+func scriptLabel(c *cli.Context) string {
+	switch {
+	case c.IsSet("wrap"):
+		return "--wrap"
+	case c.NArg() == 0 || c.Args().First() == "-":
+		return "standard input"
+	}
+	return c.Args().First()
+}

@@ -1,0 +1,33 @@
+package runcmd
+
+import (
+	"os"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/hook"
+)
+
+// Task is what stands for a task until its prolog is over.
+func Task() *cli.Command {
+	return &cli.Command{
+		Name:      "task",
+		Hidden:    true,
+		Usage:     "run the node's task prolog and become the task; rowel run starts it",
+		ArgsUsage: "[--] PROGRAM COMMAND [arguments]",
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 2, -1); err != nil {
+				return err
+			}
+			environment, err := hook.Here().Before(os.Environ(), "", c.App.Writer)
+			if err != nil {
+				return core.Errorf(core.Invalid, "%w", err)
+			}
+			argv := c.Args().Slice()
+			return core.Errorf(core.Invalid, "start %s: %w", argv[0], unix.Exec(argv[0], argv[1:], environment))
+		},
+	}
+}

@@ -1,0 +1,49 @@
+package runcmd
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+)
+
+func Wait(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:      "wait",
+		Category:  command.CategoryJobs,
+		Usage:     "wait until jobs are over and exit as they did",
+		ArgsUsage: "JOB...",
+		Description: command.Manual("Prints nothing on standard output unless asked to with --json. Arrays are waited for whole.",
+			`rowel wait 7 && echo it worked`,
+			"0 every job is COMPLETED", "N the highest exit code of the jobs; 128+signal if a signal ended one",
+			"1 there is no such job, or one ended otherwise (TIMEOUT, CANCELLED, ...), which is said on standard error",
+			command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, -1); err != nil {
+				return err
+			}
+			refs, err := jobflag.ParseRefs(c.Args().Slice())
+			if err != nil {
+				return err
+			}
+			client, err := remote.NewClient(c)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			jobs, err := waitAll(c.Context, client, refs)
+			if err != nil {
+				return err
+			}
+			if c.Bool("json") {
+				if err := view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now())}); err != nil {
+					return err
+				}
+			}
+			return exitAs(jobs, c.App.ErrWriter)
+		},
+	}
+}

@@ -1,0 +1,75 @@
+package slurmcmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+)
+
+// slurmNames are the commands of Slurm that rowel answers to, also when it is called by
+// their name.
+var slurmNames = []string{"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sprio", "sshare"}
+
+// ExpandProgramName puts the command in front that a program's name stands for: "squeue -u alice" is
+// "rowel squeue -u alice".
+func ExpandProgramName(words []string) []string {
+	name := filepath.Base(words[0])
+	if !slices.Contains(slurmNames, name) {
+		return words
+	}
+	if len(words) == 2 && (words[1] == "--version" || words[1] == "-V") {
+		return []string{"rowel", "version"}
+	}
+	return append([]string{"rowel", name}, words[1:]...)
+}
+
+func SlurmLinks() *cli.Command {
+	return &cli.Command{
+		Name:      "slurm-links",
+		Category:  command.CategorySlurm,
+		Usage:     "make links by the names of Slurm's commands",
+		ArgsUsage: "DIR",
+		Description: command.Manual(fmt.Sprintf(`Makes links to this program in a directory: %s. Called by one of these names, rowel is
+that command. A directory that is missing is made; what is in it already is left alone, and an error if it is
+something else.`, strings.Join(slurmNames, ", ")),
+			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be made", command.ExitUsage),
+		Action: func(c *cli.Context) error {
+			if err := command.WantArgs(c, 1, 1); err != nil {
+				return err
+			}
+			program, err := os.Executable()
+			if err != nil {
+				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+			}
+			if err := os.MkdirAll(c.Args().First(), 0o755); err != nil {
+				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+			}
+			for _, name := range slurmNames {
+				if err := linkTo(program, filepath.Join(c.Args().First(), name)); err != nil {
+					return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// linkTo makes a link, unless it is there.
+func linkTo(program, link string) error {
+	err := os.Symlink(program, link)
+	if !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	if target, err := os.Readlink(link); err == nil && target == program {
+		return nil
+	}
+	return fmt.Errorf("%s exists and is no link to %s: remove it first", link, program)
+}

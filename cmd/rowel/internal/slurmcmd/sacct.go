@@ -1,0 +1,115 @@
+package slurmcmd
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// maxSacct bounds how many jobs one call prints.
+const maxSacct = 100_000
+
+func Sacct(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "sacct",
+		Category: command.CategorySlurm,
+		Usage:    "list jobs of the past and present as Slurm does",
+		Description: command.Manual(`Lists jobs with sacct's options, columns and formats, oldest first: yours of today, root's and with -a everybody's, or
+those that -j names. A job is one line: what its steps used is in it. docs/slurm.md has the names.`,
+			`rowel sacct -j 7 --format=jobid,state%20,elapsed,nodelist
+			rowel sacct -S now-2days -s FAILED -n -P -o jobid,exitcode`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`NUMBERS` only these jobs"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u", "uid"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.BoolFlag{Name: "allusers", Aliases: []string{"a"}, Usage: "jobs of all users"},
+			&cli.StringSliceFlag{Name: "state", Aliases: []string{"s"}, Usage: "`STATES` only jobs in these states"},
+			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only jobs that ended, or still ran, at or after it; default: today"},
+			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
+			&cli.BoolFlag{Name: "brief", Aliases: []string{"b"}, Usage: "number, state and exit code alone"},
+			&cli.BoolFlag{Name: "allocations", Aliases: []string{"X"}, Usage: "jobs without their steps, as is always so"},
+			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
+			&cli.BoolFlag{Name: "helpformat", Aliases: []string{"e"}, Usage: "print what --format knows"},
+		)...),
+		Action: func(c *cli.Context) error { return sacct(c, now()) },
+	}
+}
+
+func sacct(c *cli.Context, now time.Time) error {
+	if err := command.WantArgs(c, 0, 0); err != nil {
+		return err
+	}
+	if c.Bool("helpformat") {
+		for _, field := range view.AccountingFields(now) {
+			fmt.Fprintln(c.App.Writer, field.Name)
+		}
+		return nil
+	}
+	format := cmp.Or(c.String("format"), os.Getenv("SACCT_FORMAT"), view.AccountingFormat)
+	if c.Bool("brief") {
+		format = view.BriefAccountingFormat
+	}
+	layout, err := columns.ParseNames(view.AccountingFields(now), format, "%")
+	if err != nil {
+		return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
+	}
+	refs, err := jobflag.ParseRefs(c.StringSlice("jobs"))
+	if err != nil {
+		return err
+	}
+	filter, err := sacctFilter(c, refs, now)
+	if err != nil {
+		return err
+	}
+	client, err := remote.NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	jobs, truncated, err := client.History(c.Context, filter)
+	if err != nil {
+		return err
+	}
+	if truncated {
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d jobs: narrow the list with --starttime", maxSacct))
+	}
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
+		return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })
+	})
+	slices.Reverse(jobs)
+	return jobflag.WriteRecords(c, layout, jobs)
+}
+
+// sacctFilter asks for a user's jobs of today unless told otherwise.
+func sacctFilter(c *cli.Context, refs []core.JobRef, now time.Time) (api.HistoryFilter, error) {
+	filter := api.HistoryFilter{Users: c.StringSlice("user"), Limit: maxSacct}
+	for _, ref := range refs {
+		filter.IDs = append(filter.IDs, ref.ID)
+	}
+	if len(refs)+len(filter.Users) == 0 && !c.Bool("allusers") && os.Getuid() != 0 {
+		filter.Users = []string{jobflag.UserName()}
+	}
+	var err error
+	if filter.States, err = jobflag.ParseStates(c.StringSlice("state")); err != nil {
+		return filter, err
+	}
+	from := ""
+	if len(refs) == 0 {
+		from = "today"
+	}
+	if filter.Since, filter.Until, err = jobflag.TimeRange(c, from, now); err != nil {
+		return filter, err
+	}
+	return filter, jobflag.ApplyHistoryFlags(c, &filter)
+}

@@ -1,0 +1,120 @@
+package view
+
+import (
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// termsOutput is what of a job says who pays for it, and when and where it may run.
+type termsOutput struct {
+	Account string `json:"account"`
+	QOS     string `json:"qos"`
+
+	Partitions  []string `json:"partitions"` // that it may run in; its own first until it starts
+	MaxNodes    *uint32  `json:"max_nodes"`  // null: as many as node_count
+	Gres        string   `json:"gres"`       // on each node
+	Exclusive   bool     `json:"exclusive"`
+	Licenses    string   `json:"licenses"`
+	Constraint  string   `json:"constraint"`
+	NodeList    string   `json:"node_list"`
+	Prefer      string   `json:"prefer"`        // features, where that costs no time
+	CPUsPerNode uint32   `json:"cpus_per_node"` // at least
+	Overcommit  bool     `json:"overcommit"`    // the tasks of a node share the CPUs of one
+	Exclude     string   `json:"exclude"`
+	Reservation *string  `json:"reservation"`
+	TmpMiB      uint64   `json:"tmp_mib"`    // that the file system of /tmp has on each node
+	Contiguous  bool     `json:"contiguous"` // the names of its nodes follow one another
+	SpreadJob   bool     `json:"spread_job"` // over as many nodes as have room
+	NoKill      bool     `json:"no_kill"`    // it goes on without nodes that fail, but for the first
+	WCKey       *string  `json:"wckey"`      // a label to account by
+
+	BeginAt        *time.Time `json:"begin_at"`
+	DeadlineAt     *time.Time `json:"deadline_at"`
+	MinTimeSeconds *int64     `json:"min_time_seconds"` // that will do as well
+	Dependencies   []string   `json:"dependencies"`     // as --dependency has them
+	AnyDependency  bool       `json:"any_dependency"`   // one of them is enough
+	WaitsFor       []string   `json:"waits_for"`        // those that are not met
+
+	Input    *string `json:"input"`
+	MailType string  `json:"mail_type"`
+	MailUser *string `json:"mail_user"` // null: its owner
+}
+
+func toTermsOutput(j *core.Job) termsOutput {
+	s, on := j.Spec, j.Spec.On()
+	out := termsOutput{
+		Account: s.Account, QOS: s.QOS, Partitions: s.Partitions(), MaxNodes: OrNull(s.MaxNodes), Gres: string(s.Gres), Exclusive: s.Exclusive,
+		Licenses: string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode, Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
+		TmpMiB: on.TmpMiB, Contiguous: on.Contiguous, SpreadJob: on.Spread, NoKill: on.NoKill, WCKey: OrNull(on.WCKey),
+		BeginAt: TimeOrNull(on.Begin), DeadlineAt: TimeOrNull(on.End), MinTimeSeconds: OrNull(int64(on.MinTime / time.Second)),
+		Dependencies: dependencyNames(on.Dependencies), AnyDependency: on.AnyOf, WaitsFor: []string{},
+		Input: OrNull(on.Input), MailType: on.MailOn, MailUser: OrNull(on.MailTo),
+	}
+	if j.Awaits != nil {
+		for _, awaited := range j.Awaits.List {
+			out.WaitsFor = append(out.WaitsFor, awaited.Dependency.String())
+		}
+	}
+	return out
+}
+
+func dependencyNames(list []core.Dependency) []string {
+	names := make([]string, len(list))
+	for i, d := range list {
+		names[i] = d.String()
+	}
+	return names
+}
+
+// ConstraintLines returns what a job asks for besides resources as scontrol prints it: what is set.
+func ConstraintLines(s *core.JobSpec) []string {
+	on := s.On()
+	separator := ","
+	if on.AnyOf {
+		separator = "?"
+	}
+	at := func(t time.Time) string {
+		if t.IsZero() {
+			return ""
+		}
+		return notation.Time(t)
+	}
+	shortest := ""
+	if on.MinTime > 0 {
+		shortest = notation.TimeLimit(on.MinTime)
+	}
+	exclusive := ""
+	if s.Exclusive {
+		exclusive = "EXCLUSIVE"
+	}
+	tmp := ""
+	if on.TmpMiB > 0 {
+		tmp = notation.Memory(on.TmpMiB)
+	}
+	flag := func(set bool) string { return map[bool]string{true: "1"}[set] }
+	var lines []string
+	for _, group := range [][][2]string{
+		{{"Account", s.Account}, {"QOS", s.QOS}, {"WCKey", on.WCKey}},
+		{{"Partitions", on.Partitions}},
+		{{"EligibleTime", at(on.Begin)}, {"Deadline", at(on.End)}, {"TimeMin", shortest}},
+		{{"Dependency", strings.Join(dependencyNames(on.Dependencies), separator)}},
+		{{"TresPerNode", string(s.Gres)}, {"Licenses", string(on.Licenses)}, {"OverSubscribe", exclusive}},
+		{{"Features", on.Constraint}, {"Prefer", on.Prefer}, {"ReqNodeList", on.NodeList}, {"ExcNodeList", on.Exclude}, {"Reservation", on.Reservation}},
+		{{"MinTmpDiskNode", tmp}, {"Contiguous", flag(on.Contiguous)}, {"SpreadJob", flag(on.Spread)}, {"NoKill", flag(on.NoKill)}},
+		{{"MailUser", on.MailTo}, {"MailType", on.MailOn}},
+	} {
+		var set []string
+		for _, pair := range group {
+			if pair[1] != "" {
+				set = append(set, pair[0]+"="+pair[1])
+			}
+		}
+		if len(set) > 0 {
+			lines = append(lines, strings.Join(set, " "))
+		}
+	}
+	return lines
+}
