@@ -1,9 +1,5 @@
-// Command rowel is the one binary of Rowel: the command line for users and operators,
-// and the daemons (controller, agent, dev) that the same binary runs.
-//
-// A file holds a noun: its command, its call and how its answer is printed. The client
-// is core/api's; what a job asks for is core's. Nothing here decides anything about a
-// cluster.
+// Command rowel is Rowel's command line for users and operators, and also runs its daemons (controller, agent, dev).
+// This package only lists the commands; the packages under internal implement them.
 package main
 
 import (

@@ -21,12 +21,12 @@ import (
 type auditEventOutput struct {
 	At      *time.Time `json:"at"`
 	User    string     `json:"user"`
-	From    string     `json:"from"` // address, or socket
+	From    string     `json:"from"` // client address, or "socket"
 	Call    string     `json:"call"`
-	Target  *string    `json:"target"`  // null: the call says it
-	Allowed bool       `json:"allowed"` // whether they may
-	Refused *string    `json:"refused"` // why it was not done; null: it was
-	Times   uint32     `json:"times"`   // of equal denials that came close together
+	Target  *string    `json:"target"`  // null if the call has no target
+	Allowed bool       `json:"allowed"` // authorization result
+	Refused *string    `json:"refused"` // error message; null on success
+	Times   uint32     `json:"times"`   // count of coalesced identical denials
 }
 
 func toAuditEventOutput(e core.AuditEvent) auditEventOutput {
@@ -36,6 +36,7 @@ func toAuditEventOutput(e core.AuditEvent) auditEventOutput {
 	}
 }
 
+// Audit returns the command "rowel audit".
 func Audit(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "audit",

@@ -17,16 +17,17 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
-// joinOutput is what join prints with --json.
+// joinOutput is the JSON output of join.
 type joinOutput struct {
 	Role    string `json:"role"`
 	Name    string `json:"name"`
 	Cluster string `json:"cluster"`
-	CA      string `json:"ca"` // files, for the tls block
+	CA      string `json:"ca"` // file paths for the tls block
 	Cert    string `json:"cert"`
 	Key     string `json:"key"`
 }
 
+// Join returns the command "rowel join".
 func Join() *cli.Command {
 	return &cli.Command{
 		Name:      "join",
@@ -60,7 +61,7 @@ func runJoin(c *cli.Context) error {
 	}
 	dir, err := filepath.Abs(c.String("dir"))
 	if err == nil {
-		err = os.MkdirAll(dir, 0o700) // before the token is used up
+		err = os.MkdirAll(dir, 0o700) // fail before the single-use token is spent
 	}
 	if err != nil {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
@@ -84,7 +85,7 @@ func runJoin(c *cli.Context) error {
 	}
 	out := joinOutput{
 		Role: enrolled.GetRole(), Name: enrolled.GetName(), Cluster: enrolled.GetCluster(),
-		CA: filepath.Join(dir, authorityFile), Cert: filepath.Join(dir, enrolled.GetName()+".pem"), Key: filepath.Join(dir, enrolled.GetName()+".key"),
+		CA: filepath.Join(dir, caFile), Cert: filepath.Join(dir, enrolled.GetName()+".pem"), Key: filepath.Join(dir, enrolled.GetName()+".key"),
 	}
 	for _, file := range []struct {
 		path     string

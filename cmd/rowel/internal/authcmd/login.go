@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
+// Login returns the command "rowel login".
 func Login() *cli.Command {
 	return &cli.Command{
 		Name:      "login",
@@ -39,6 +40,7 @@ token of your site's OpenID provider. On a controller's own machine nobody need 
 	}
 }
 
+// Logout returns the command "rowel logout".
 func Logout() *cli.Command {
 	return &cli.Command{
 		Name:        "logout",
@@ -86,7 +88,7 @@ func runLogin(c *cli.Context) error {
 	return err
 }
 
-// readCredentials finds out what to show: the certificate that was named, or else a token.
+// readCredentials fills in the login from the certificate flags, or else from a token on standard input.
 func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 	given := 0
 	for _, name := range []string{"ca", "cert", "key"} {
@@ -103,11 +105,11 @@ func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 			return command.UsageErrorf("login: a certificate takes --ca, --cert and --key, an ID token --ca alone")
 		}
 	}
-	authority, err := inputfile.ReadSmall(c.String("ca"))
+	ca, err := inputfile.ReadSmall(c.String("ca"))
 	if err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}
-	l.CA = string(authority)
+	l.CA = string(ca)
 	if given == 1 {
 		l.Token, err = readSecret(c, "ID token")
 		return err

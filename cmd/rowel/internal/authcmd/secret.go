@@ -14,8 +14,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// readSecret reads a line of standard input. Secrets are never arguments: everybody on the
-// machine sees those.
+// readSecret reads one line of standard input, without echo on a terminal. Secrets are never passed as arguments,
+// which other users can see.
 func readSecret(c *cli.Context, what string) (string, error) {
 	if terminal, ok := c.App.Reader.(*os.File); ok {
 		if before, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS); err == nil {

@@ -17,14 +17,15 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
-// The files of an authority in its directory.
+// File names in the CA directory.
 const (
-	authorityFile    = "ca.pem"
-	authorityKeyFile = "ca.key"
+	caFile    = "ca.pem"
+	caKeyFile = "ca.key"
 )
 
 const oneDay = 24 * time.Hour
 
+// TLS returns the command "rowel tls".
 func TLS(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "tls",
@@ -36,7 +37,7 @@ func TLS(now command.Clock) *cli.Command {
 	}
 }
 
-func authorityFlag() cli.Flag {
+func caDirFlag() cli.Flag {
 	return &cli.StringFlag{Name: "dir", Value: "tls", Usage: "`DIR` where the authority is, ca.pem and ca.key"}
 }
 
@@ -44,20 +45,20 @@ func daysFlag(days int) cli.Flag {
 	return &cli.IntFlag{Name: "days", Value: days, Usage: "`N` how long the certificate is valid"}
 }
 
-// lifeOf returns how long a certificate is to be valid.
-func lifeOf(c *cli.Context) (time.Duration, error) {
+// validity returns the certificate lifetime given by --days.
+func validity(c *cli.Context) (time.Duration, error) {
 	if days := c.Int("days"); days >= 1 && days <= 36500 {
 		return time.Duration(days) * oneDay, nil
 	}
 	return 0, command.UsageErrorf("%s: --days is a number from 1 to 36500", command.Name(c))
 }
 
-// filesOutput is what tls init, issue and renew print with --json.
+// filesOutput is the JSON output of tls init, issue and renew.
 type filesOutput struct {
-	Files []string `json:"files"` // that were written
+	Files []string `json:"files"` // paths written
 }
 
-func tellFiles(c *cli.Context, files []string) error {
+func printFiles(c *cli.Context, files []string) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, filesOutput{Files: append([]string{}, files...)})
 	}
@@ -75,24 +76,24 @@ can be anybody in the cluster, so keep it off the cluster's machines. CLUSTER is
 			`rowel tls init prod
 			rowel tls init prod --dir /root/rowel-ca`,
 			command.ExitDone, command.ExitUsage, "73 a file is there already, or cannot be written"),
-		Flags: []cli.Flag{authorityFlag(), daysFlag(3650), command.JSONFlag()},
+		Flags: []cli.Flag{caDirFlag(), daysFlag(3650), command.JSONFlag()},
 		Action: func(c *cli.Context) error {
 			if err := command.WantArgs(c, 1, 1); err != nil {
 				return err
 			}
-			life, err := lifeOf(c)
+			lifetime, err := validity(c)
 			if err != nil {
 				return err
 			}
-			cert, key, err := pki.NewAuthority(c.Args().First(), now(), life)
+			cert, key, err := pki.NewAuthority(c.Args().First(), now(), lifetime)
 			if err != nil {
 				return command.UsageErrorf("%s: %w", command.Name(c), err)
 			}
-			files, err := writePair(filepath.Join(c.String("dir"), strings.TrimSuffix(authorityFile, ".pem")), cert, key)
+			files, err := writeKeyPair(filepath.Join(c.String("dir"), strings.TrimSuffix(caFile, ".pem")), cert, key)
 			if err != nil {
 				return err
 			}
-			return tellFiles(c, files)
+			return printFiles(c, files)
 		},
 	}
 }
@@ -109,7 +110,7 @@ as a host list, or a user's name. Certificates hold for this role and name alone
 			rowel tls issue user ann --days 30`,
 			command.ExitDone, command.ExitUsage, "65 there is no such authority, or it has expired", "73 a file is there already, or cannot be written"),
 		Flags: []cli.Flag{
-			authorityFlag(), daysFlag(365),
+			caDirFlag(), daysFlag(365),
 			&cli.StringFlag{Name: "host", Usage: "`LIST` names and addresses by commas, for programs such as curl that compare them"},
 			&cli.StringFlag{Name: "cluster", Usage: "`NAME` of the cluster; default: the one that the authority was made for"},
 			command.JSONFlag(),
@@ -122,17 +123,17 @@ func tlsIssue(c *cli.Context, now time.Time) error {
 	if err := command.WantArgs(c, 2, 2); err != nil {
 		return err
 	}
-	life, err := lifeOf(c)
+	lifetime, err := validity(c)
 	if err != nil {
 		return err
 	}
-	authority, err := readAuthority(c.String("dir"))
+	ca, err := readCA(c.String("dir"))
 	if err != nil {
 		return err
 	}
 	role, cluster := pki.Role(c.Args().First()), c.String("cluster")
 	if cluster == "" {
-		cluster = authority.Cluster()
+		cluster = ca.Cluster()
 	}
 	names := []string{c.Args().Get(1)}
 	if role != pki.User {
@@ -146,18 +147,18 @@ func tlsIssue(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		terms := pki.Terms{Holder: pki.Holder{Cluster: cluster, Role: role, Name: name}, Hosts: command.SplitList(c.String("host")), Life: life}
-		cert, err := authority.Issue(terms, signer.Public(), now)
+		terms := pki.Terms{Holder: pki.Holder{Cluster: cluster, Role: role, Name: name}, Hosts: command.SplitList(c.String("host")), Life: lifetime}
+		cert, err := ca.Issue(terms, signer.Public(), now)
 		if err != nil {
 			return err
 		}
-		files, err := writePair(filepath.Join(c.String("dir"), name), cert, key)
+		files, err := writeKeyPair(filepath.Join(c.String("dir"), name), cert, key)
 		if err != nil {
 			return err
 		}
 		written = append(written, files...)
 	}
-	return tellFiles(c, written)
+	return printFiles(c, written)
 }
 
 func tlsRenewCommand(now command.Clock) *cli.Command {
@@ -169,16 +170,16 @@ func tlsRenewCommand(now command.Clock) *cli.Command {
 certificates again when they change, and at SIGHUP; no connection is dropped.`,
 			`rowel tls renew tls/ctl-1.pem tls/n*.pem`,
 			command.ExitDone, command.ExitUsage, "65 a file is no certificate, or there is no such authority", "73 a file cannot be written"),
-		Flags: []cli.Flag{authorityFlag(), daysFlag(365), command.JSONFlag()},
+		Flags: []cli.Flag{caDirFlag(), daysFlag(365), command.JSONFlag()},
 		Action: func(c *cli.Context) error {
 			if err := command.WantArgs(c, 1, -1); err != nil {
 				return err
 			}
-			life, err := lifeOf(c)
+			lifetime, err := validity(c)
 			if err != nil {
 				return err
 			}
-			authority, err := readAuthority(c.String("dir"))
+			ca, err := readCA(c.String("dir"))
 			if err != nil {
 				return err
 			}
@@ -187,7 +188,7 @@ certificates again when they change, and at SIGHUP; no connection is dropped.`,
 				if err != nil {
 					return err
 				}
-				renewed, err := authority.Renew(certs[0], life, now())
+				renewed, err := ca.Renew(certs[0], lifetime, now())
 				if err != nil {
 					return core.Errorf(core.Invalid, "%s: %w", file, err)
 				}
@@ -195,24 +196,24 @@ certificates again when they change, and at SIGHUP; no connection is dropped.`,
 					return err
 				}
 			}
-			return tellFiles(c, c.Args().Slice())
+			return printFiles(c, c.Args().Slice())
 		},
 	}
 }
 
-func readAuthority(dir string) (*pki.Authority, error) {
-	cert, err := inputfile.ReadSmall(filepath.Join(dir, authorityFile))
+func readCA(dir string) (*pki.Authority, error) {
+	cert, err := inputfile.ReadSmall(filepath.Join(dir, caFile))
 	if err == nil {
 		var key []byte
-		if key, err = inputfile.ReadSmall(filepath.Join(dir, authorityKeyFile)); err == nil {
+		if key, err = inputfile.ReadSmall(filepath.Join(dir, caKeyFile)); err == nil {
 			return pki.ReadAuthority(cert, key)
 		}
 	}
 	return nil, core.Errorf(core.Invalid, "read the authority: %w. rowel tls init makes one, --dir says where it is", err)
 }
 
-// writePair writes a certificate and its key, both new.
-func writePair(path string, cert, key []byte) ([]string, error) {
+// writeKeyPair writes a certificate and its key. It fails if either file exists.
+func writeKeyPair(path string, cert, key []byte) ([]string, error) {
 	files := []string{path + ".pem", path + ".key"}
 	for _, file := range files {
 		if _, err := os.Lstat(file); !errors.Is(err, os.ErrNotExist) {

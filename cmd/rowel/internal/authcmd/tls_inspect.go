@@ -14,16 +14,16 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
-// certificatesOutput is what tls inspect prints with --json.
+// certificatesOutput is the JSON output of tls inspect.
 type certificatesOutput struct {
 	Certificates []certificateOutput `json:"certificates"`
 }
 
 type certificateOutput struct {
 	File        string    `json:"file"`
-	Role        string    `json:"role"`    // authority, or a holder's
-	Name        *string   `json:"name"`    // null: of an authority
-	Cluster     *string   `json:"cluster"` // null: of an authority that is for any
+	Role        string    `json:"role"`    // "authority" for a CA, else the holder's role
+	Name        *string   `json:"name"`    // null for a CA
+	Cluster     *string   `json:"cluster"` // null for a CA that is not bound to a cluster
 	Hosts       []string  `json:"hosts"`
 	NotBefore   time.Time `json:"not_before"`
 	NotAfter    time.Time `json:"not_after"`

@@ -14,10 +14,10 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// tokenCreateOutput is what token create and join-token print with --json.
+// tokenCreateOutput is the JSON output of token create and join-token.
 type tokenCreateOutput struct {
 	Token  tokenOutput `json:"token"`
-	Secret string      `json:"secret"` // shown this once
+	Secret string      `json:"secret"` // shown only once
 }
 
 type tokensOutput struct {
@@ -28,7 +28,7 @@ type tokenOutput struct {
 	ID        string     `json:"id"`
 	Role      string     `json:"role"` // user, controller, agent
 	Name      string     `json:"name"`
-	Most      *string    `json:"most"` // the highest role that it gives; null: all that the user has
+	Most      *string    `json:"most"` // highest role granted; null: the user's own role
 	Comment   string     `json:"comment"`
 	CreatedBy string     `json:"created_by"`
 	CreatedAt *time.Time `json:"created_at"`
@@ -42,6 +42,7 @@ func toTokenOutput(t core.Token) tokenOutput {
 	}
 }
 
+// Token returns the command "rowel token".
 func Token() *cli.Command {
 	return &cli.Command{
 		Name:        "token",
@@ -76,6 +77,7 @@ Only admins make tokens of others.`,
 	}
 }
 
+// JoinToken returns the command "rowel join-token".
 func JoinToken() *cli.Command {
 	return &cli.Command{
 		Name:      "join-token",

@@ -19,15 +19,16 @@ import (
 // maxSpecFileBytes leaves room for indentation and comments around the 4 MiB that a cluster stores.
 const maxSpecFileBytes = 16 << 20
 
-// applyOutput is what apply prints with --json.
+// applyOutput is the JSON output of apply.
 type applyOutput struct {
-	Added   int    `json:"added"` // blocks of the specification
+	Added   int    `json:"added"` // counts of specification blocks
 	Changed int    `json:"changed"`
 	Removed int    `json:"removed"`
 	Applied bool   `json:"applied"` // false: a dry run, or nothing to change
-	Index   uint64 `json:"index"`   // of the log entry that made the specification as it is now
+	Index   uint64 `json:"index"`   // log index of the current specification
 }
 
+// Apply returns the command "rowel apply".
 func Apply() *cli.Command {
 	return &cli.Command{
 		Name:      "apply",
@@ -83,7 +84,7 @@ func apply(c *cli.Context) error {
 			return err
 		}
 		if ask {
-			if yes, err := confirmed(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
+			if yes, err := confirm(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
 				return err
 			}
 		}
@@ -117,7 +118,7 @@ func readSpec(c *cli.Context) (*core.ClusterSpec, error) {
 	return spec, nil
 }
 
-// writePlan prints what would change.
+// writePlan prints the pending changes.
 func writePlan(c *cli.Context, diff *config.SpecDiff) error {
 	if c.Bool("json") {
 		return nil
@@ -130,7 +131,7 @@ func writePlan(c *cli.Context, diff *config.SpecDiff) error {
 	return err
 }
 
-// writeApplied prints what was done.
+// writeApplied prints the result of apply.
 func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecReplaced) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index})
@@ -142,8 +143,8 @@ func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecRepla
 	return err
 }
 
-// confirmed asks a question, to which no answer is no.
-func confirmed(r io.Reader, w io.Writer, question string) (bool, error) {
+// confirm asks a yes/no question. The default is no.
+func confirm(r io.Reader, w io.Writer, question string) (bool, error) {
 	if _, err := fmt.Fprint(w, question+" [y/N] "); err != nil {
 		return false, err
 	}
@@ -155,6 +156,7 @@ func confirmed(r io.Reader, w io.Writer, question string) (bool, error) {
 	return answer == "y" || answer == "yes", nil
 }
 
+// Export returns the command "rowel export".
 func Export() *cli.Command {
 	return &cli.Command{
 		Name:     "export",

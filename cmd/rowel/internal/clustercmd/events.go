@@ -20,12 +20,13 @@ type eventOutput struct {
 	At        *time.Time `json:"at"`
 	Kind      string     `json:"kind"` // job, node, controller, cluster
 	Name      string     `json:"name"`
-	State     string     `json:"state"` // that it came to
+	State     string     `json:"state"` // new state
 	Text      *string    `json:"text"`
-	User      *string    `json:"user"`      // of a job
-	Partition *string    `json:"partition"` // likewise
+	User      *string    `json:"user"`      // job events only
+	Partition *string    `json:"partition"` // job events only
 }
 
+// Events returns the command "rowel events".
 func Events(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "events",
@@ -72,11 +73,11 @@ func events(c *cli.Context, now time.Time) error {
 }
 
 func writeEvent(w io.Writer, e *wire.Event) error {
-	who := ""
+	owner := ""
 	if e.GetUser() != "" {
-		who = e.GetUser() + "@" + e.GetPartition() + " "
+		owner = e.GetUser() + "@" + e.GetPartition() + " "
 	}
-	_, err := fmt.Fprintf(w, "%s %-10s %-12s %-11s %s\n", notation.Time(e.GetAt().AsTime()), e.GetKind(), view.Printable(e.GetName()), e.GetState(), view.Printable(who+e.GetText()))
+	_, err := fmt.Fprintf(w, "%s %-10s %-12s %-11s %s\n", notation.Time(e.GetAt().AsTime()), e.GetKind(), view.Printable(e.GetName()), e.GetState(), view.Printable(owner+e.GetText()))
 	return err
 }
 

@@ -15,21 +15,22 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// limitsOutput is what limits --json prints.
+// limitsOutput is the JSON output of limits.
 type limitsOutput struct {
 	Limits []limitOutput `json:"limits"`
 }
 
 type limitOutput struct {
 	Of      string  `json:"of"`      // qos, account, member (one user in one account), license
-	Name    string  `json:"name"`    // of the QOS, account or license
-	User    *string `json:"user"`    // whose jobs; null: everybody's
+	Name    string  `json:"name"`    // QOS, account or license name
+	User    *string `json:"user"`    // null: all users
 	Measure string  `json:"measure"` // jobs, submitted, nodes, cpus, memory_mib, gpus, gres, licenses
-	Gres    *string `json:"gres"`    // of gres
+	Gres    *string `json:"gres"`    // resource name if measure is gres
 	Used    uint64  `json:"used"`
 	Most    uint64  `json:"most"`
 }
 
+// Limits returns the command "rowel limits".
 func Limits() *cli.Command {
 	return &cli.Command{
 		Name:     "limits",

@@ -13,21 +13,22 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// memberAddOutput is what member add prints with --json.
+// memberAddOutput is the JSON output of member add.
 type memberAddOutput struct {
 	Member memberOutput `json:"member"`
 }
 
-// memberNameOutput is what member promote, demote and remove print with --json.
+// memberNameOutput is the JSON output of member promote, demote and remove.
 type memberNameOutput struct {
-	Server string `json:"server"` // as it was named
+	Server string `json:"server"` // as given on the command line
 }
 
-// memberTransferOutput is what member transfer prints with --json.
+// memberTransferOutput is the JSON output of member transfer.
 type memberTransferOutput struct {
-	Leader string `json:"leader"` // who leads now
+	Leader string `json:"leader"` // new leader
 }
 
+// Member returns the command "rowel member".
 func Member() *cli.Command {
 	return &cli.Command{
 		Name:     "member",
@@ -97,7 +98,7 @@ func memberAdd(c *cli.Context) error {
 	return err
 }
 
-// memberChange is a command that does one thing to one controller.
+// memberChange describes a subcommand that changes the membership of one controller.
 type memberChange struct {
 	name, usage, paragraph, done string
 

@@ -13,14 +13,13 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// memberListOutput is what member list --json prints.
+// memberListOutput is the JSON output of member list.
 type memberListOutput struct {
 	Members []memberOutput `json:"members"` // the leader first, then by name
-	At      *time.Time     `json:"at"`      // by the clock that last_contact is read from
+	At      *time.Time     `json:"at"`      // server time, the reference for last_contact
 }
 
-// memberOutput is one controller as the one that was asked knows it. Only the leader
-// knows when the others answered and how far they are.
+// memberOutput describes one controller. Only the leader reports last contact and replication progress.
 type memberOutput struct {
 	ServerID    string     `json:"server_id"`
 	Name        string     `json:"name"`
@@ -36,7 +35,7 @@ type memberOutput struct {
 	Lag         *uint64    `json:"lag"` // entries
 }
 
-// healthUnknown is the health of members where the leader was not asked.
+// healthUnknown is the health of every member in a response from a non-leader.
 const healthUnknown = "unknown"
 
 func toMemberOutput(m *wire.MemberStatus) memberOutput {
@@ -106,7 +105,7 @@ func writeMembers(w io.Writer, members []*wire.MemberStatus, at time.Time, heade
 	return t.Write(w, header)
 }
 
-// agoText writes how long ago something was, as exactly as it matters.
+// agoText formats an age, rounded to milliseconds below one second and to seconds otherwise.
 func agoText(d time.Duration) string {
 	d = max(d, 0)
 	if d < time.Second {

@@ -17,22 +17,23 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// nodeShowOutput is what node show --json prints.
+// nodeShowOutput is the JSON output of node show.
 type nodeShowOutput struct {
 	Node        nodeOutput    `json:"node"`
-	Jobs        []view.Job    `json:"jobs"` // that hold resources on it
+	Jobs        []view.Job    `json:"jobs"` // jobs with resources on the node
 	LoadAverage float64       `json:"load_average"`
-	HeardAt     *time.Time    `json:"heard_at"` // null: not since the leader started
+	HeardAt     *time.Time    `json:"heard_at"` // last heartbeat; null: none under this leader
 	ClockSkew   float64       `json:"clock_skew_seconds"`
 	Lacks       []string      `json:"lacks"`
-	Checks      []checkOutput `json:"checks"` // last words about the node, in the checks' order
+	Checks      []checkOutput `json:"checks"` // latest health check results, in check order
 }
 
-// nodeNamesOutput is what node drain and node resume print with --json.
+// nodeNamesOutput is the JSON output of node drain and node resume.
 type nodeNamesOutput struct {
 	Nodes []string `json:"nodes"`
 }
 
+// Node returns the command "rowel node".
 func Node(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "node",
@@ -121,7 +122,7 @@ func showNode(c *cli.Context, detail *api.NodeDetail, now time.Time) error {
 	return writeNode(c.App.Writer, detail)
 }
 
-// writeNode prints a node in scontrol's form.
+// writeNode prints a node in scontrol's format.
 func writeNode(w io.Writer, detail *api.NodeDetail) error {
 	n := detail.Node
 	lines := []string{
@@ -203,7 +204,7 @@ func nodeResume(c *cli.Context) error {
 	})
 }
 
-// changeNodes makes a change to the nodes that the command line names.
+// changeNodes validates the node names in the arguments and applies change to them.
 func changeNodes(c *cli.Context, change func(*api.Client, []string) error) error {
 	names := c.Args().Slice()
 	for _, name := range names {

@@ -9,27 +9,27 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// unfitOutput is what one check holds against a node.
-type unfitOutput struct {
+// failedCheckOutput is a health check that marks a node unhealthy.
+type failedCheckOutput struct {
 	Check  string     `json:"check"`
 	Reason string     `json:"reason"`
 	Since  *time.Time `json:"since"`
 }
 
-func toUnfitOutput(objections []core.Objection) []unfitOutput {
-	out := []unfitOutput{}
+func toFailedChecks(objections []core.Objection) []failedCheckOutput {
+	out := []failedCheckOutput{}
 	for _, o := range objections {
-		out = append(out, unfitOutput{Check: o.Check, Reason: o.Reason, Since: view.TimeOrNull(o.At)})
+		out = append(out, failedCheckOutput{Check: o.Check, Reason: o.Reason, Since: view.TimeOrNull(o.At)})
 	}
 	return out
 }
 
-// checkOutput is the last word of a check about a node.
+// checkOutput is the latest result of a health check on a node.
 type checkOutput struct {
 	Check    string  `json:"check"`
-	Verdict  *string `json:"verdict"` // fit, unfit; null: the check failed, and the node stays as it was
+	Verdict  *string `json:"verdict"` // fit, unfit; null: check error, node state unchanged
 	Reason   *string `json:"reason"`
-	Fault    *string `json:"fault"` // why the check itself failed
+	Fault    *string `json:"fault"` // error of the check itself
 	InARow   uint32  `json:"in_a_row"`
 	Age      int64   `json:"age_seconds"`
 	Duration float64 `json:"duration_seconds"`
@@ -40,18 +40,18 @@ func toChecksOutput(reports []core.CheckReport) []checkOutput {
 	for _, r := range reports {
 		out = append(out, checkOutput{
 			Check: r.Check, Verdict: view.OrNull(string(r.Verdict)), Reason: view.OrNull(r.Reason), Fault: view.OrNull(r.Fault), InARow: r.InARow,
-			Age: int64(ageOf(r).Seconds()), Duration: r.Took.Seconds(),
+			Age: int64(checkAge(r).Seconds()), Duration: r.Took.Seconds(),
 		})
 	}
 	return out
 }
 
-// ageOf returns how long ago a check was asked. Its time is by the clock of this process.
-func ageOf(r core.CheckReport) time.Duration { return time.Since(r.At).Truncate(time.Second) }
+// checkAge returns the time since a health check ran. r.At is on the local clock.
+func checkAge(r core.CheckReport) time.Duration { return time.Since(r.At).Truncate(time.Second) }
 
-// checkText writes the last word of a check as a line of rowel node show.
+// checkText formats a health check result for rowel node show.
 func checkText(r core.CheckReport) string {
-	text := fmt.Sprintf("Check=%s Verdict=%s InARow=%d Age=%s Took=%s", r.Check, cmp.Or(string(r.Verdict), "none"), r.InARow, ageOf(r), view.Seconds(r.Took.Seconds()))
+	text := fmt.Sprintf("Check=%s Verdict=%s InARow=%d Age=%s Took=%s", r.Check, cmp.Or(string(r.Verdict), "none"), r.InARow, checkAge(r), view.Seconds(r.Took.Seconds()))
 	if r.Reason != "" {
 		text += " Reason=" + r.Reason
 	}

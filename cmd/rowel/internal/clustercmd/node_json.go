@@ -9,26 +9,26 @@ import (
 
 // nodeOutput is one node.
 type nodeOutput struct {
-	Name         string            `json:"name"`
-	State        core.NodeState    `json:"state"`
-	Address      string            `json:"address"`
-	Labels       map[string]string `json:"labels"`
-	CPUs         uint32            `json:"cpus"`
-	CPUsAlloc    uint32            `json:"cpus_allocated"`
-	MemoryMiB    uint64            `json:"memory_mib"`
-	MemoryAlloc  uint64            `json:"memory_allocated_mib"`
-	Jobs         uint32            `json:"jobs"`
-	Version      string            `json:"version"`
-	OS           string            `json:"os"`
-	Down         bool              `json:"down"`
-	DownReason   *string           `json:"down_reason"`
-	Drain        bool              `json:"drain"`
-	DrainReason  *string           `json:"drain_reason"`
-	DrainedBy    *string           `json:"drained_by"`
-	Unfit        []unfitOutput     `json:"unfit"`      // what checks hold against it
-	ClaimedBy    *string           `json:"claimed_by"` // the check that has it to itself
-	RegisteredAt *time.Time        `json:"registered_at"`
-	ChangedAt    *time.Time        `json:"changed_at"` // of down or drain
+	Name         string              `json:"name"`
+	State        core.NodeState      `json:"state"`
+	Address      string              `json:"address"`
+	Labels       map[string]string   `json:"labels"`
+	CPUs         uint32              `json:"cpus"`
+	CPUsAlloc    uint32              `json:"cpus_allocated"`
+	MemoryMiB    uint64              `json:"memory_mib"`
+	MemoryAlloc  uint64              `json:"memory_allocated_mib"`
+	Jobs         uint32              `json:"jobs"`
+	Version      string              `json:"version"`
+	OS           string              `json:"os"`
+	Down         bool                `json:"down"`
+	DownReason   *string             `json:"down_reason"`
+	Drain        bool                `json:"drain"`
+	DrainReason  *string             `json:"drain_reason"`
+	DrainedBy    *string             `json:"drained_by"`
+	Unfit        []failedCheckOutput `json:"unfit"`      // failing health checks
+	ClaimedBy    *string             `json:"claimed_by"` // health check with exclusive use of the node
+	RegisteredAt *time.Time          `json:"registered_at"`
+	ChangedAt    *time.Time          `json:"changed_at"` // last change of down or drain
 }
 
 func toNodeOutput(n *core.Node) nodeOutput {
@@ -39,7 +39,7 @@ func toNodeOutput(n *core.Node) nodeOutput {
 		Jobs: n.Jobs, Version: n.Version, OS: n.OS,
 		Down: n.Down, DownReason: view.OrNull(n.DownReason),
 		Drain: n.Drain, DrainReason: view.OrNull(n.DrainReason), DrainedBy: view.OrNull(n.DrainedBy),
-		Unfit: toUnfitOutput(n.Objections), ClaimedBy: view.OrNull(n.Claim.Check),
+		Unfit: toFailedChecks(n.Objections), ClaimedBy: view.OrNull(n.Claim.Check),
 		RegisteredAt: view.TimeOrNull(n.RegisteredAt), ChangedAt: view.TimeOrNull(n.ChangedAt),
 	}
 	if out.Labels == nil {

@@ -14,11 +14,12 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// nodesOutput is what nodes --json prints.
+// nodesOutput is the JSON output of nodes.
 type nodesOutput struct {
 	Nodes []nodeOutput `json:"nodes"`
 }
 
+// Nodes returns the command "rowel nodes".
 func Nodes() *cli.Command {
 	return &cli.Command{
 		Name:     "nodes",

@@ -19,18 +19,19 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// partitionsOutput is what partition show --json prints.
+// partitionsOutput is the JSON output of partition show.
 type partitionsOutput struct {
 	Partitions []partitionOutput `json:"partitions"` // by name
 }
 
 type partitionOutput struct {
-	core.Partition          // as the cluster's specification has it
+	core.Partition          // from the cluster specification
 	NodeNames      []string `json:"node_names"`
-	CPUs           uint64   `json:"cpus"` // of all its nodes
+	CPUs           uint64   `json:"cpus"` // total over all nodes
 	MemoryMiB      uint64   `json:"memory_mib"`
 }
 
+// Partition returns the command "rowel partition".
 func Partition() *cli.Command {
 	return &cli.Command{
 		Name:     "partition",
@@ -132,21 +133,21 @@ func showPartitions(c *cli.Context) error {
 	return nil
 }
 
-// writePartition prints one partition in scontrol's form.
+// writePartition prints one partition in scontrol's format.
 func writePartition(w io.Writer, p *partitionOutput) error {
 	yes := map[bool]string{true: "YES", false: "NO"}
 	limit := func(d core.Duration) string { return notation.TimeLimit(time.Duration(d)) }
-	most := "UNLIMITED"
+	maximum := "UNLIMITED"
 	if p.MaxNodes > 0 {
-		most = strconv.FormatUint(uint64(p.MaxNodes), 10)
+		maximum = strconv.FormatUint(uint64(p.MaxNodes), 10)
 	}
-	everybody := func(list []string) string { return cmp.Or(strings.Join(list, ","), "ALL") }
+	orAll := func(list []string) string { return cmp.Or(strings.Join(list, ","), "ALL") }
 	lines := []string{
 		"PartitionName=" + p.Name,
-		fmt.Sprintf("AllowAccounts=%s AllowUsers=%s AllowQos=%s", everybody(p.Allow.Accounts), everybody(p.Allow.Users), everybody(p.Allow.QOS)),
+		fmt.Sprintf("AllowAccounts=%s AllowUsers=%s AllowQos=%s", orAll(p.Allow.Accounts), orAll(p.Allow.Users), orAll(p.Allow.QOS)),
 		fmt.Sprintf("Default=%s QoS=%s", yes[p.Default], cmp.Or(p.QOS, "N/A")),
 		fmt.Sprintf("DefaultTime=%s MaxTime=%s", limit(cmp.Or(p.TimeLimit, p.MaxTime)), limit(p.MaxTime)),
-		fmt.Sprintf("MinNodes=%d MaxNodes=%s DefMemPerCPU=%d", p.MinNodes, most, p.MemPerCPU),
+		fmt.Sprintf("MinNodes=%d MaxNodes=%s DefMemPerCPU=%d", p.MinNodes, maximum, p.MemPerCPU),
 		"Nodes=" + core.FoldHosts(p.NodeNames),
 		fmt.Sprintf("PriorityJobFactor=%d PriorityTier=%d PreemptMode=%s", p.Priority, p.Tier, strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))),
 		fmt.Sprintf("State=%s TotalCPUs=%d TotalNodes=%d TotalMemory=%s", strings.ToUpper(cmp.Or(p.State, core.PartitionUp)), p.CPUs, len(p.NodeNames), notation.Memory(p.MemoryMiB)),

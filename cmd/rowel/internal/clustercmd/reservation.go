@@ -16,11 +16,12 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// reservationsOutput is what reservation show --json prints.
+// reservationsOutput is the JSON output of reservation show.
 type reservationsOutput struct {
-	Reservations []core.Reservation `json:"reservations"` // as the cluster's specification has them
+	Reservations []core.Reservation `json:"reservations"` // from the cluster specification
 }
 
+// Reservation returns the command "rowel reservation".
 func Reservation(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "reservation",
@@ -73,7 +74,7 @@ func showReservations(c *cli.Context, now time.Time) error {
 	return nil
 }
 
-// writeReservation prints one reservation in scontrol's form.
+// writeReservation prints one reservation in scontrol's format.
 func writeReservation(w io.Writer, r *core.Reservation, now time.Time) error {
 	state, flags := "INACTIVE", ""
 	if !now.Before(r.Start) && now.Before(r.End) {

@@ -13,21 +13,22 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// sharesOutput is what shares --json prints.
+// sharesOutput is the JSON output of shares.
 type sharesOutput struct {
-	Shares []shareOutput `json:"shares"` // an account before what is in it
+	Shares []shareOutput `json:"shares"` // parents before children
 }
 
 type shareOutput struct {
 	Account  *string  `json:"account"` // null: the root
 	User     *string  `json:"user"`    // null: the account as a whole
 	Shares   uint32   `json:"shares"`
-	Part     float64  `json:"part"`           // of what its parent has
-	Used     uint64   `json:"billed_seconds"` // of which half counts after each half-life
-	PartUsed float64  `json:"part_used"`      // of what all below its parent have used
-	Factor   *float64 `json:"factor"`         // of a user: from 0 to 1
+	Part     float64  `json:"part"`           // fraction of the parent's shares
+	Used     uint64   `json:"billed_seconds"` // usage, decayed by the half-life
+	PartUsed float64  `json:"part_used"`      // fraction of the parent's usage
+	Factor   *float64 `json:"factor"`         // fair-share factor from 0 to 1; users only
 }
 
+// Shares returns the command "rowel shares".
 func Shares() *cli.Command {
 	return &cli.Command{
 		Name:     "shares",

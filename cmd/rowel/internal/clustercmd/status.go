@@ -16,18 +16,18 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// statusOutput is what status --json prints.
+// statusOutput is the JSON output of status.
 type statusOutput struct {
 	Cluster    string            `json:"cluster"`
 	ClusterID  string            `json:"cluster_id"`
-	Controller controllerOutput  `json:"controller"` // that answered
+	Controller controllerOutput  `json:"controller"` // the responding controller
 	Leader     *string           `json:"leader"`     // null: none known
 	Members    []memberOutput    `json:"members"`
-	Policy     *policyOutput     `json:"policy"` // null where the leader alone knows
-	Jobs       map[string]uint32 `json:"jobs"`   // by state, those still kept
+	Policy     *policyOutput     `json:"policy"` // null unless the leader responded
+	Jobs       map[string]uint32 `json:"jobs"`   // retained jobs by state
 	Nodes      map[string]uint32 `json:"nodes"`  // by state
 	Warnings   []string          `json:"warnings"`
-	User       *string           `json:"user"`      // who asked, as the controller knows them; null: it does not say
+	User       *string           `json:"user"`      // authenticated caller; null if not reported
 	UserRole   *string           `json:"user_role"` // viewer, user, operator, admin
 }
 
@@ -57,6 +57,7 @@ type policyOutput struct {
 	LastCycleSeconds float64 `json:"last_cycle_seconds"`
 }
 
+// Status returns the command "rowel status".
 func Status() *cli.Command {
 	return &cli.Command{
 		Name:     "status",

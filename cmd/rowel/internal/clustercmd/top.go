@@ -22,6 +22,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// Top returns the command "rowel top".
 func Top(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "top",
@@ -39,7 +40,7 @@ Without a terminal it prints that once, or --count times.`,
 	}
 }
 
-// clearScreen puts the cursor to the top left and clears what is below.
+// clearScreen moves the cursor to the top left and clears the screen.
 const clearScreen = "\x1b[H\x1b[J"
 
 func top(c *cli.Context, now command.Clock) error {
@@ -56,8 +57,8 @@ func top(c *cli.Context, now command.Clock) error {
 	if count == 0 && !live {
 		count = 1
 	}
-	for look := 1; ; look++ {
-		s, err := lookAt(c.Context, client)
+	for frame := 1; ; frame++ {
+		s, err := fetchOverview(c.Context, client)
 		if err != nil {
 			return err
 		}
@@ -68,7 +69,7 @@ func top(c *cli.Context, now command.Clock) error {
 		if err := s.write(&screen, now(), rows); err != nil {
 			return err
 		}
-		if _, err := c.App.Writer.Write(screen.Bytes()); err != nil || look == count {
+		if _, err := c.App.Writer.Write(screen.Bytes()); err != nil || frame == count {
 			return err
 		}
 		select {
@@ -79,14 +80,14 @@ func top(c *cli.Context, now command.Clock) error {
 	}
 }
 
-// sight is what top shows.
-type sight struct {
+// overview holds the data for one frame of top.
+type overview struct {
 	status *wire.StatusResponse
 	nodes  []*core.Node
 	jobs   []*core.Job
 }
 
-func lookAt(ctx context.Context, client *api.Client) (s sight, err error) {
+func fetchOverview(ctx context.Context, client *api.Client) (s overview, err error) {
 	if s.status, err = client.Status(ctx); err != nil {
 		return s, err
 	}
@@ -97,8 +98,8 @@ func lookAt(ctx context.Context, client *api.Client) (s sight, err error) {
 	return s, err
 }
 
-// write prints a page of at most so many rows.
-func (s sight) write(w io.Writer, now time.Time, rows int) error {
+// write prints one frame, shortening the job list to fit the given number of rows.
+func (s overview) write(w io.Writer, now time.Time, rows int) error {
 	var page strings.Builder
 	fmt.Fprintf(&page, "%s  cluster %s  leader %s\n", now.Local().Format("2006-01-02 15:04:05"), s.status.GetCluster(), cmp.Or(s.status.GetLeader(), "none"))
 	fmt.Fprintf(&page, "nodes: %s\njobs:  %s\n", view.StateCounts(s.status.GetNodes(), nodeStateNames()), view.StateCounts(s.status.GetJobs(), view.JobStateNames()))
@@ -135,8 +136,8 @@ func bar(used, all uint64, unit string) string {
 	return fmt.Sprintf("[%s%s] %d of %d%s", strings.Repeat("|", filled), strings.Repeat(" ", barWidth-filled), used, all, unit)
 }
 
-// partitions says how many jobs run and wait in each, and what most of them wait for.
-func (s sight) partitions() *view.Table {
+// partitions lists each partition's running and pending job counts and most common pending reasons.
+func (s overview) partitions() *view.Table {
 	type queue struct {
 		running, waiting, cpus uint32
 		reasons                map[string]uint32
@@ -175,7 +176,7 @@ func (s sight) partitions() *view.Table {
 }
 
 // largest lists the running jobs with the most CPUs.
-func (s sight) largest(now time.Time, rows int) *view.Table {
+func (s overview) largest(now time.Time, rows int) *view.Table {
 	running := slices.DeleteFunc(slices.Clone(s.jobs), func(j *core.Job) bool { return !j.State.Allocated() })
 	slices.SortStableFunc(running, func(a, b *core.Job) int { return cmp.Compare(view.CPUCount(b), view.CPUCount(a)) })
 	t := &view.Table{Columns: []view.Column{view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Left("ST"), view.Right("TIME"), view.Right("CPUS"), view.Left("NODELIST")}}

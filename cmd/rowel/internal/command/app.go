@@ -14,15 +14,15 @@ import (
 func Run(app *cli.App, words []string) int {
 	line, err := Parse(app, words)
 	if err != nil {
-		return report(app.ErrWriter, err)
+		return reportError(app.ErrWriter, err)
 	}
 	if line.Help {
-		return report(app.ErrWriter, writeHelp(app.Writer, app, line.Path))
+		return reportError(app.ErrWriter, writeHelp(app.Writer, app, line.Path))
 	}
-	return report(app.ErrWriter, app.RunContext(context.Background(), line.Words(app.Name)))
+	return reportError(app.ErrWriter, app.RunContext(context.Background(), line.Words(app.Name)))
 }
 
-// Clock gives the time; commands that show how long something took are given one.
+// Clock returns the current time. Tests pass a fixed one.
 type Clock func() time.Time
 
 // NewApp assembles the program. The flags are those that may precede the command name.
@@ -35,44 +35,43 @@ func NewApp(version string, flags []cli.Flag, commands []*cli.Command) *cli.App 
 		HideVersion:    true,
 		Flags:          flags,
 		Commands:       commands,
-		ExitErrHandler: func(*cli.Context, error) {}, // run reports
+		ExitErrHandler: func(*cli.Context, error) {}, // Run prints errors
 	}
 	for _, c := range app.Commands {
-		finish(c)
+		setDefaults(c)
 	}
 	return app
 }
 
-// finish gives a command, and those below it, what all have in common.
-func finish(c *cli.Command) {
+// setDefaults disables urfave's help and sets the usage error handler on a command and its subcommands.
+func setDefaults(c *cli.Command) {
 	c.HideHelp = true
 	c.OnUsageError = func(c *cli.Context, err error, _ bool) error {
 		return UsageErrorf("%s: %w", Name(c), err)
 	}
 	for _, sub := range c.Subcommands {
-		finish(sub)
+		setDefaults(sub)
 	}
 }
 
-// Name returns the command that runs, as errors name it: "node drain".
+// Name returns the running command's name for error messages, such as "node drain".
 func Name(c *cli.Context) string {
 	return strings.TrimPrefix(c.Command.HelpName, "rowel ")
 }
 
-// WantArgs refuses a command line with fewer or more arguments than a command has; most
-// below zero means any number.
-func WantArgs(c *cli.Context, least, most int) error {
+// WantArgs returns a usage error if the argument count is out of range. A negative maximum means no limit.
+func WantArgs(c *cli.Context, minimum, maximum int) error {
 	switch n := c.NArg(); {
-	case n < least:
+	case n < minimum:
 		return UsageErrorf("%s: %s is missing. Type \"rowel %[1]s --help\" for an example", Name(c), c.Command.ArgsUsage)
-	case most >= 0 && n > most:
-		return UsageErrorf("%s: %.80q is one argument too many", Name(c), c.Args().Get(most))
+	case maximum >= 0 && n > maximum:
+		return UsageErrorf("%s: %.80q is one argument too many", Name(c), c.Args().Get(maximum))
 	}
 	return nil
 }
 
-// SignalContext returns a context that ends when the process is asked to stop. A second
-// request is no urgency: see supervisor.Guard.
+// SignalContext returns a context that SIGTERM or SIGINT cancels. A second signal does not force an exit: see
+// supervisor.Guard.
 func SignalContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, unix.SIGTERM, unix.SIGINT)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// completeName is the hidden command that the scripts below ask. Its arguments are the
-// words up to the cursor, the last one as far as it is typed.
+// completeName is the hidden command that the completion scripts call. Its arguments are the words up to the cursor;
+// the last may be partial.
 const completeName = "__complete"
 
 const bashCompletion = `# bash completion for rowel: eval "$(rowel completion bash)"
@@ -52,6 +52,7 @@ end
 complete -c rowel -f -a '(__rowel_complete)'
 `
 
+// Completion returns the command "rowel completion".
 func Completion() *cli.Command {
 	scripts := map[string]string{"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion}
 	return &cli.Command{
@@ -76,8 +77,8 @@ func Completion() *cli.Command {
 	}
 }
 
-// Complete answers the scripts: one candidate a line, nothing where the shell
-// should complete file names.
+// Complete returns the hidden command behind the completion scripts. It prints one candidate per line, or nothing if
+// the shell should complete file names.
 func Complete() *cli.Command {
 	return &cli.Command{
 		Name:   completeName,
@@ -94,7 +95,7 @@ func Complete() *cli.Command {
 	}
 }
 
-// complete returns what the last of words, which may be empty, can become.
+// complete returns the completions of the last word, which may be empty.
 func complete(app *cli.App, words []string) []string {
 	if len(words) == 0 {
 		words = []string{""}
@@ -102,7 +103,7 @@ func complete(app *cli.App, words []string) []string {
 	before, current := words[:len(words)-1], words[len(words)-1]
 	commands, flags := app.Commands, app.Flags
 	var command *cli.Command
-	var pending cli.Flag // an option that waits for its value
+	var pending cli.Flag // option whose value comes next
 	arguments := 0
 	for _, word := range before {
 		switch {
@@ -126,20 +127,20 @@ func complete(app *cli.App, words []string) []string {
 	}
 	switch {
 	case pending != nil:
-		return matching(current, optionValues(pending.Names()[0]))
+		return withPrefix(current, optionValues(pending.Names()[0]))
 	case command != nil && runsCommand(command) && arguments > 0:
 		return nil
 	case strings.HasPrefix(current, "-"):
-		return matching(current, flagNames(flags))
+		return withPrefix(current, flagNames(flags))
 	case commands != nil:
-		return matching(current, commandNames(commands))
+		return withPrefix(current, commandNames(commands))
 	case arguments == 0:
-		return matching(current, argumentValues(app, command))
+		return withPrefix(current, argumentValues(app, command))
 	}
 	return nil
 }
 
-// optionValues are the values of an option that are known beforehand.
+// optionValues returns the static completions of an option's value.
 func optionValues(option string) []string {
 	switch {
 	case option == "states" || option == "state":
@@ -158,7 +159,7 @@ func optionValues(option string) []string {
 	return nil
 }
 
-// argumentValues are the first arguments of a command that are known beforehand.
+// argumentValues returns the static completions of a command's first argument.
 func argumentValues(app *cli.App, command *cli.Command) []string {
 	switch command.Name {
 	case "completion":
@@ -179,7 +180,7 @@ func flagNames(flags []cli.Flag) []string {
 	return append(names, "--help")
 }
 
-func matching(prefix string, candidates []string) []string {
+func withPrefix(prefix string, candidates []string) []string {
 	var found []string
 	for _, c := range candidates {
 		if strings.HasPrefix(c, prefix) {

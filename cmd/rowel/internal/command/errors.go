@@ -10,13 +10,13 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// ExitError ends the process with a code of its own choice. Without an error to tell,
-// everything worth saying has been said.
+// ExitError is an error with an explicit process exit code.
 type ExitError struct {
 	Code int
 	Err  error // nil: print nothing
 }
 
+// Error returns the message of Err, or the exit status if Err is nil.
 func (e *ExitError) Error() string {
 	if e.Err == nil {
 		return fmt.Sprintf("exit status %d", e.Code)
@@ -24,14 +24,15 @@ func (e *ExitError) Error() string {
 	return e.Err.Error()
 }
 
+// Unwrap returns Err.
 func (e *ExitError) Unwrap() error { return e.Err }
 
-// UsageErrorf is the error of a command line that cannot be understood: exit 64.
+// UsageErrorf returns an error for an invalid command line (exit code 64).
 func UsageErrorf(format string, args ...any) error {
 	return &ExitError{Code: core.ExitUsage, Err: fmt.Errorf(format, args...)}
 }
 
-// ExitWith ends the process silently with a code, 0 for success.
+// ExitWith returns an error that sets the exit code and prints nothing, or nil for code 0.
 func ExitWith(code int) error {
 	if code == core.ExitOK {
 		return nil
@@ -39,8 +40,8 @@ func ExitWith(code int) error {
 	return &ExitError{Code: code}
 }
 
-// report tells err on stderr, one line for each line of it, and returns the exit code.
-func report(stderr io.Writer, err error) int {
+// reportError prints err on stderr and returns its exit code.
+func reportError(stderr io.Writer, err error) int {
 	if err == nil {
 		return core.ExitOK
 	}
@@ -52,30 +53,30 @@ func report(stderr io.Writer, err error) int {
 		Warn(stderr, err.Error())
 		return code
 	}
-	// What stands beside a silent exit has not been told.
+	// Errors joined to a silent exit must still be printed.
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, part := range joined.Unwrap() {
-			report(stderr, part)
+			reportError(stderr, part)
 		}
 	}
 	return code
 }
 
-// Warn says something to the person at the terminal.
+// Warn prints text with the prefix "rowel: " on each line.
 func Warn(stderr io.Writer, text string) {
 	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {
 		fmt.Fprintf(stderr, "rowel: %s\n", line)
 	}
 }
 
-// WarnAll says several things.
+// WarnAll calls Warn for each text.
 func WarnAll(stderr io.Writer, texts []string) {
 	for _, text := range texts {
 		Warn(stderr, text)
 	}
 }
 
-// TrimPathError leaves out what was done with which file, which stands beside it.
+// TrimPathError reduces an fs.PathError to its path and cause, for callers that name the operation themselves.
 func TrimPathError(err error) error {
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {
 		return fmt.Errorf("%s: %w", path.Path, path.Err)
@@ -83,7 +84,7 @@ func TrimPathError(err error) error {
 	return err
 }
 
-// AsInvalid gives an error that has no kind the kind of bad input.
+// AsInvalid marks an error that has no kind as core.Invalid.
 func AsInvalid(err error) error {
 	if err == nil || core.KindOf(err) != core.Internal {
 		return err

@@ -8,14 +8,14 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// ReplaceFile gives a file other contents at once: who reads it sees either.
+// ReplaceFile writes a file atomically with exactly the given mode. A failure has exit code 73.
 func ReplaceFile(path string, contents []byte, mode os.FileMode) error {
 	err := func() error {
 		next, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp") // 0600
 		if err != nil {
 			return err
 		}
-		defer os.Remove(next.Name()) // nothing is there once it has its name
+		defer os.Remove(next.Name()) // no-op after the rename
 		defer next.Close()
 		if _, err := next.Write(contents); err != nil {
 			return err

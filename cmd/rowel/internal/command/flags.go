@@ -6,15 +6,17 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
+// JSONFlag returns the --json flag.
 func JSONFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "json", Usage: "print JSON instead, in the form that docs/cli.md fixes"}
 }
 
+// NoHeaderFlag returns the --noheader flag, with -h and any further aliases.
 func NoHeaderFlag(aliases ...string) cli.Flag {
-	return &privateAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: aliases, Usage: "print no header"}, "h"}
+	return &hiddenAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: aliases, Usage: "print no header"}, "h"}
 }
 
-// SplitList splits at commas and drops what is empty.
+// SplitList splits a comma-separated list, trims the items and drops empty ones.
 func SplitList(text string) []string {
 	var list []string
 	for item := range strings.SplitSeq(text, ",") {
@@ -25,19 +27,17 @@ func SplitList(text string) []string {
 	return list
 }
 
-// optionalValueFlag is a flag that means something without its value, which can then be
-// given as --name=value only.
+// optionalValueFlag is a flag whose value may be omitted. A value must be given as --name=value.
 type optionalValueFlag struct {
 	*cli.StringFlag
-	bare string
+	implied string
 }
 
-// privateAliasFlag is a flag with an alias that urfave/cli must not see: it takes -h for
-// help whatever a command means by it.
-type privateAliasFlag struct {
+// hiddenAliasFlag is a flag with an alias hidden from urfave/cli, which always treats -h as help.
+type hiddenAliasFlag struct {
 	*cli.BoolFlag
 	alias string
 }
 
 // Names returns the flag's names, the alias last.
-func (f *privateAliasFlag) Names() []string { return append(f.BoolFlag.Names(), f.alias) }
+func (f *hiddenAliasFlag) Names() []string { return append(f.BoolFlag.Names(), f.alias) }

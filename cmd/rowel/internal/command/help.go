@@ -8,8 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Manual makes the long text of a command's help: a paragraph, an example, and what its
-// exit codes mean, "64 bad command line" a piece.
+// Manual builds a command's long help from a paragraph, examples and exit statuses such as "64 bad command line".
 func Manual(paragraph, example string, exits ...string) string {
 	var b strings.Builder
 	b.WriteString(strings.TrimSpace(paragraph))
@@ -25,7 +24,7 @@ func Manual(paragraph, example string, exits ...string) string {
 	return b.String()
 }
 
-// The exit codes that many commands share.
+// Common exit statuses, as arguments of Manual.
 const (
 	ExitDone         = "0 done"
 	ExitRefused      = "1 refused: there is no such thing, or its state forbids it"
@@ -34,6 +33,7 @@ const (
 	ExitCannotCreate = "73 the file cannot be written"
 )
 
+// Help returns the command "rowel help".
 func Help() *cli.Command {
 	return &cli.Command{
 		Name:      "help",
@@ -47,14 +47,14 @@ func Help() *cli.Command {
 				return err
 			}
 			if len(line.Args) > 0 {
-				return UsageErrorf("%sno command %.80q", line.subject(), line.Args[0])
+				return UsageErrorf("%sno command %.80q", line.errorPrefix(), line.Args[0])
 			}
 			return writeHelp(c.App.Writer, c.App, line.Path)
 		},
 	}
 }
 
-// writeHelp prints help for the command that a path names, for the program if empty.
+// writeHelp prints the help of the command at path, or of the program if path is empty.
 func writeHelp(w io.Writer, app *cli.App, path []*cli.Command) error {
 	var b strings.Builder
 	if len(path) == 0 {
@@ -89,7 +89,7 @@ func writeProgramHelp(b *strings.Builder, app *cli.App) {
 	b.WriteString("\nType \"rowel COMMAND --help\" for more about one.\n")
 }
 
-// The headings under which the program's help lists commands.
+// Command categories, which are the sections of the program's help.
 const (
 	CategoryJobs    = "jobs"
 	CategoryCluster = "cluster"
@@ -143,7 +143,7 @@ func writeFlags(b *strings.Builder, flags []cli.Flag) {
 			short = "-" + names[1] + ", "
 		}
 		text := short + "--" + names[0]
-		if optional, ok := f.(*optionalValueFlag); ok && optional.bare != "" {
+		if optional, ok := f.(*optionalValueFlag); ok && optional.implied != "" {
 			text += "[=" + metavar + "]"
 		} else if documented.TakesValue() {
 			text += " " + metavar
@@ -152,8 +152,8 @@ func writeFlags(b *strings.Builder, flags []cli.Flag) {
 	}
 }
 
-// splitMetavar finds the name of a flag's value between backquotes. It leaves the usage
-// when it stands in front, and is a word of it elsewhere.
+// splitMetavar extracts the backquoted placeholder from a flag's usage. A leading placeholder is removed from the
+// text; any other stays as a word.
 func splitMetavar(usage string) (metavar, rest string) {
 	before, after, ok := strings.Cut(usage, "`")
 	name, tail, closed := strings.Cut(after, "`")

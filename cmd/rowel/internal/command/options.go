@@ -6,14 +6,13 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 )
 
-// refusedFlag is an option of Slurm's that the cluster does not act on. Using it is an
-// error that says what to do instead; help does not list it.
+// refusedFlag is an unsupported Slurm option. Help omits it, and using it is an error that names an alternative.
 type refusedFlag struct {
 	*cli.StringFlag
 	option *batch.Option
 }
 
-// OptionFlags makes the options that may be given at a place into the flags of its command.
+// OptionFlags returns the flags for the job options that are valid at the given place.
 func OptionFlags(at batch.Place) []cli.Flag {
 	var flags []cli.Flag
 	options := batch.Options()

@@ -9,18 +9,17 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 )
 
-// Line is what was typed, understood as getopt_long does: options anywhere among
-// the arguments, "-n4", "-ah", "--name value", "--name=value", "--na=value" if no other
-// name begins so. urfave/cli takes options only before the first argument, each in a word
-// of its own; words gives it that.
+// Line is a command line parsed by the rules of getopt_long: options may follow arguments and be written as "-n4",
+// "-ah", "--name value", "--name=value" or a unique prefix. urfave/cli accepts only separate options before the first
+// argument; Words converts to that form.
 type Line struct {
-	Path  []*cli.Command // what was named: {node, drain}
+	Path  []*cli.Command // command and subcommands, such as {node, drain}
 	flags []string       // "--name=value", canonical names
 	Args  []string
 	Help  bool
 }
 
-// Words returns the command line as urfave/cli reads it.
+// Words returns the command line normalized for urfave/cli.
 func (l *Line) Words(program string) []string {
 	words := []string{program}
 	for _, c := range l.Path {
@@ -29,8 +28,8 @@ func (l *Line) Words(program string) []string {
 	return append(append(append(words, l.flags...), "--"), l.Args...)
 }
 
-// Parse reads the words after the program's name. The error is one of usage,
-// with the nearest name that exists.
+// Parse parses the words after the program name. Its errors are usage errors, with a suggestion for a misspelled
+// name.
 func Parse(app *cli.App, words []string) (*Line, error) {
 	line := &Line{}
 	commands, flags := app.Commands, app.Flags
@@ -55,10 +54,10 @@ func Parse(app *cli.App, words []string) (*Line, error) {
 		commands, words = command.Subcommands, words[1:]
 	}
 	if commands != nil || len(line.Path) == 0 {
-		return line, line.incomplete(commands)
+		return line, line.missingCommand(commands)
 	}
 	leaf := line.Path[len(line.Path)-1]
-	early := line.flags // given before the command that they are for
+	early := line.flags // options that preceded the command name
 	line.flags = nil
 	for _, option := range early {
 		if _, err := line.takeOption(leaf.Flags, []string{option}); err != nil {
@@ -68,9 +67,9 @@ func Parse(app *cli.App, words []string) (*Line, error) {
 	return line, line.parseLeaf(leaf, words)
 }
 
-// parseLeaf reads what follows the name of a command that has no commands below it.
+// parseLeaf parses the options and arguments of a command without subcommands.
 func (l *Line) parseLeaf(leaf *cli.Command, words []string) error {
-	if leaf.Name == "operator" { // another program, whose options are not ours
+	if leaf.Name == "operator" { // all arguments go to rowel-operator
 		l.Args = words
 		return nil
 	}
@@ -78,7 +77,7 @@ func (l *Line) parseLeaf(leaf *cli.Command, words []string) error {
 		word := words[0]
 		switch {
 		case word == "--":
-			if leaf.Name != "submit" { // which must tell a command from a script
+			if leaf.Name != "submit" { // submit needs "--" to distinguish a command from a script
 				words = words[1:]
 			}
 			l.Args = append(l.Args, words...)
@@ -100,8 +99,7 @@ func (l *Line) parseLeaf(leaf *cli.Command, words []string) error {
 	return nil
 }
 
-// runsCommand reports whether a command's first argument begins another command line,
-// whose options are not ours.
+// runsCommand reports whether a command's first argument starts another command line, which ends option parsing.
 func runsCommand(c *cli.Command) bool {
 	return c.Name == "submit" || c.Name == "run" || c.Name == "alloc" || c.Name == "contain" || c.Name == "dev" || c.Name == completeName
 }
@@ -114,7 +112,7 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	single := !strings.HasPrefix(word, "--")
 	if flag == nil && !single {
 		var err error
-		if flag, err = l.abbreviated(flags, name); err != nil {
+		if flag, err = l.findByPrefix(flags, name); err != nil {
 			return nil, err
 		}
 	}
@@ -133,11 +131,11 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	}
 	name = flag.Names()[0]
 	if refused, ok := flag.(*refusedFlag); ok {
-		return nil, UsageErrorf("%s%w", l.subject(), refused.option.Refusal())
+		return nil, UsageErrorf("%s%w", l.errorPrefix(), refused.option.Refusal())
 	}
 	if !takesValue(flag) {
 		if hasValue && value != "true" && value != "false" || strings.HasPrefix(cluster, "=") {
-			return nil, UsageErrorf("%s--%s takes no value", l.subject(), name)
+			return nil, UsageErrorf("%s--%s takes no value", l.errorPrefix(), name)
 		}
 		if !hasValue {
 			value = "true"
@@ -152,11 +150,11 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 		value, hasValue = strings.TrimPrefix(cluster, "="), true
 	}
 	if optional, ok := flag.(*optionalValueFlag); ok && !hasValue {
-		value, hasValue = optional.bare, true
+		value, hasValue = optional.implied, true
 	}
 	if !hasValue {
 		if len(rest) == 0 {
-			return nil, UsageErrorf("%s%s needs a value", l.subject(), word)
+			return nil, UsageErrorf("%s%s needs a value", l.errorPrefix(), word)
 		}
 		value, rest = rest[0], rest[1:]
 	}
@@ -164,8 +162,8 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	return rest, nil
 }
 
-// abbreviated returns the one flag whose long name begins so, nil if there is none.
-func (l *Line) abbreviated(flags []cli.Flag, name string) (cli.Flag, error) {
+// findByPrefix returns the flag whose long name starts with name, or nil. An ambiguous prefix is an error.
+func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 	var names []string
 	var owners []cli.Flag
 	for _, f := range flags {
@@ -178,7 +176,7 @@ func (l *Line) abbreviated(flags []cli.Flag, name string) (cli.Flag, error) {
 	found := batch.Complete(name, names)
 	for _, i := range found {
 		if owners[i] != owners[found[0]] {
-			return nil, UsageErrorf("%s\"--%.80s\" may mean --%s or --%s: write it out", l.subject(), name, names[found[0]], names[i])
+			return nil, UsageErrorf("%s\"--%.80s\" may mean --%s or --%s: write it out", l.errorPrefix(), name, names[found[0]], names[i])
 		}
 	}
 	if len(found) == 0 {
@@ -187,17 +185,16 @@ func (l *Line) abbreviated(flags []cli.Flag, name string) (cli.Flag, error) {
 	return owners[found[0]], nil
 }
 
-// incomplete is the error of a command line that names no command to run, nil if all it
-// asks for is help.
-func (l *Line) incomplete(commands []*cli.Command) error {
+// missingCommand returns the error for a line without a runnable command, or nil if the line requests help.
+func (l *Line) missingCommand(commands []*cli.Command) error {
 	if l.Help || len(l.Path) == 0 && len(l.flags) == 0 {
 		l.Help = true
 		return nil
 	}
-	return UsageErrorf("%sa command is missing: %s", l.subject(), strings.Join(commandNames(commands), ", "))
+	return UsageErrorf("%sa command is missing: %s", l.errorPrefix(), strings.Join(commandNames(commands), ", "))
 }
 
-// name returns the command as it is typed.
+// name returns the full command name, such as "rowel node drain".
 func (l *Line) name() string {
 	name := "rowel"
 	for _, c := range l.Path {
@@ -206,8 +203,8 @@ func (l *Line) name() string {
 	return name
 }
 
-// subject says in front of an error which command it is about, if one is named.
-func (l *Line) subject() string {
+// errorPrefix returns the prefix of error messages, such as "node drain: ", or "" without a command.
+func (l *Line) errorPrefix() string {
 	if len(l.Path) == 0 {
 		return ""
 	}

@@ -11,7 +11,7 @@ func unknownCommand(l *Line, commands []*cli.Command, word string) error {
 	if near := nearest(word, commandNames(commands)); near != "" {
 		hint = "; did you mean \"" + near + "\"?"
 	}
-	return UsageErrorf("%sno command %.80q%s Type \"%s --help\" for what there is", l.subject(), word, endSentence(hint), l.name())
+	return UsageErrorf("%sno command %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), word, endSentence(hint), l.name())
 }
 
 func unknownOption(l *Line, flags []cli.Flag, word string) error {
@@ -28,7 +28,7 @@ func unknownOption(l *Line, flags []cli.Flag, word string) error {
 	if near := nearest(strings.TrimLeft(name, "-"), names); near != "" {
 		hint = "; did you mean --" + near + "?"
 	}
-	return UsageErrorf("%sno option %.80q%s Type \"%s --help\" for what there is", l.subject(), name, endSentence(hint), l.name())
+	return UsageErrorf("%sno option %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), name, endSentence(hint), l.name())
 }
 
 func endSentence(hint string) string {
@@ -38,7 +38,7 @@ func endSentence(hint string) string {
 	return hint
 }
 
-// nearest returns the candidate that word is most likely a slip of, or nothing.
+// nearest returns the candidate that word most likely misspells, or "".
 func nearest(word string, candidates []string) string {
 	best, bestDistance := "", 1+max(1, len(word)/3)
 	for _, c := range candidates {

@@ -9,13 +9,14 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
-// versionOutput is what version --json prints.
+// versionOutput is the JSON output of version.
 type versionOutput struct {
 	Version  string `json:"version"`
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 }
 
+// Version returns the command "rowel version".
 func Version() *cli.Command {
 	return &cli.Command{
 		Name:        "version",

@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
+// Agent returns the command "rowel agent".
 func Agent() *cli.Command {
 	return &cli.Command{
 		Name:     "agent",
@@ -59,16 +60,16 @@ func runAgent(c *cli.Context) error {
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
 	logger := newLogger(loaded, c.App.ErrWriter)
-	reloadAtHangup(ctx, c, loaded, (*config.Config).CheckAgent, logger)
+	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckAgent, logger)
 	var options []api.Option
 	if loaded.TLS.Enabled() {
-		// One file may serve both daemons of a machine: its controller may do what an agent may.
+		// A controller certificate is accepted too, so both daemons on a machine can share one.
 		credentials, err := pki.Open(pki.Files{CA: loaded.TLS.CA, Cert: loaded.TLS.Cert, Key: loaded.TLS.Key}, loaded.Cluster, loaded.Name, pki.Agent, pki.Controller)
 		if err != nil {
 			return badConfig(err)
 		}
 		options = append(options, api.WithTLS(credentials.Client()))
-		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // it only ends with ctx
+		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // returns only when ctx is done
 	}
 	node, err := newAgent(loaded, c.App.Version, loaded.Agent.Controllers, false, logger, options...)
 	if err != nil {
@@ -90,8 +91,8 @@ func resetAgent(c *cli.Context, loaded *config.Config) error {
 	return err
 }
 
-// newAgent returns the agent that a configuration describes. Its jobs end with it, or run
-// on for the next one.
+// newAgent builds an agent from the configuration. With endJobs its jobs are killed when it stops; otherwise the next
+// agent adopts them.
 func newAgent(c *config.Config, version string, controllers []string, endJobs bool, logger hclog.Logger, options ...api.Option) (*agent.Agent, error) {
 	gres, err := core.ParseGres(c.Agent.Gres)
 	if err != nil {
@@ -115,7 +116,7 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 		Hooks:       agent.Hooks(c.Hooks),
 		KillWait:    c.Agent.KillWait,
 		EndJobs:     endJobs,
-		Shim:        []string{"/proc/self/exe", "shim"}, // this very program, whatever an upgrade has put in its place
+		Shim:        []string{"/proc/self/exe", "shim"}, // the running binary, even if an upgrade replaced the file
 		Host:        []string{"/proc/self/exe", "host"},
 		Container:   []string{"/proc/self/exe", "contain"},
 		Version:     version,
@@ -127,11 +128,10 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 	}, api.AgentDialer(options...), logger.Named("agent"))
 }
 
-// fetchTimeout bounds how long an agent waits for the module of a check.
+// fetchTimeout bounds the download of a health check module.
 const fetchTimeout = time.Minute
 
-// fetchModule returns what gets the module of a check from any controller, another one each
-// time: they all have it.
+// fetchModule returns a function that downloads a health check module from a random controller.
 func fetchModule(controllers []string, options []api.Option) func(context.Context, *core.Activation) ([]byte, error) {
 	return func(ctx context.Context, a *core.Activation) ([]byte, error) {
 		order := slices.Clone(controllers)
@@ -145,7 +145,7 @@ func fetchModule(controllers []string, options []api.Option) func(context.Contex
 	}
 }
 
-// agentError gives what kept an agent from starting its exit code.
+// agentError adds the exit code to an agent's startup error.
 func agentError(err error) error {
 	if core.KindOf(err) == core.Invalid {
 		return badConfig(err)

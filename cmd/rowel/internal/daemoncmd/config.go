@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 )
 
-// configCheckOutput is what config check --json prints.
+// configCheckOutput is the JSON output of config check.
 type configCheckOutput struct {
 	File     string          `json:"file"`
 	Valid    bool            `json:"valid"`
@@ -27,6 +27,7 @@ type configProblem struct {
 	Text   string `json:"text"`
 }
 
+// Config returns the command "rowel config".
 func Config() *cli.Command {
 	return &cli.Command{
 		Name:     "config",

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/supervisor"
 )
 
+// Controller returns the command "rowel controller".
 func Controller() *cli.Command {
 	return &cli.Command{
 		Name:     "controller",
@@ -41,18 +42,18 @@ func runController(c *cli.Context) error {
 		return err
 	}
 	logger := newLogger(loaded, c.App.ErrWriter)
-	// The guard is a parent that turns a crash nobody can recover into exit 70, and answers
-	// probes however busy its child is.
+	// The guard is a parent process that turns an unrecoverable crash into exit code 70 and serves probes even when
+	// the child is busy.
 	guarded, err := supervisor.Guard(logger, core.ExitCoreDied, func(reports io.Reader) error {
-		return answerProbes(c.Context, loaded, reports, logger)
+		return serveProbes(c.Context, loaded, reports, logger)
 	})
 	if guarded.IsParent || err != nil {
 		return errors.Join(err, command.ExitWith(guarded.Code))
 	}
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
-	reloadAtHangup(ctx, c, loaded, (*config.Config).CheckController, logger)
-	loaded.Probes.Enabled = false // here: the parent has the port
+	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckController, logger)
+	loaded.Probes.Enabled = false // the parent owns the probe port
 	replica, err := controller.New(ctx, loaded, c.App.Version, logger)
 	if err != nil {
 		return startError(err)
@@ -62,9 +63,9 @@ func runController(c *cli.Context) error {
 	return replica.Run(ctx)
 }
 
-// answerProbes opens the probes' port, if there is to be one, and answers there for as long as this
-// process runs what the controller reports.
-func answerProbes(ctx context.Context, c *config.Config, reports io.Reader, logger hclog.Logger) error {
+// serveProbes serves the health that the controller reports on the probe port, if probes are enabled, until the
+// process exits.
+func serveProbes(ctx context.Context, c *config.Config, reports io.Reader, logger hclog.Logger) error {
 	relay := probe.NewRelay()
 	go relay.Follow(reports)
 	if !c.Probes.Enabled {
@@ -82,7 +83,7 @@ func answerProbes(ctx context.Context, c *config.Config, reports io.Reader, logg
 	return nil
 }
 
-// startError gives what kept a controller from starting its exit code.
+// startError adds the exit code to a controller's startup error.
 func startError(err error) error {
 	switch {
 	case errors.Is(err, controller.ErrCannotOpen):

@@ -15,8 +15,7 @@ func configFlag() cli.Flag {
 	return &cli.StringFlag{Name: "config", Aliases: []string{"f"}, Usage: "`FILE` the configuration; config.hcl.example has every key"}
 }
 
-// loadConfig reads the file of --config, or takes the defaults without one, and checks
-// it for a role. Every problem of it ends with exit 78.
+// loadConfig loads the --config file, or the defaults, and validates it with check. Errors have exit code 78.
 func loadConfig(c *cli.Context, check func(*config.Config) error) (*config.Config, error) {
 	loaded := config.Default()
 	if path := c.String("config"); path != "" {
@@ -33,7 +32,7 @@ func loadConfig(c *cli.Context, check func(*config.Config) error) (*config.Confi
 
 func badConfig(err error) error { return &command.ExitError{Code: core.ExitBadConfig, Err: err} }
 
-// newLogger returns what a daemon logs to.
+// newLogger returns a daemon's logger.
 func newLogger(c *config.Config, to io.Writer) hclog.Logger {
 	return hclog.New(&hclog.LoggerOptions{
 		Level:      hclog.LevelFromString(c.Log.Level),

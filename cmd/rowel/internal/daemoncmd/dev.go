@@ -26,10 +26,10 @@ import (
 	"github.com/rowelhq/rowel/core/controller"
 )
 
-// defaultDevPort is the API's port; Raft, metrics and probes are at their usual distance
-// above it.
+// defaultDevPort is the API port. Raft, metrics and probes use their usual offsets from it.
 const defaultDevPort = 6817
 
+// Dev returns the command "rowel dev".
 func Dev() *cli.Command {
 	return &cli.Command{
 		Name:      "dev",
@@ -57,7 +57,7 @@ func runDev(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := onLoopback(loaded, c.Int("port")); err != nil {
+	if err := bindLoopback(loaded, c.Int("port")); err != nil {
 		return command.UsageErrorf("dev: %w", err)
 	}
 	argv := c.Args().Slice()
@@ -74,18 +74,18 @@ func runDev(c *cli.Context) error {
 			return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 		}
 		defer os.RemoveAll(loaded.DataDir)
-		if err = os.Chmod(loaded.DataDir, 0o711); err != nil { // root's jobs may run as others, who reach their scripts through it
+		if err = os.Chmod(loaded.DataDir, 0o711); err != nil { // jobs of other users must reach their scripts
 			return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 		}
 	}
 	if len(argv) > 0 && !c.IsSet("config") {
-		loaded.Log.Level = "error" // the output is the job's
+		loaded.Log.Level = "error" // keep logs out of the job's output
 	}
 	return devCluster(c, loaded, argv)
 }
 
-// onLoopback keeps whatever the configuration says on this machine.
-func onLoopback(c *config.Config, port int) error {
+// bindLoopback moves all listeners to the loopback interface and removes the peers.
+func bindLoopback(c *config.Config, port int) error {
 	if port < 0 || port > 65535-6 {
 		return fmt.Errorf("--port %d is not a port that leaves room for six more", port)
 	}
@@ -102,10 +102,9 @@ func onLoopback(c *config.Config, port int) error {
 	return nil
 }
 
-// devCluster runs controller and agent until the command's job is over or somebody
-// interrupts.
+// devCluster runs a controller and an agent until the job finishes or the process is interrupted.
 func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
-	// With a command, an interrupt is for its job: see follow.
+	// With a command, an interrupt cancels its job: see runcmd.Follow.
 	ctx, stop := context.WithCancel(c.Context)
 	if len(argv) == 0 {
 		ctx, stop = command.SignalContext(c.Context)
@@ -141,18 +140,18 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 		defer stop()
 		return node.Run(ctx)
 	})
-	err = devUse(ctx, c, client, loaded, argv)
+	err = devSession(ctx, c, client, loaded, argv)
 	stop()
 	return errors.Join(err, group.Wait())
 }
 
-// devUse runs the command, or says how to use the cluster and waits for its end.
-func devUse(ctx context.Context, c *cli.Context, client *api.Client, loaded *config.Config, argv []string) error {
-	if err := untilNodeUp(ctx, client, loaded.Name); err != nil {
+// devSession runs argv as a job. Without argv it prints instructions and waits for ctx.
+func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded *config.Config, argv []string) error {
+	if err := waitForNode(ctx, client, loaded.Name); err != nil {
 		return err
 	}
 	if len(argv) == 0 {
-		announceDev(c.App.Writer, loaded)
+		printDevBanner(c.App.Writer, loaded)
 		<-ctx.Done()
 		return nil
 	}
@@ -160,11 +159,11 @@ func devUse(ctx context.Context, c *cli.Context, client *api.Client, loaded *con
 	if err != nil {
 		return err
 	}
-	by, err := runcmd.Submitter()
+	sender, err := runcmd.Submitter()
 	if err != nil {
 		return err
 	}
-	job, notes, err := batch.New(time.Now()).Submission(payload, filepath.Base(argv[0]), by)
+	job, notes, err := batch.New(time.Now()).Submission(payload, filepath.Base(argv[0]), sender)
 	if err != nil {
 		return err
 	}
@@ -175,12 +174,12 @@ func devUse(ctx context.Context, c *cli.Context, client *api.Client, loaded *con
 	err = runcmd.Follow(ctx, client, job, &runcmd.Attachment{
 		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
 	})
-	explainRun(ctx, client, c.App.ErrWriter)
+	printRunSummary(ctx, client, c.App.ErrWriter)
 	return err
 }
 
-// untilNodeUp waits until the agent has registered.
-func untilNodeUp(ctx context.Context, client *api.Client, name string) error {
+// waitForNode waits until the agent has registered.
+func waitForNode(ctx context.Context, client *api.Client, name string) error {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 	for {
@@ -190,12 +189,12 @@ func untilNodeUp(ctx context.Context, client *api.Client, name string) error {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return nil // whoever stopped it says why
+			return nil // the failed component reports the error
 		}
 	}
 }
 
-func announceDev(to io.Writer, loaded *config.Config) {
+func printDevBanner(to io.Writer, loaded *config.Config) {
 	fmt.Fprintf(to, `A cluster of one is up: node %s, data in %s.
 In another terminal:
 
@@ -209,11 +208,11 @@ Ctrl-C ends it.
 `, loaded.Name, loaded.DataDir, filepath.Join(loaded.DataDir, controller.SocketName))
 }
 
-// explainRun says what became of the last job and who decided it.
-func explainRun(ctx context.Context, client *api.Client, to io.Writer) {
+// printRunSummary prints the last job's result and the policy that placed it.
+func printRunSummary(ctx context.Context, client *api.Client, to io.Writer) {
 	jobs, _, err := client.History(ctx, api.HistoryFilter{Limit: 1})
 	if err != nil || len(jobs) == 0 || len(jobs[0].Placements) == 0 {
-		return // the job's own error has been told
+		return // the job's error is reported separately
 	}
 	status, err := client.Status(ctx)
 	if err != nil {

@@ -13,9 +13,10 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// operatorProgram has Kubernetes' libraries, which are larger than all of rowel.
+// operatorProgram is a separate binary because the Kubernetes libraries are larger than all of rowel.
 const operatorProgram = "rowel-operator"
 
+// Operator returns the command "rowel operator".
 func Operator() *cli.Command {
 	return &cli.Command{
 		Name:      "operator",

@@ -13,11 +13,10 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 )
 
-// reloadAtHangup reads the file of --config again at each SIGHUP until ctx is done. It takes on
-// what can change in a running process, the log level, and says what counts after a restart only.
-// Certificates have a reader of their own. A file with mistakes changes nothing.
-func reloadAtHangup(ctx context.Context, c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger) {
-	started := *running // whoever has the configuration may complete it
+// reloadOnSIGHUP reloads the --config file on each SIGHUP until ctx is done. It applies the log level and logs the
+// changed keys that need a restart. An invalid file changes nothing. Certificates are reloaded separately.
+func reloadOnSIGHUP(ctx context.Context, c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger) {
+	started := *running // copied because the caller may modify it
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, unix.SIGHUP)
 	go func() {

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 )
 
-// lines hands on what is written to it.
+// lines is a writer that sends each write to the channel.
 type lines chan string
 
 func (l lines) Write(line []byte) (int, error) {
@@ -22,13 +22,13 @@ func (l lines) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestHangupTakesOnWhatCanChangeAndNamesTheRest(t *testing.T) {
+func TestSIGHUPAppliesLogLevelAndListsKeysNeedingRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.hcl")
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.String("config", file, "")
 	log := make(lines, 10)
 	logger := hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Info})
-	reloadAtHangup(t.Context(), cli.NewContext(nil, flags, nil), config.Default(), (*config.Config).Check, logger)
+	reloadOnSIGHUP(t.Context(), cli.NewContext(nil, flags, nil), config.Default(), (*config.Config).Check, logger)
 
 	hangUp := func(content, want string) {
 		t.Helper()

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// Cancel returns the command "rowel cancel".
 func Cancel() *cli.Command {
 	return &cli.Command{
 		Name:      "cancel",
@@ -22,7 +23,7 @@ func Cancel() *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "cancel jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Ends jobs: pending ones at once, running ones with SIGTERM and, after a while, SIGKILL. `+namingJobs+` One that is over already is no error. With
+		Description: command.Manual(`Ends jobs: pending ones at once, running ones with SIGTERM and, after a while, SIGKILL. `+selectionHelp+` One that is over already is no error. With
 --signal it sends running jobs that signal and nothing else: to what the batch script runs, and not to the script itself.`,
 			`rowel cancel 7 8_3
 			rowel cancel --signal USR1 7
@@ -30,7 +31,7 @@ func Cancel() *cli.Command {
 			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(append(selectionFlags(), signalFlags()...), command.JSONFlag())...),
 		Action: func(c *cli.Context) error {
-			signal, scope, err := signalOf(c)
+			signal, scope, err := parseSignal(c)
 			if err != nil {
 				return err
 			}
@@ -44,7 +45,7 @@ func Cancel() *cli.Command {
 	}
 }
 
-// signalFlags are those of cancel that make it send a signal instead.
+// signalFlags returns the flags that make cancel send a signal.
 func signalFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "signal", Aliases: []string{"s"}, Usage: "`SIGNAL` by name or number: send it to running jobs, which go on if it lets them"},
@@ -53,8 +54,8 @@ func signalFlags() []cli.Flag {
 	}
 }
 
-// signalOf returns which signal cancel is to send, and to whom; 0: none, it ends the jobs.
-func signalOf(c *cli.Context) (signal unix.Signal, scope wire.SignalScope, err error) {
+// parseSignal returns the signal and scope given to cancel. Signal 0 means cancel the jobs.
+func parseSignal(c *cli.Context) (signal unix.Signal, scope wire.SignalScope, err error) {
 	text := strings.ToUpper(c.String("signal"))
 	if !c.IsSet("signal") {
 		if c.Bool("batch") || c.Bool("full") {

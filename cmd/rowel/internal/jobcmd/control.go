@@ -15,7 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// controlOutput is what cancel, hold, release, requeue, suspend, resume and update --json print.
+// controlOutput is the JSON output of cancel, hold, release, requeue, suspend, resume and update.
 type controlOutput struct {
 	Changed uint32          `json:"changed"` // jobs; each element of an array counts
 	Results []controlResult `json:"results"` // one for each job that was named
@@ -26,8 +26,8 @@ type controlResult struct {
 	Error *string `json:"error"` // null: accepted
 }
 
-// namingJobs says in a manual how jobs are picked.
-const namingJobs = `Jobs are named by number (7), element (7_3) or elements (7_[1-3]), or
+// selectionHelp is the help text on job selection.
+const selectionHelp = `Jobs are named by number (7), element (7_3) or elements (7_[1-3]), or
 picked by user, state, partition, account and the like; both together mean the named ones that pass. What is picked is decided when it is done, as one change.`
 
 // Exit codes of the commands that act on jobs.
@@ -50,7 +50,7 @@ func selectionFlags() []cli.Flag {
 	}
 }
 
-// selection reads which jobs a command is about.
+// selection parses the job arguments and filter flags.
 func selection(c *cli.Context) (core.JobSelection, error) {
 	refs, err := jobflag.ParseRefs(c.Args().Slice())
 	if err != nil {
@@ -86,8 +86,8 @@ func selection(c *cli.Context) (core.JobSelection, error) {
 	return jobs, nil
 }
 
-// filterValues returns the values of a filter. An empty variable in somebody's script
-// must not stand for every job.
+// filterValues returns the values of a filter flag. An empty value is an error, so that an unset shell variable does
+// not select every job.
 func filterValues(c *cli.Context, name string) ([]string, error) {
 	values := command.SplitList(strings.Join(c.StringSlice(name), ","))
 	if c.IsSet(name) && len(values) == 0 {
@@ -99,7 +99,7 @@ func filterValues(c *cli.Context, name string) ([]string, error) {
 // controlBatch bounds the references in one request.
 const controlBatch = 10_000
 
-// control does something to the jobs of a command line and tells how it went.
+// control applies an operation to the selected jobs and prints the results.
 func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
 	jobs, err := selection(c)
 	if err != nil {

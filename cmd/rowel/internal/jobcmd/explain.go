@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// Explain returns the command "rowel explain".
 func Explain(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "explain",
@@ -55,11 +56,11 @@ func explain(c *cli.Context, now time.Time) error {
 
 func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 	j := e.Job
-	whose := "somebody else's" // whom the cluster does not name
+	owner := "somebody else's" // the controller hides the owner
 	if j.Spec.User != "" {
-		whose = j.Spec.Name + ", of " + j.Spec.User
+		owner = j.Spec.Name + ", of " + j.Spec.User
 	}
-	fmt.Fprintf(w, "Job %s (%s, in partition %s) waits: %s", j.DisplayID(), whose, j.Spec.Partition, e.Reason)
+	fmt.Fprintf(w, "Job %s (%s, in partition %s) waits: %s", j.DisplayID(), owner, j.Spec.Partition, e.Reason)
 	if e.Message != "" {
 		fmt.Fprintf(w, ", %s", e.Message)
 	}

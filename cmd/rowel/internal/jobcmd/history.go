@@ -18,12 +18,13 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// historyOutput is what history --json prints.
+// historyOutput is the JSON output of history.
 type historyOutput struct {
 	Jobs      []view.Job `json:"jobs"`      // newest first
-	Truncated bool       `json:"truncated"` // --limit cut some off
+	Truncated bool       `json:"truncated"` // more jobs match than --limit
 }
 
+// History returns the command "rowel history".
 func History(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "history",
@@ -48,7 +49,7 @@ func History(now command.Clock) *cli.Command {
 	}
 }
 
-// defaultHistoryLimit is how many jobs are listed unless told otherwise.
+// defaultHistoryLimit is the default of --limit.
 const defaultHistoryLimit = 1000
 
 func history(c *cli.Context, now time.Time) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
+// Hold returns the command "rowel hold".
 func Hold() *cli.Command {
 	return &cli.Command{
 		Name:      "hold",
@@ -18,7 +19,7 @@ func Hold() *cli.Command {
 		Usage:     "keep pending jobs from starting",
 		ArgsUsage: "[JOB...]",
 		Description: command.Manual(`Keeps jobs in the queue until they are released. What an operator holds only an operator releases, unless --releasable
-is given. `+namingJobs,
+is given. `+selectionHelp,
 			`rowel hold 7 12_3
 			rowel hold --user alice --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(),
@@ -31,13 +32,14 @@ is given. `+namingJobs,
 	}
 }
 
+// Release returns the command "rowel release".
 func Release() *cli.Command {
 	return &cli.Command{
 		Name:      "release",
 		Category:  command.CategoryJobs,
 		Usage:     "let held jobs start",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Undoes holds. A job that is not held is no error. `+namingJobs,
+		Description: command.Manual(`Undoes holds. A job that is not held is no error. `+selectionHelp,
 			`rowel release 7
 			rowel release --me`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),
@@ -49,6 +51,7 @@ func Release() *cli.Command {
 	}
 }
 
+// Requeue returns the command "rowel requeue".
 func Requeue() *cli.Command {
 	return &cli.Command{
 		Name:      "requeue",
@@ -56,7 +59,7 @@ func Requeue() *cli.Command {
 		Usage:     "end running jobs and queue them again",
 		ArgsUsage: "[JOB...]",
 		Description: command.Manual(`Ends running jobs as cancel does and queues them again with the same number once their processes are gone. Jobs
-submitted with --no-requeue, and those that are over, are refused. `+namingJobs,
+submitted with --no-requeue, and those that are over, are refused. `+selectionHelp,
 			`rowel requeue 7
 			rowel requeue --hold --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(),

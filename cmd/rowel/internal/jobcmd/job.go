@@ -17,18 +17,19 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// jobShowOutput is what job show --json prints.
+// jobShowOutput is the JSON output of job show.
 type jobShowOutput struct {
 	Jobs    []view.Job     `json:"jobs"`
-	Payload *payloadOutput `json:"payload"` // null once the job is over
+	Payload *payloadOutput `json:"payload"` // null for a finished job
 }
 
-// payloadOutput is what a job runs. Its environment is left out: it may hold secrets.
+// payloadOutput is a job's script or command. The environment is omitted because it may hold secrets.
 type payloadOutput struct {
 	Script *string  `json:"script"` // null: argv is the command
 	Argv   []string `json:"argv"`
 }
 
+// Job returns the command "rowel job".
 func Job(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "job",
@@ -48,7 +49,7 @@ func Job(now command.Clock) *cli.Command {
 }
 
 func jobShow(c *cli.Context, now time.Time) error {
-	jobs, payload, err := askedJobs(c)
+	jobs, payload, err := fetchJobs(c)
 	if err != nil {
 		return err
 	}
@@ -66,8 +67,8 @@ func jobShow(c *cli.Context, now time.Time) error {
 	return nil
 }
 
-// askedJobs returns the records of the job that is named, and what it runs, or else all that are not over.
-func askedJobs(c *cli.Context) ([]*core.Job, *core.Payload, error) {
+// fetchJobs returns the records and payload of the named job, or all unfinished jobs without an argument.
+func fetchJobs(c *cli.Context) ([]*core.Job, *core.Payload, error) {
 	if err := command.WantArgs(c, 0, 1); err != nil {
 		return nil, nil, err
 	}
@@ -99,7 +100,7 @@ func toPayloadOutput(p *core.Payload) *payloadOutput {
 	return out
 }
 
-// writeJob prints one record in scontrol's form: key=value, related ones on one line.
+// writeJob prints one record in scontrol's format: key=value, related ones on one line.
 func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) error {
 	s := j.Spec
 	lines := []string{
@@ -130,7 +131,7 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 		fmt.Sprintf("ExitCode=%d:%d", j.ExitCode, j.Signal),
 		fmt.Sprintf("RunTime=%s TimeLimit=%s", notation.Duration(j.Ran(now)), notation.TimeLimit(s.TimeLimit)),
 		fmt.Sprintf("SubmitTime=%s StartTime=%s EndTime=%s", notation.Time(j.SubmittedAt), notation.Time(j.StartedAt), notation.Time(view.EndTime(j))),
-		fmt.Sprintf("NumNodes=%d NumTasks=%d CPUs/Task=%d %s", s.Nodes, s.Tasks, s.CPUsPerTask, memoryAsked(s)),
+		fmt.Sprintf("NumNodes=%d NumTasks=%d CPUs/Task=%d %s", s.Nodes, s.Tasks, s.CPUsPerTask, requestedMemory(s)),
 		fmt.Sprintf("NodeList=%s", core.FoldHosts(view.PlacementNodes(j))),
 		fmt.Sprintf("Policy=%s Cycle=%d", j.PlacedBy().Policy, j.PlacedBy().Cycle),
 	)
@@ -148,7 +149,7 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 	return err
 }
 
-func memoryAsked(s *core.JobSpec) string {
+func requestedMemory(s *core.JobSpec) string {
 	if s.MemPerCPU > 0 {
 		return "MinMemoryCPU=" + notation.Memory(s.MemPerCPU)
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// prioritiesOutput is what priority --json prints.
+// prioritiesOutput is the JSON output of priority.
 type prioritiesOutput struct {
-	Jobs    []priorityOutput `json:"jobs"`    // the first of the queue first
-	Weights cluster.Factors  `json:"weights"` // the most that each factor adds
+	Jobs    []priorityOutput `json:"jobs"`    // in queue order
+	Weights cluster.Factors  `json:"weights"` // maximum contribution of each factor
 }
 
 type priorityOutput struct {
@@ -29,6 +29,7 @@ type priorityOutput struct {
 	Factors   cluster.Factors `json:"factors"`
 }
 
+// Priority returns the command "rowel priority".
 func Priority() *cli.Command {
 	return &cli.Command{
 		Name:      "priority",

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
+// Queue returns the command "rowel queue".
 func Queue(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "queue",
@@ -86,7 +87,7 @@ func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool)
 		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Right("TIME"), view.Right("NODES"), view.Left("NODELIST(REASON)"),
 	}}
 	more := []view.Column{view.Left("ACCOUNT"), view.Left("QOS"), view.Right("PRIORITY"), view.Right("TIME_LIMIT")}
-	const at = 4 // where these stand
+	const at = 4 // index of the extra columns
 	if long {
 		t.Columns = slices.Insert(t.Columns, at, more...)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// startsOutput is what queue --start --json prints.
+// startsOutput is the JSON output of queue --start.
 type startsOutput struct {
 	Starts []startOutput `json:"starts"`
 }

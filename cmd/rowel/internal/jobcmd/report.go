@@ -19,12 +19,12 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// reportOutput is what report --json prints.
+// reportOutput is the JSON output of report.
 type reportOutput struct {
 	Since       *time.Time        `json:"since"`
 	Until       *time.Time        `json:"until"`
-	CPUs        uint64            `json:"cpus"`        // of all nodes now
-	Utilisation *float64          `json:"utilisation"` // of these; null: there are none
+	CPUs        uint64            `json:"cpus"`        // current cluster total
+	Utilisation *float64          `json:"utilisation"` // fraction of cpus; null without nodes
 	All         reportSumOutput   `json:"all"`
 	Users       []reportSumOutput `json:"users"`
 	Accounts    []reportSumOutput `json:"accounts"`
@@ -34,15 +34,16 @@ type reportOutput struct {
 
 type reportSumOutput struct {
 	Name               string  `json:"name"`
-	Jobs               uint64  `json:"jobs"` // that started
+	Jobs               uint64  `json:"jobs"` // jobs started
 	Failed             uint64  `json:"failed"`
-	CPUSeconds         float64 `json:"cpu_seconds"` // that they had CPUs
+	CPUSeconds         float64 `json:"cpu_seconds"` // allocated CPU time
 	GPUSeconds         float64 `json:"gpu_seconds"`
-	UsedCPUSeconds     float64 `json:"used_cpu_seconds"` // that their processes used
+	UsedCPUSeconds     float64 `json:"used_cpu_seconds"` // consumed CPU time
 	WaitMeanSeconds    float64 `json:"wait_mean_seconds"`
 	WaitLongestSeconds float64 `json:"wait_longest_seconds"`
 }
 
+// Report returns the command "rowel report".
 func Report(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "report",
@@ -62,11 +63,11 @@ which waited longest. Utilisation is of the CPUs that there are now. Who does no
 			&cli.BoolFlag{Name: "archive", Usage: "from the PostgreSQL database, which may keep jobs longer"},
 			remote.StaleFlag(), command.JSONFlag(),
 		),
-		Action: func(c *cli.Context) error { return sumUp(c, now()) },
+		Action: func(c *cli.Context) error { return runReport(c, now()) },
 	}
 }
 
-func sumUp(c *cli.Context, now time.Time) error {
+func runReport(c *cli.Context, now time.Time) error {
 	if err := command.WantArgs(c, 0, 0); err != nil {
 		return err
 	}
@@ -135,7 +136,7 @@ func toReportSum(s *wire.ReportSum) reportSumOutput {
 	}
 }
 
-// reportRows is how many users, accounts and partitions are told of each.
+// reportRows limits the rows of the user, account and partition tables.
 const reportRows = 20
 
 func writeReport(w io.Writer, r reportOutput) error {
@@ -147,14 +148,14 @@ func writeReport(w io.Writer, r reportOutput) error {
 		return err
 	}
 	hours := func(seconds float64) string { return strconv.FormatFloat(seconds/3600, 'f', 1, 64) }
-	for _, by := range []struct {
+	for _, group := range []struct {
 		title string
 		sums  []reportSumOutput
 	}{{"ACCOUNT", r.Accounts}, {"USER", r.Users}, {"PARTITION", r.Partitions}} {
-		t := view.Table{Columns: []view.Column{view.Left(by.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"), view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST")}}
+		t := view.Table{Columns: []view.Column{view.Left(group.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"), view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST")}}
 		all := r.All
 		all.Name = "all"
-		for _, s := range append(slices.Clone(by.sums[:min(len(by.sums), reportRows)]), all) {
+		for _, s := range append(slices.Clone(group.sums[:min(len(group.sums), reportRows)]), all) {
 			if s.Name == "" {
 				s.Name = "none"
 			}
@@ -175,16 +176,16 @@ func writeReport(w io.Writer, r reportOutput) error {
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-// plotReport draws what jobs had of the CPUs, and how many waited.
+// plotReport plots allocated CPUs and pending jobs over time.
 func plotReport(r *wire.ReportResponse) []byte {
 	since, step := r.GetSince().AsTime(), r.GetStep().AsDuration()
-	most := func(values []float64, least float64) float64 { return max(least, slices.Max(append(values, 0))) }
+	maximum := func(values []float64, minimum float64) float64 { return max(minimum, slices.Max(append(values, 0))) }
 	p := &view.Plot{
 		Names: []string{"Rowel"}, Duration: r.GetUntil().AsTime().Sub(since),
 		TimeLabel: func(d time.Duration) string { return since.Add(d).Local().Format("2006-01-02 15:04") },
 		Panels: []view.Panel{
-			{Title: "CPUs in use", Max: most(r.GetBusy(), float64(r.GetCpus())), Curves: []view.Curve{{Step: step, Values: r.GetBusy()}}},
-			{Title: "jobs that wait", Max: most(r.GetWaiting(), 1), Curves: []view.Curve{{Step: step, Values: r.GetWaiting()}}},
+			{Title: "CPUs in use", Max: maximum(r.GetBusy(), float64(r.GetCpus())), Curves: []view.Curve{{Step: step, Values: r.GetBusy()}}},
+			{Title: "jobs that wait", Max: maximum(r.GetWaiting(), 1), Curves: []view.Curve{{Step: step, Values: r.GetWaiting()}}},
 		},
 	}
 	return p.SVG()

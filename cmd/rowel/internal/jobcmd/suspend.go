@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
+// Suspend returns the command "rowel suspend".
 func Suspend() *cli.Command {
 	return &cli.Command{
 		Name:      "suspend",
@@ -18,7 +19,7 @@ func Suspend() *cli.Command {
 		Usage:     "stop running jobs until they are resumed",
 		ArgsUsage: "[JOB...]",
 		Description: command.Manual(`Stops the processes of running jobs with SIGSTOP. They keep their memory and GPUs, and others get their CPUs; their
-time limit stands still. Only operators may. `+namingJobs,
+time limit stands still. Only operators may. `+selectionHelp,
 			`rowel suspend 7
 			rowel suspend --partition spare`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),
@@ -30,13 +31,14 @@ time limit stands still. Only operators may. `+namingJobs,
 	}
 }
 
+// Resume returns the command "rowel resume".
 func Resume() *cli.Command {
 	return &cli.Command{
 		Name:      "resume",
 		Category:  command.CategoryJobs,
 		Usage:     "let suspended jobs run on",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Lets suspended jobs run on: at once, or as soon as others have left their CPUs. Only operators may. `+namingJobs,
+		Description: command.Manual(`Lets suspended jobs run on: at once, or as soon as others have left their CPUs. Only operators may. `+selectionHelp,
 			`rowel resume 7
 			rowel resume --state SUSPENDED`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),

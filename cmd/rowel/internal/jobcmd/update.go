@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
+// Update returns the command "rowel update".
 func Update(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "update",
@@ -74,7 +75,8 @@ Admission rules and limits judge the changed job as they judge a submission.`,
 	}
 }
 
-// firstPriority returns the least priority that puts jobs before the others that wait of their class.
+// firstPriority returns the lowest priority that puts the jobs ahead of the other pending jobs with the same user,
+// partition, account and QOS.
 func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) (uint32, error) {
 	waiting, _, err := client.Priorities(ctx, api.PriorityFilter{})
 	if err != nil {
@@ -93,7 +95,7 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 		}
 	}
 	priority := uint32(core.BasePriority)
-	for _, j := range waiting { // the first of the queue first
+	for _, j := range waiting { // in queue order
 		if of != nil && cluster.KeyOf(j.Job.Spec) == *of && !named(j) {
 			priority = j.Job.Priority + 1
 			break
@@ -102,7 +104,7 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 	return priority, nil
 }
 
-// jobChanges reads what is to be changed.
+// jobChanges parses the flags of update.
 func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 	var changes core.JobChanges
 	for name, field := range map[string]**string{

@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// HistoryFlags narrow what history and sacct list, with sacct's names.
+// HistoryFlags returns the filter flags shared by history and sacct.
 func HistoryFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
@@ -25,7 +25,7 @@ func HistoryFlags() []cli.Flag {
 	}
 }
 
-// ApplyHistoryFlags puts what pastFlags say into a filter.
+// ApplyHistoryFlags copies the values of HistoryFlags into filter.
 func ApplyHistoryFlags(c *cli.Context, filter *api.HistoryFilter) error {
 	filter.Accounts, filter.Partitions = c.StringSlice("accounts"), c.StringSlice("partition")
 	filter.QOS, filter.Names = c.StringSlice("qos"), c.StringSlice("name")
@@ -40,8 +40,7 @@ func ApplyHistoryFlags(c *cli.Context, filter *api.HistoryFilter) error {
 	return nil
 }
 
-// TimeRange reads a span of time from --starttime and --endtime; from is the start unless one
-// is given, and may be empty.
+// TimeRange parses --starttime and --endtime. from is the default start and may be empty.
 func TimeRange(c *cli.Context, from string, now time.Time) (since, until time.Time, err error) {
 	if given := c.String("starttime"); given != "" {
 		from = given
@@ -60,7 +59,7 @@ func TimeRange(c *cli.Context, from string, now time.Time) (since, until time.Ti
 	return since, until, nil
 }
 
-// FormatFlags choose columns and how they are told apart, as sacct does.
+// FormatFlags returns sacct's flags for columns and delimiters.
 func FormatFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`LIST` columns: jobid,state%20"},
@@ -70,7 +69,7 @@ func FormatFlags() []cli.Flag {
 	}
 }
 
-// WriteRecords prints jobs in the columns of a format, as separatedFlags say.
+// WriteRecords prints jobs in a layout, aligned or delimited according to FormatFlags.
 func WriteRecords(c *cli.Context, layout *columns.Layout[*core.Job], jobs []*core.Job) error {
 	header := !c.Bool("noheader")
 	if c.Bool("parsable") || c.Bool("parsable2") {

@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// ParseRef reads the job that a command line names.
+// ParseRef parses one job reference, such as 7 or 7_3.
 func ParseRef(text string) (core.JobRef, error) {
 	ref, err := notation.ParseJob(text)
 	if err != nil {
@@ -20,7 +20,7 @@ func ParseRef(text string) (core.JobRef, error) {
 	return ref, nil
 }
 
-// ParseRefs reads the jobs that a command line names.
+// ParseRefs parses lists of job references, including ranges such as 7_[1-3].
 func ParseRefs(texts []string) ([]core.JobRef, error) {
 	refs, err := notation.ParseJobs(strings.Join(texts, ","))
 	if err != nil {
@@ -29,7 +29,7 @@ func ParseRefs(texts []string) ([]core.JobRef, error) {
 	return refs, nil
 }
 
-// ParseIDs reads whole jobs, by commas.
+// ParseIDs parses job IDs and rejects array elements.
 func ParseIDs(texts []string) ([]core.JobID, error) {
 	var ids []core.JobID
 	for _, text := range texts {
@@ -45,7 +45,7 @@ func ParseIDs(texts []string) ([]core.JobID, error) {
 	return ids, nil
 }
 
-// ParseStates reads names or codes of states; "all" gives every state.
+// ParseStates parses job state names or codes; "all" selects every state.
 func ParseStates(texts []string) ([]core.JobState, error) {
 	var states []core.JobState
 	for _, text := range texts {
@@ -65,6 +65,7 @@ func ParseStates(texts []string) ([]core.JobState, error) {
 	return states, nil
 }
 
+// UserName returns the current user's name, or the numeric UID if it has none.
 func UserName() string {
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		return u.Username

@@ -8,8 +8,8 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// FetchPriorities returns the priorities of the jobs that are named, or of all that wait, as the
-// command's options narrow them.
+// FetchPriorities returns the priorities of the given jobs, or of all pending jobs, filtered by --user and
+// --partition, and the factor weights.
 func FetchPriorities(c *cli.Context, jobs []string) ([]api.JobPriority, cluster.Factors, error) {
 	ids, err := ParseIDs(jobs)
 	if err != nil {

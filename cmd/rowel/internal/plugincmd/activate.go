@@ -14,10 +14,10 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-// pluginActivateOutput is what plugin activate prints with --json.
+// pluginActivateOutput is the JSON output of plugin activate.
 type pluginActivateOutput struct {
 	Activation activationOutput `json:"activation"`
-	Unchanged  bool             `json:"unchanged"` // it was so before
+	Unchanged  bool             `json:"unchanged"` // already active with these settings
 }
 
 func pluginActivateCommand() *cli.Command {
@@ -95,7 +95,7 @@ func pluginActivate(c *cli.Context) error {
 	return err
 }
 
-// readPluginConfig reads a plugin's configuration and makes it compact.
+// readPluginConfig reads a plugin configuration file and returns it as compact JSON.
 func readPluginConfig(path string) (string, error) {
 	text, err := inputfile.ReadJSON(path)
 	if err != nil {
@@ -108,7 +108,7 @@ func readPluginConfig(path string) (string, error) {
 	return compact.String(), nil
 }
 
-// pluginDeactivateOutput is what plugin deactivate prints with --json.
+// pluginDeactivateOutput is the JSON output of plugin deactivate.
 type pluginDeactivateOutput struct {
 	Name      string  `json:"name"`
 	Partition *string `json:"partition"` // null: the whole cluster
@@ -150,9 +150,9 @@ func partitionOfPolicyFlag() cli.Flag {
 	return &cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAME` of a policy: in this partition instead of the whole cluster"}
 }
 
-// pluginRollbackOutput is what plugin rollback prints with --json.
+// pluginRollbackOutput is the JSON output of plugin rollback.
 type pluginRollbackOutput struct {
-	Activation *activationOutput `json:"activation"` // null: nothing is at work in the place now
+	Activation *activationOutput `json:"activation"` // null: the slot is now empty
 }
 
 func pluginRollbackCommand() *cli.Command {
@@ -191,7 +191,7 @@ the eight last steps can be undone. What comes back is tried first, as with rowe
 	}
 }
 
-// pluginResetOutput is what plugin reset prints with --json.
+// pluginResetOutput is the JSON output of plugin reset.
 type pluginResetOutput struct {
 	Name string `json:"name"`
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/trial"
 )
 
-// pluginBenchOutput is what plugin bench prints with --json.
+// pluginBenchOutput is the JSON output of plugin bench.
 type pluginBenchOutput struct {
 	Nodes    int                      `json:"nodes"`
 	Jobs     int                      `json:"jobs"`
@@ -18,12 +18,12 @@ type pluginBenchOutput struct {
 }
 
 type pluginComparisonOutput struct {
-	Cluster  string              `json:"cluster"`
-	Plugin   pluginFiguresOutput `json:"plugin"`
-	Embedded pluginFiguresOutput `json:"embedded"`
+	Cluster  string            `json:"cluster"`
+	Plugin   benchResultOutput `json:"plugin"`
+	Embedded benchResultOutput `json:"embedded"`
 }
 
-type pluginFiguresOutput struct {
+type benchResultOutput struct {
 	Policy         string  `json:"policy"`
 	Rounds         int     `json:"rounds"`
 	MedianSeconds  float64 `json:"median_seconds"`
@@ -42,44 +42,44 @@ func pluginBenchCommand() *cli.Command {
 idle. Prints what a cycle took, its fuel in millions of units, how many jobs it started and on how many CPUs. What one
 cycle starts says nothing of how long jobs wait in the end.`,
 			"rowel plugin bench patience.wasm --nodes 5000 --jobs 10000",
-			command.ExitDone, command.ExitUsage, exitBroken),
+			command.ExitDone, command.ExitUsage, exitViolation),
 		Flags:  append(trialFlags(), command.JSONFlag()),
 		Action: pluginBench,
 	}
 }
 
 func pluginBench(c *cli.Context) error {
-	module, with, err := openTrial(c)
+	module, setup, err := openTrial(c)
 	if err != nil {
 		return err
 	}
-	compared, err := trial.Bench(c.Context, c.Args().First(), module, with)
+	compared, err := trial.Bench(c.Context, c.Args().First(), module, setup)
 	if err != nil {
 		return err
 	}
 	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(with, compared))
+		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(setup, compared))
 	}
 	rows := view.Table{Columns: []view.Column{
 		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Right("STARTS"), view.Right("CPUS"),
 	}}
 	for _, at := range compared {
-		addFigures(&rows, at.Cluster, at.Mine)
-		addFigures(&rows, at.Cluster, at.Embedded)
+		addBenchResult(&rows, at.Cluster, at.Mine)
+		addBenchResult(&rows, at.Cluster, at.Embedded)
 	}
 	return rows.Write(c.App.Writer, true)
 }
 
-func addFigures(rows *view.Table, cluster string, f trial.Figures) {
+func addBenchResult(rows *view.Table, cluster string, f trial.Figures) {
 	rows.Add(cluster, f.Policy.String(), fmt.Sprint(roundTime(f.Median)), fmt.Sprint(roundTime(f.Slowest)), megafuel(f.Fuel),
 		fmt.Sprint(f.Starts), fmt.Sprint(f.CPUs))
 }
 
-func toPluginBenchOutput(with trial.Config, compared []trial.Comparison) pluginBenchOutput {
-	figures := func(f trial.Figures) pluginFiguresOutput {
-		return pluginFiguresOutput{f.Policy.String(), f.Rounds, f.Median.Seconds(), f.Slowest.Seconds(), f.Fuel, f.Starts, f.CPUs}
+func toPluginBenchOutput(setup trial.Config, compared []trial.Comparison) pluginBenchOutput {
+	figures := func(f trial.Figures) benchResultOutput {
+		return benchResultOutput{f.Policy.String(), f.Rounds, f.Median.Seconds(), f.Slowest.Seconds(), f.Fuel, f.Starts, f.CPUs}
 	}
-	out := pluginBenchOutput{Nodes: with.Nodes, Jobs: with.Jobs, Clusters: []pluginComparisonOutput{}}
+	out := pluginBenchOutput{Nodes: setup.Nodes, Jobs: setup.Jobs, Clusters: []pluginComparisonOutput{}}
 	for _, at := range compared {
 		out.Clusters = append(out.Clusters, pluginComparisonOutput{at.Cluster, figures(at.Mine), figures(at.Embedded)})
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/trial"
 )
 
-// pluginCheckOutput is what plugin check prints with --json.
+// pluginCheckOutput is the JSON output of plugin check.
 type pluginCheckOutput struct {
 	Name         string                `json:"name"`
 	Version      string                `json:"version"`
@@ -25,7 +25,7 @@ type pluginCheckOutput struct {
 	Description  string                `json:"description"`
 	ConfigSchema *string               `json:"config_schema"` // null: it takes no configuration
 	Grants       []string              `json:"grants"`
-	OnFailure    *string               `json:"on_failure"` // null: of a policy
+	OnFailure    *string               `json:"on_failure"` // null for a policy
 	SHA256       string                `json:"sha256"`
 	Bytes        int                   `json:"bytes"`
 	LoadSeconds  float64               `json:"load_seconds"`
@@ -49,7 +49,7 @@ type pluginProblemOutput struct {
 	Text     string `json:"text"`
 }
 
-const exitBroken = "65 the file is no plugin, or breaks a rule"
+const exitViolation = "65 the file is no plugin, or breaks a rule"
 
 func pluginCheckCommand() *cli.Command {
 	return &cli.Command{
@@ -61,13 +61,13 @@ and asks it several times about clusters, nodes or submissions that are made up.
 answer that is none or that the core would refuse, a trap, a limit, another answer to the same question. No cluster is asked.`,
 			`rowel plugin check patience.wasm
 			rowel plugin check patience.wasm --nodes 5000 --jobs 10000 --config patience.json`,
-			"0 it breaks no rule", command.ExitUsage, exitBroken),
+			"0 it breaks no rule", command.ExitUsage, exitViolation),
 		Flags:  append(trialFlags(), command.JSONFlag()),
 		Action: pluginCheck,
 	}
 }
 
-// trialFlags are those of the commands that try a plugin here.
+// trialFlags returns the flags of the commands that run a plugin locally.
 func trialFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.IntFlag{Name: "nodes", Value: 1000, Usage: "`N` nodes of the made-up cluster"},
@@ -80,49 +80,49 @@ func trialFlags() []cli.Flag {
 	}
 }
 
-// mostRows keeps a made-up cluster within a laptop's memory.
-const mostRows = 1_000_000
+// maxSyntheticRows keeps a synthetic cluster within a laptop's memory.
+const maxSyntheticRows = 1_000_000
 
-// openTrial reads the file, and what it is to be tried with.
-func openTrial(c *cli.Context) (module []byte, with trial.Config, err error) {
+// openTrial reads the module and builds the trial configuration from the flags.
+func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	if err := command.WantArgs(c, 1, 1); err != nil {
-		return nil, with, err
+		return nil, setup, err
 	}
 	for _, name := range []string{"nodes", "jobs"} {
-		if n := c.Int(name); n < 1 || n > mostRows {
-			return nil, with, command.UsageErrorf("%s: --%s is from 1 to %d, not %d", command.Name(c), name, mostRows, n)
+		if n := c.Int(name); n < 1 || n > maxSyntheticRows {
+			return nil, setup, command.UsageErrorf("%s: --%s is from 1 to %d, not %d", command.Name(c), name, maxSyntheticRows, n)
 		}
 	}
 	memory, err := config.ParseSize(c.String("memory"))
 	if err != nil {
-		return nil, with, command.UsageErrorf("%s: --memory: %w", command.Name(c), err)
+		return nil, setup, command.UsageErrorf("%s: --memory: %w", command.Name(c), err)
 	}
 	fuel, deadline := c.Int64("fuel"), c.Duration("deadline")
 	if fuel < 1 || fuel > 1_000_000 || deadline <= 0 {
-		return nil, with, command.UsageErrorf("%s: --fuel is from 1 to 1000000, and --deadline positive", command.Name(c))
+		return nil, setup, command.UsageErrorf("%s: --fuel is from 1 to 1000000, and --deadline positive", command.Name(c))
 	}
-	with = trial.Config{
+	setup = trial.Config{
 		Limits: plugin.Limits{Memory: int64(memory), Fuel: fuel * 1_000_000, Deadline: deadline},
 		Grant:  c.Bool("grant"), Nodes: c.Int("nodes"), Jobs: c.Int("jobs"),
 	}
 	if name := c.String("config"); name != "" {
-		if with.Config, err = inputfile.ReadJSON(name); err != nil {
-			return nil, with, core.Errorf(core.Invalid, "read the configuration: %w", err)
+		if setup.Config, err = inputfile.ReadJSON(name); err != nil {
+			return nil, setup, core.Errorf(core.Invalid, "read the configuration: %w", err)
 		}
 	}
 	if module, err = readModule(c.Args().First()); err != nil {
-		return nil, with, err
+		return nil, setup, err
 	}
-	with.Host, err = plugin.Open(c.Context, plugin.Config{})
-	return module, with, err
+	setup.Host, err = plugin.Open(c.Context, plugin.Config{})
+	return module, setup, err
 }
 
 func pluginCheck(c *cli.Context) error {
-	module, with, err := openTrial(c)
+	module, setup, err := openTrial(c)
 	if err != nil {
 		return err
 	}
-	report, err := trial.Check(c.Context, c.Args().First(), module, with)
+	report, err := trial.Check(c.Context, c.Args().First(), module, setup)
 	if err != nil {
 		return err
 	}
@@ -132,18 +132,18 @@ func pluginCheck(c *cli.Context) error {
 		err = writeTrial(c.App.Writer, report)
 	}
 	if err == nil && len(report.Problems) > 0 {
-		err = broken(report)
+		err = violationsError(report)
 	}
 	return err
 }
 
-// broken tells every rule that the plugin breaks, a line each.
-func broken(r *trial.Report) error {
-	var told []string
+// violationsError lists the plugin's rule violations, one per line.
+func violationsError(r *trial.Report) error {
+	var lines []string
 	for _, p := range r.Problems {
-		told = append(told, p.Question+": "+p.Text)
+		lines = append(lines, p.Question+": "+p.Text)
 	}
-	return core.Errorf(core.Invalid, "%s@%s breaks a rule:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(told, "\n"))
+	return core.Errorf(core.Invalid, "%s@%s breaks a rule:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(lines, "\n"))
 }
 
 func writeTrial(w io.Writer, r *trial.Report) error {
@@ -185,7 +185,7 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 	return calls.Write(w, true)
 }
 
-// fileSize is a size for people: guests in C have kilobytes, those in Go megabytes.
+// fileSize formats a size in KiB or MiB.
 func fileSize(bytes int64) string {
 	if bytes < 1<<20 {
 		return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
@@ -195,7 +195,7 @@ func fileSize(bytes int64) string {
 
 func megafuel(units int64) string { return fmt.Sprintf("%.2f", float64(units)/1e6) }
 
-// roundTime keeps three digits or so.
+// roundTime rounds to three significant digits.
 func roundTime(d time.Duration) time.Duration {
 	unit := time.Duration(1)
 	for d/unit >= 1000 {

@@ -15,12 +15,12 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// pluginHistoryOutput is what plugin history prints with --json.
+// pluginHistoryOutput is the JSON output of plugin history.
 type pluginHistoryOutput struct {
 	Events []pluginEventOutput `json:"events"` // newest first
 }
 
-// pluginEventOutput is one thing that was done to a plugin.
+// pluginEventOutput is one entry of the plugin history.
 type pluginEventOutput struct {
 	Number    uint64            `json:"number"`
 	Action    core.PluginAction `json:"action"`

@@ -17,6 +17,7 @@ import (
 
 const exitModule = "65 the file is no plugin that this cluster takes"
 
+// Plugin returns the command "rowel plugin".
 func Plugin() *cli.Command {
 	return &cli.Command{
 		Name:     "plugin",
@@ -44,10 +45,10 @@ func Plugin() *cli.Command {
 	}
 }
 
-// pluginInstallOutput is what plugin install prints with --json.
+// pluginInstallOutput is the JSON output of plugin install.
 type pluginInstallOutput struct {
 	Plugin    pluginOutput `json:"plugin"`
-	Duplicate bool         `json:"duplicate"` // the same bytes were there before
+	Duplicate bool         `json:"duplicate"` // the same module was already installed
 }
 
 func pluginInstallCommand() *cli.Command {
@@ -104,7 +105,7 @@ func pluginInstall(c *cli.Context) error {
 	return err
 }
 
-// readModule reads a plugin's file, of which the cluster takes only so much.
+// readModule reads a plugin file of at most core.MaxPluginBytes.
 func readModule(path string) ([]byte, error) {
 	module, err := inputfile.Read(path, core.MaxPluginBytes)
 	if err != nil {
@@ -113,8 +114,8 @@ func readModule(path string) ([]byte, error) {
 	return module, nil
 }
 
-// readSignature reads the signature of a plugin, or the one that lies beside it. Empty:
-// there is none.
+// readSignature reads the signature at path, or by default MODULE.minisig. It returns "" if the default file does not
+// exist.
 func readSignature(path, module string) (string, error) {
 	text, err := inputfile.ReadSmall(cmp.Or(path, module+".minisig"))
 	if path == "" && errors.Is(err, os.ErrNotExist) {
@@ -126,7 +127,7 @@ func readSignature(path, module string) (string, error) {
 	return string(text), nil
 }
 
-// pluginRemoveOutput is what plugin remove prints with --json.
+// pluginRemoveOutput is the JSON output of plugin remove.
 type pluginRemoveOutput struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`

@@ -19,12 +19,12 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// pluginRecordOutput is what plugin record prints with --json.
+// pluginRecordOutput is the JSON output of plugin record.
 type pluginRecordOutput struct {
 	File   string `json:"file"`
 	Bytes  int64  `json:"bytes"`
 	Calls  int    `json:"calls"`
-	Missed uint64 `json:"missed"` // came faster than they could be sent
+	Missed uint64 `json:"missed"` // calls dropped because the stream fell behind
 	End    string `json:"end"`    // interrupt, duration, size
 }
 
@@ -51,7 +51,7 @@ func pluginRecord(c *cli.Context) error {
 	if err := command.WantArgs(c, 1, 1); err != nil {
 		return err
 	}
-	most, err := config.ParseSize(c.String("size"))
+	maximum, err := config.ParseSize(c.String("size"))
 	if err != nil {
 		return command.UsageErrorf("%s: --size: %w", command.Name(c), err)
 	}
@@ -70,7 +70,7 @@ func pluginRecord(c *cli.Context) error {
 		return err
 	}
 	defer client.Close()
-	r := &cycleFile{path: c.Args().First(), most: int64(most), stderr: c.App.ErrWriter}
+	r := &recorder{path: c.Args().First(), maxBytes: int64(maximum), stderr: c.App.ErrWriter}
 	err = client.RecordCycles(ctx, r.begin, r.add)
 	out, err := r.end(ctx, err)
 	if err != nil {
@@ -87,75 +87,75 @@ func pluginRecord(c *cli.Context) error {
 	return err
 }
 
-// cycleFile is the file of a recording while it grows.
-type cycleFile struct {
-	path   string
-	most   int64
-	stderr io.Writer
+// recorder writes recorded policy calls to a file.
+type recorder struct {
+	path     string
+	maxBytes int64
+	stderr   io.Writer
 
-	file   *os.File // nil: no leader has begun to tell
-	writer *recording.Writer
-	failed error
-	out    pluginRecordOutput
-	drawn  time.Time // when somebody at a terminal was last told
+	file         *os.File // nil until a leader starts streaming
+	writer       *recording.Writer
+	err          error
+	out          pluginRecordOutput
+	lastProgress time.Time // last update of the progress line
 }
 
-// errFull ends a recording that has its size.
-var errFull = errors.New("the recording has its size")
+// errSizeLimit stops a recording that has reached --size.
+var errSizeLimit = errors.New("the recording has its size")
 
-// begin makes the file, once there is somebody who has cycles to tell.
-func (r *cycleFile) begin() error {
+// begin creates the file when the first leader starts streaming.
+func (r *recorder) begin() error {
 	if r.file != nil {
-		return nil // another leader goes on
+		return nil // resumed after a leader change
 	}
-	if r.file, r.failed = os.OpenFile(r.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); r.failed != nil {
-		return r.failed
+	if r.file, r.err = os.OpenFile(r.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); r.err != nil {
+		return r.err
 	}
-	if r.writer, r.failed = recording.NewWriter(r.file); r.failed != nil {
-		return r.failed
+	if r.writer, r.err = recording.NewWriter(r.file); r.err != nil {
+		return r.err
 	}
 	fmt.Fprintf(r.stderr, "Recording to %s; Ctrl-C ends it\n", r.path)
 	return nil
 }
 
-func (r *cycleFile) add(call *wire.RecordedCycle) error {
-	if r.failed = r.writer.Write(call); r.failed != nil {
-		return r.failed
+func (r *recorder) add(call *wire.RecordedCycle) error {
+	if r.err = r.writer.Write(call); r.err != nil {
+		return r.err
 	}
 	r.out.Calls++
 	r.out.Missed += call.GetMissed()
-	if view.IsTerminal(r.stderr) && time.Since(r.drawn) > 200*time.Millisecond {
-		r.drawn = time.Now()
+	if view.IsTerminal(r.stderr) && time.Since(r.lastProgress) > 200*time.Millisecond {
+		r.lastProgress = time.Now()
 		fmt.Fprintf(r.stderr, "\r%d calls, %s ", r.out.Calls, fileSize(r.writer.Size()))
 	}
-	if r.writer.Size() >= r.most {
-		return errFull
+	if r.writer.Size() >= r.maxBytes {
+		return errSizeLimit
 	}
 	return nil
 }
 
-// end closes the file and says what is in it, or what went wrong.
-func (r *cycleFile) end(ctx context.Context, err error) (pluginRecordOutput, error) {
-	if !r.drawn.IsZero() {
+// end closes the file and returns the summary or the error.
+func (r *recorder) end(ctx context.Context, err error) (pluginRecordOutput, error) {
+	if !r.lastProgress.IsZero() {
 		fmt.Fprintln(r.stderr)
 	}
 	r.out.File, r.out.End = r.path, "interrupt"
 	switch {
-	case errors.Is(err, errFull):
+	case errors.Is(err, errSizeLimit):
 		r.out.End, err = "size", nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		r.out.End = "duration"
 	}
-	if r.writer != nil && r.failed == nil {
-		r.failed = r.writer.Close()
+	if r.writer != nil && r.err == nil {
+		r.err = r.writer.Close()
 		r.out.Bytes = r.writer.Size()
 	}
 	if r.file != nil {
-		r.failed = errors.Join(r.failed, r.file.Close())
+		r.err = errors.Join(r.err, r.file.Close())
 	}
 	switch {
-	case r.failed != nil:
-		return r.out, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.failed))}
+	case r.err != nil:
+		return r.out, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.err))}
 	case err == nil && r.file == nil:
 		return r.out, core.Errorf(core.Unavailable, "no leader had any cycles to tell: nothing was recorded")
 	}

@@ -17,19 +17,19 @@ import (
 	"github.com/rowelhq/rowel/core/trial"
 )
 
-// pluginReplayOutput is what plugin replay prints with --json.
+// pluginReplayOutput is the JSON output of plugin replay.
 type pluginReplayOutput struct {
 	Plugin      string                  `json:"plugin"`
 	SHA256      string                  `json:"sha256"`
 	Recorded    []recordedPolicyOutput  `json:"recorded"`
 	Missed      uint64                  `json:"missed"`
 	CutShort    bool                    `json:"cut_short"`
-	SamePlugin  bool                    `json:"same_plugin"` // its very bytes were recorded: only their calls were replayed
+	SamePlugin  bool                    `json:"same_plugin"` // same module as recorded; only its calls were replayed
 	Calls       int                     `json:"calls"`
 	EqualPlans  int                     `json:"equal_plans"`
 	EqualFuel   int                     `json:"equal_fuel"`
-	Then        tookOutput              `json:"then"`
-	Now         tookOutput              `json:"now"`
+	Then        timingOutput            `json:"then"`
+	Now         timingOutput            `json:"now"`
 	Differences []cycleDifferenceOutput `json:"differences"`
 }
 
@@ -41,7 +41,7 @@ type recordedPolicyOutput struct {
 	Last   *time.Time `json:"last"`
 }
 
-type tookOutput struct {
+type timingOutput struct {
 	MedianSeconds  float64 `json:"median_seconds"`
 	SlowestSeconds float64 `json:"slowest_seconds"`
 	Fuel           int64   `json:"fuel"`
@@ -52,7 +52,7 @@ type cycleDifferenceOutput struct {
 	At        *time.Time            `json:"at"`
 	FuelThen  int64                 `json:"fuel_then"`
 	FuelNow   int64                 `json:"fuel_now"`
-	FaultThen *string               `json:"fault_then"` // null: it answered
+	FaultThen *string               `json:"fault_then"` // null: the call succeeded
 	FaultNow  *string               `json:"fault_now"`
 	Jobs      []jobDifferenceOutput `json:"jobs"`
 }
@@ -123,7 +123,7 @@ func pluginReplay(c *cli.Context) error {
 	return err
 }
 
-// shownDifferences is how many jobs of which something else was said are told in a table.
+// shownDifferences limits the rows of the table of differences.
 const shownDifferences = 20
 
 func writeReplay(w io.Writer, r *trial.Replay) error {
@@ -134,13 +134,13 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 	if r.Missed > 0 {
 		recorded = append(recorded, fmt.Sprintf("%d are missing", r.Missed))
 	}
-	with := r.Policy.String()
+	policy := r.Policy.String()
 	if r.Same {
-		with += ", the very file that was recorded"
+		policy += ", the very file that was recorded"
 	}
 	lines := [][2]string{
 		{"recorded", strings.Join(recorded, "; ")},
-		{"replayed", fmt.Sprintf("%d calls with %s", r.Calls, with)},
+		{"replayed", fmt.Sprintf("%d calls with %s", r.Calls, policy)},
 		{"plans", equalText(r.EqualPlans, r.Calls)},
 		{"fuel", fmt.Sprintf("%s; %s million units then, %s now", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel))},
 		{"time", fmt.Sprintf("median %v then, %v now; slowest %v then, %v now",
@@ -202,15 +202,15 @@ func faultText(kind string) string {
 	return "fails: " + kind
 }
 
-func orNothing(said string) string {
-	if said == "" {
+func orNothing(decision string) string {
+	if decision == "" {
 		return "says nothing"
 	}
-	return said
+	return decision
 }
 
 func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
-	took := func(t trial.Took) tookOutput { return tookOutput{t.Median.Seconds(), t.Slowest.Seconds(), t.Fuel} }
+	took := func(t trial.Took) timingOutput { return timingOutput{t.Median.Seconds(), t.Slowest.Seconds(), t.Fuel} }
 	out := pluginReplayOutput{
 		Plugin: r.Policy.String(), SHA256: r.SHA256, Recorded: []recordedPolicyOutput{}, Missed: r.Missed, CutShort: r.CutShort != nil,
 		SamePlugin: r.Same, Calls: r.Calls, EqualPlans: r.EqualPlans, EqualFuel: r.EqualFuel,
@@ -220,14 +220,14 @@ func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
 		out.Recorded = append(out.Recorded, recordedPolicyOutput{of.Policy.String(), of.SHA256, of.Calls, view.TimeOrNull(of.First), view.TimeOrNull(of.Last)})
 	}
 	for _, d := range r.Differences {
-		told := cycleDifferenceOutput{
+		item := cycleDifferenceOutput{
 			Cycle: d.Cycle, At: view.TimeOrNull(d.At), FuelThen: d.FuelThen, FuelNow: d.FuelNow,
 			FaultThen: view.OrNull(d.FaultThen), FaultNow: view.OrNull(d.FaultNow), Jobs: []jobDifferenceOutput{},
 		}
 		for _, job := range d.Jobs {
-			told.Jobs = append(told.Jobs, jobDifferenceOutput(job))
+			item.Jobs = append(item.Jobs, jobDifferenceOutput(job))
 		}
-		out.Differences = append(out.Differences, told)
+		out.Differences = append(out.Differences, item)
 	}
 	return out
 }

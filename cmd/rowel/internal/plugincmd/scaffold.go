@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/scaffold"
 )
 
-// pluginNewOutput is what plugin new prints with --json.
+// pluginNewOutput is the JSON output of plugin new.
 type pluginNewOutput struct {
 	Kind      core.PluginKind `json:"kind"`
 	Name      string          `json:"name"`
@@ -58,12 +58,12 @@ func pluginNew(c *cli.Context) error {
 	return err
 }
 
-// pluginBuildOutput is what plugin build prints with --json.
+// pluginBuildOutput is the JSON output of plugin build.
 type pluginBuildOutput struct {
 	File   string `json:"file"`
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
-	Go     string `json:"go"` // the toolchain
+	Go     string `json:"go"` // toolchain version
 }
 
 func pluginBuildCommand() *cli.Command {

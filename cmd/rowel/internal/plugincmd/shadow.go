@@ -16,9 +16,9 @@ import (
 	"github.com/rowelhq/rowel/core/shadow"
 )
 
-// pluginShadowOutput is what plugin shadow report prints with --json.
+// pluginShadowOutput is the JSON output of plugin shadow report.
 type pluginShadowOutput struct {
-	Policy          *string          `json:"policy"` // null: none is tried
+	Policy          *string          `json:"policy"` // null: no shadow policy
 	Since           *time.Time       `json:"since"`
 	Cycles          uint64           `json:"cycles"`
 	Skipped         uint64           `json:"skipped"`
@@ -28,7 +28,7 @@ type pluginShadowOutput struct {
 	SameNodes       uint64           `json:"same_nodes"`
 	StartedSame     uint64           `json:"started_same"`
 	StartedEarlier  uint64           `json:"started_earlier"`
-	EarlierSeconds  float64          `json:"earlier_seconds"` // of all of these
+	EarlierSeconds  float64          `json:"earlier_seconds"` // total over started_earlier
 	StartedLater    uint64           `json:"started_later"`
 	StartedUnjudged uint64           `json:"started_unjudged"`
 	Ahead           uint64           `json:"ahead"`
@@ -102,7 +102,7 @@ func pluginShadow(c *cli.Context) error {
 	return err
 }
 
-// shadowStop ends whatever trial there is.
+// shadowStop deactivates the shadow policy.
 func shadowStop(c *cli.Context, client *api.Client) error {
 	list, err := client.Plugins(c.Context)
 	if err != nil {

@@ -19,12 +19,12 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// pluginListOutput is what plugin list and plugin show print with --json.
+// pluginListOutput is the JSON output of plugin list and plugin show.
 type pluginListOutput struct {
 	Plugins []pluginOutput     `json:"plugins"`
 	Slots   []pluginSlotOutput `json:"slots"` // policies, then admissions and checks in their order
-	// Standings say how those do on the leader, and the policies outside the state.
-	Standings []standingOutput `json:"standings"`
+	// Standings is the runtime status on the leader, including policies outside the replicated state.
+	Standings []pluginStatusOutput `json:"standings"`
 }
 
 // pluginOutput is one installed plugin.
@@ -34,8 +34,8 @@ type pluginOutput struct {
 	Kind         core.PluginKind `json:"kind"`
 	Description  string          `json:"description"`
 	ConfigSchema *string         `json:"config_schema"` // null: it takes no configuration
-	Grants       []string        `json:"grants"`        // that it asks for
-	OnFailure    *string         `json:"on_failure"`    // null: of a policy
+	Grants       []string        `json:"grants"`        // requested grants
+	OnFailure    *string         `json:"on_failure"`    // null for a policy
 	SHA256       string          `json:"sha256"`
 	Size         uint64          `json:"size"` // bytes
 	Signed       bool            `json:"signed"`
@@ -43,35 +43,35 @@ type pluginOutput struct {
 	InstalledAt  *time.Time      `json:"installed_at"`
 }
 
-// pluginSlotOutput is a place where one plugin at a time is active.
+// pluginSlotOutput is a slot, which holds at most one active plugin.
 type pluginSlotOutput struct {
 	Kind     core.PluginKind    `json:"kind"`
-	Name     string             `json:"name"`     // of a policy: its partition, empty for the cluster's; of the others: the plugin
-	Position uint32             `json:"position"` // of admissions and checks that are active, from 1
+	Name     string             `json:"name"`     // policy: partition, empty for the cluster; otherwise the plugin name
+	Position uint32             `json:"position"` // order of an active admission or check, from 1
 	Active   *activationOutput  `json:"active"`   // null: none
-	Before   []activationOutput `json:"before"`   // what rollback brings back, the last one first
+	Before   []activationOutput `json:"before"`   // rollback history, newest first
 }
 
-// activationOutput is one version of a plugin at work.
+// activationOutput is an activated plugin version with its settings.
 type activationOutput struct {
 	Name    string        `json:"name"`
 	Version string        `json:"version"`
 	SHA256  string        `json:"sha256"`
 	Config  *string       `json:"config"` // JSON, as it was given; null: none
 	Grants  []string      `json:"grants"`
-	Routine *core.Routine `json:"routine"` // of a check, without what has its default; null: all has
+	Routine *core.Routine `json:"routine"` // non-default schedule of a check; null: all defaults
 	By      string        `json:"by"`
 	At      *time.Time    `json:"at"`
 	Index   uint64        `json:"index"`
 }
 
-// standingOutput is how one plugin does on the leader.
-type standingOutput struct {
+// pluginStatusOutput is the runtime status of a plugin on the leader.
+type pluginStatusOutput struct {
 	Name            string                   `json:"name"`
 	Version         string                   `json:"version"`
 	Kind            core.PluginKind          `json:"kind"`
-	Slot            string                   `json:"slot"`  // the name of its slot
-	Index           uint64                   `json:"index"` // of the activation; 0: a policy outside the state
+	Slot            string                   `json:"slot"`  // slot name
+	Index           uint64                   `json:"index"` // log index of the activation; 0: not in the replicated state
 	SHA256          string                   `json:"sha256"`
 	State           activation.StandingState `json:"state"`
 	Calls           uint64                   `json:"calls"`
@@ -82,8 +82,8 @@ type standingOutput struct {
 	LastFuel        int64                    `json:"last_fuel"`
 }
 
-func toStandingOutput(s activation.Standing) standingOutput {
-	return standingOutput{
+func toPluginStatusOutput(s activation.Standing) pluginStatusOutput {
+	return pluginStatusOutput{
 		Name: s.Name, Version: s.Version, Kind: s.Kind, Slot: s.Slot, Index: s.Index, SHA256: s.SHA256, State: s.State,
 		Calls: s.Calls, Strikes: s.Strikes, LastFault: view.OrNull(s.Fault), LastFaultAt: view.TimeOrNull(s.FaultAt),
 		LastCallSeconds: s.Last.Seconds(), LastFuel: s.Fuel,
@@ -91,9 +91,9 @@ func toStandingOutput(s activation.Standing) standingOutput {
 }
 
 func toPluginListOutput(list *api.PluginList) pluginListOutput {
-	out := pluginListOutput{Plugins: []pluginOutput{}, Slots: []pluginSlotOutput{}, Standings: []standingOutput{}}
+	out := pluginListOutput{Plugins: []pluginOutput{}, Slots: []pluginSlotOutput{}, Standings: []pluginStatusOutput{}}
 	for _, s := range list.Standings {
-		out.Standings = append(out.Standings, toStandingOutput(s))
+		out.Standings = append(out.Standings, toPluginStatusOutput(s))
 	}
 	for _, p := range list.Plugins {
 		out.Plugins = append(out.Plugins, toPluginOutput(p))
@@ -162,13 +162,13 @@ func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
 	t := view.Table{Columns: []view.Column{view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"), view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS")}}
 	for _, p := range list.Plugins {
 		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), shortDigest(p.SHA256), notation.Time(p.InstalledAt), p.InstalledBy, stateOf(p.Ref(), list.Standings),
-			strings.Join(placesOf(p.Ref(), list.Slots), ", "))
+			strings.Join(activeSlots(p.Ref(), list.Slots), ", "))
 	}
 	return t.Write(w, header)
 }
 
-// placesOf says where a version of a plugin is active.
-func placesOf(ref core.PluginRef, slots []*core.PluginSlot) []string {
+// activeSlots names the slots in which a plugin version is active.
+func activeSlots(ref core.PluginRef, slots []*core.PluginSlot) []string {
 	var places []string
 	for _, s := range slots {
 		if s.Active == nil || s.Active.PluginRef != ref {
@@ -183,7 +183,7 @@ func placesOf(ref core.PluginRef, slots []*core.PluginSlot) []string {
 	return places
 }
 
-// stateOf says how a version of a plugin does wherever it is active.
+// stateOf returns a plugin version's state in each slot where it is active.
 func stateOf(ref core.PluginRef, standings []activation.Standing) string {
 	var states []string
 	for _, s := range standings {
@@ -238,7 +238,7 @@ func pluginShowCommand() *cli.Command {
 	}
 }
 
-// writePlugin prints a plugin in scontrol's form.
+// writePlugin prints a plugin in scontrol's format.
 func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 	lines := []string{
 		fmt.Sprintf("Plugin=%s Kind=%s", p.Ref(), p.Kind),
@@ -265,7 +265,7 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 				lines = append(lines, "Grants="+strings.Join(a.Grants, ","))
 			}
 			if s.Kind == core.PluginCheck {
-				lines = append(lines, routineText(a.Routine))
+				lines = append(lines, scheduleText(a.Routine))
 			}
 		}
 	}
@@ -286,8 +286,8 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// routineText writes a check's routine as a line of rowel plugin show.
-func routineText(r core.Routine) string {
+// scheduleText formats a health check's schedule for rowel plugin show.
+func scheduleText(r core.Routine) string {
 	r = r.WithDefaults()
 	text := fmt.Sprintf("Interval=%s FailAfter=%d RecoverAfter=%d On=%s", r.Interval, r.FailAfter, r.RecoverAfter, cmp.Or(r.On, "nodes"))
 	if r.When != "" {

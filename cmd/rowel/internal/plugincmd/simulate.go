@@ -26,6 +26,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
+// Simulate returns the command "rowel simulate".
 func Simulate() *cli.Command {
 	return &cli.Command{
 		Name:     "simulate",
@@ -56,7 +57,7 @@ policy gets the same trace.`,
 	}
 }
 
-// embeddedName stands for the policy that is part of the program.
+// embeddedName is the name of the built-in policy.
 const embeddedName = "backfill"
 
 func simulate(c *cli.Context) error {
@@ -86,14 +87,14 @@ func simulate(c *cli.Context) error {
 	return s.write(c.App.Writer, results)
 }
 
-// workload is what is simulated.
+// workload is the input of a simulation.
 type workload struct {
-	title string // where the jobs are from
+	title string // source of the jobs
 	trace *simulation.Trace
 	nodes []simulation.Nodes
 }
 
-// openSimulation reads or makes the trace and the nodes.
+// openSimulation builds the workload from a trace file, the cluster's history or the generator.
 func openSimulation(c *cli.Context) (*workload, error) {
 	s := &workload{}
 	var err error
@@ -110,7 +111,7 @@ func openSimulation(c *cli.Context) (*workload, error) {
 	case c.Bool("from-history"):
 		err = s.fetch(c)
 	default:
-		err = s.invent(c)
+		err = s.generate(c)
 	}
 	return s, err
 }
@@ -128,7 +129,7 @@ func parseNodes(text string) ([]simulation.Nodes, error) {
 		if err != nil || count == 0 || cpus == 0 {
 			return nil, fmt.Errorf("%.80q is no number of nodes and their CPUs, such as 200x64 or 200x64x256G", kind)
 		}
-		memory := uint64(core.MaxMemoryMiB) // none is short of it
+		memory := uint64(core.MaxMemoryMiB) // effectively unlimited
 		if len(parts) == 3 {
 			if memory, err = notation.ParseMemory(parts[2]); err != nil {
 				return nil, err
@@ -145,7 +146,7 @@ const (
 	maxTraceNodes = 1 << 20
 )
 
-// read takes the trace from a file, and the nodes too if they are not given.
+// read loads a trace file. The nodes default to those in its header.
 func (s *workload) read(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
@@ -179,7 +180,7 @@ func (s *workload) read(path string) error {
 	return nil
 }
 
-// fetch takes the jobs from a cluster's history, and its nodes if none are given.
+// fetch loads the cluster's job history. The nodes default to the cluster's.
 func (s *workload) fetch(c *cli.Context) error {
 	client, err := remote.NewClient(c)
 	if err != nil {
@@ -210,8 +211,8 @@ func (s *workload) fetch(c *cli.Context) error {
 	return nil
 }
 
-// invent makes up a trace.
-func (s *workload) invent(c *cli.Context) error {
+// generate creates a synthetic trace.
+func (s *workload) generate(c *cli.Context) error {
 	jobs, load := c.Int("jobs"), c.Float64("load")
 	if jobs < 1 || jobs > 10_000_000 || load <= 0 || load > 10 {
 		return command.UsageErrorf("%s: --jobs is from 1 to 10000000, --load above 0 and at most 10", command.Name(c))
@@ -228,9 +229,9 @@ func (s *workload) invent(c *cli.Context) error {
 	return nil
 }
 
-// run simulates the trace with each policy, all at the same time.
+// run simulates the trace with all policies concurrently.
 func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Result, error) {
-	cache, err := os.MkdirTemp("", "rowel-simulate-") // the embedded policy is needed for each: compile it once
+	cache, err := os.MkdirTemp("", "rowel-simulate-") // every run needs the built-in policy: compile it once
 	if err != nil {
 		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
@@ -239,7 +240,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 	if err != nil {
 		return nil, err
 	}
-	results, over := make([]*simulation.Result, len(policies)), make([]int, len(policies))
+	results, finished := make([]*simulation.Result, len(policies)), make([]int, len(policies))
 	bar := view.NewItemProgress(c.App.ErrWriter, len(policies)*len(s.trace.Jobs))
 	defer bar.Finish()
 	var drawing sync.Mutex
@@ -249,9 +250,9 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 			config := simulation.Config{Nodes: s.nodes, Progress: func(jobs int) {
 				drawing.Lock()
 				defer drawing.Unlock()
-				over[i] = jobs
+				finished[i] = jobs
 				done := 0
-				for _, jobs := range over {
+				for _, jobs := range finished {
 					done += jobs
 				}
 				bar.Update(done)
@@ -260,7 +261,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 			if config.Policy, err = loadPolicy(ctx, c, host, policy[0], policy[1]); err != nil {
 				return err
 			}
-			defer config.Policy.Close(context.WithoutCancel(ctx)) // nobody else has it
+			defer config.Policy.Close(context.WithoutCancel(ctx))
 			if config.Fallback, err = loadPolicy(ctx, c, host, embeddedName, ""); err != nil {
 				return err
 			}
@@ -272,7 +273,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 	return results, group.Wait()
 }
 
-// loadPolicy loads the policy that a name stands for, with the configuration in a file if one is named.
+// loadPolicy loads the named policy and configures it, from the file config if given.
 func loadPolicy(ctx context.Context, c *cli.Context, host *plugin.Host, name, config string) (*plugin.Plugin, error) {
 	module, settings, err := findPolicy(ctx, c, name)
 	if err == nil && config != "" {
@@ -297,8 +298,8 @@ func loadPolicy(ctx context.Context, c *cli.Context, host *plugin.Host, name, co
 	return p, nil
 }
 
-// findPolicy returns the module that a name stands for: the embedded one, a file, or one that is installed in the
-// cluster; of the last also the configuration by which it is active.
+// findPolicy resolves a name to the built-in module, a file or an installed plugin. For an active installed plugin it
+// also returns the configuration.
 func findPolicy(ctx context.Context, c *cli.Context, name string) (module []byte, config string, err error) {
 	if name == embeddedName {
 		return plugin.Embedded(), "", nil

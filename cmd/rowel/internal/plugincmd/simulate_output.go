@@ -9,11 +9,11 @@ import (
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
-// simulateOutput is what simulate prints with --json.
+// simulateOutput is the JSON output of simulate.
 type simulateOutput struct {
 	Workload string            `json:"workload"`
 	Jobs     int               `json:"jobs"`
-	LeftOut  int               `json:"left_out"` // of the trace: cancelled in the queue, or without size
+	LeftOut  int               `json:"left_out"` // trace jobs skipped: cancelled while pending, or without a size
 	Nodes    int               `json:"nodes"`
 	CPUs     uint64            `json:"cpus"`
 	Policies []simulatedOutput `json:"policies"`
@@ -51,16 +51,16 @@ type simulatedUserOutput struct {
 func (s *workload) output(results []*simulation.Result) simulateOutput {
 	out := simulateOutput{Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, CPUs: results[0].CPUs, Nodes: s.size()}
 	for _, r := range results {
-		told := simulatedOutput{
+		item := simulatedOutput{
 			Policy: r.Policy, Jobs: r.Jobs, NeverStarted: r.Unfit, MakespanSeconds: r.Makespan.Seconds(), Utilisation: r.Utilisation(),
 			WaitMeanSeconds: r.Wait.Mean.Seconds(), WaitMedianSeconds: r.Wait.Median.Seconds(), WaitP95Seconds: r.Wait.P95.Seconds(),
 			WaitP99Seconds: r.Wait.P99.Seconds(), WaitLongestSeconds: r.Wait.Most.Seconds(), BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled,
 			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(), Fuel: r.Fuel, Users: []simulatedUserOutput{},
 		}
 		for _, user := range r.Users {
-			told.Users = append(told.Users, simulatedUserOutput{user.Name, user.Jobs, user.CPUSeconds, user.Wait.Seconds(), user.Slowdown})
+			item.Users = append(item.Users, simulatedUserOutput{user.Name, user.Jobs, user.CPUSeconds, user.Wait.Seconds(), user.Slowdown})
 		}
-		out.Policies = append(out.Policies, told)
+		out.Policies = append(out.Policies, item)
 	}
 	return out
 }
@@ -72,7 +72,7 @@ func (s *workload) size() (nodes int) {
 	return nodes
 }
 
-// shownUsers is how many users are told of, those who used the most.
+// shownUsers limits the user table to the heaviest users.
 const shownUsers = 10
 
 func (s *workload) write(w io.Writer, results []*simulation.Result) error {
@@ -116,7 +116,7 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 	return writeUsers(w, results)
 }
 
-// writeUsers tells how those who used the most were served by each policy.
+// writeUsers prints the wait time and slowdown of the heaviest users under each policy.
 func writeUsers(w io.Writer, results []*simulation.Result) error {
 	users := view.Table{Columns: []view.Column{view.Left("USER"), view.Right("JOBS"), view.Right("CPU-HOURS")}}
 	served := make([]map[string]simulation.User, len(results))

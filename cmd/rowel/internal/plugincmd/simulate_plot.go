@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
-// plotSimulations draws which part of the cluster was in use, and how many jobs waited.
+// plotSimulations plots CPU utilisation and pending jobs over time.
 func plotSimulations(results []*simulation.Result) []byte {
 	p := &view.Plot{TimeLabel: view.Duration, Panels: []view.Panel{{Title: "CPUs in use, %", Max: 100}, {Title: "jobs that wait", Max: 1}}}
 	busy, waiting := &p.Panels[0], &p.Panels[1]

@@ -70,11 +70,11 @@ func pluginTest(c *cli.Context) error {
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 	err = scaffold.Test(c.Context, dir, []string{sdktest.HostVariable + "=http://" + listener.Addr().String()}, c.App.Writer)
-	return errors.Join(err, server.Close(), closed(<-served))
+	return errors.Join(err, server.Close(), ignoreServerClosed(<-served))
 }
 
-// closed is nil for a server that ended because it was asked to.
-func closed(err error) error {
+// ignoreServerClosed returns nil for http.ErrServerClosed.
+func ignoreServerClosed(err error) error {
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}

@@ -26,7 +26,7 @@ the log. DIR is the controller's data_dir. Nothing is written, and a controller 
 at the end of the log need not be committed.`,
 			`rowel raft inspect /var/lib/rowel
 			rowel raft inspect /var/lib/rowel --from 4711 --entries 20 --json`,
-			exitWhole, command.ExitUsage, exitDamaged, exitLocked),
+			exitIntact, command.ExitUsage, exitCorrupt, exitLocked),
 		Flags: []cli.Flag{
 			&cli.Uint64Flag{Name: "entries", Value: 5, Usage: "`N` how many entries of the log to show at most"},
 			&cli.Uint64Flag{Name: "from", Usage: "`INDEX` the first entry to show; without it, the last ones"},
@@ -54,22 +54,22 @@ func raftInspect(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return damaged(found.Dir, found.Damage)
+	return corruptionError(found.Dir, found.Damage)
 }
 
-// raftInspectOutput is what raft inspect prints with --json.
+// raftInspectOutput is the JSON output of raft inspect.
 type raftInspectOutput struct {
-	Dir            string               `json:"dir"` // that holds raft.db
+	Dir            string               `json:"dir"` // directory of raft.db
 	StoreBytes     int64                `json:"store_bytes"`
 	ServerID       *string              `json:"server_id"` // null: cannot be read
 	Name           *string              `json:"name"`
-	ClusterID      *string              `json:"cluster_id"`      // null: belongs to none
-	Quarantine     *string              `json:"quarantine"`      // why it does not start any more
+	ClusterID      *string              `json:"cluster_id"`      // null: not in a cluster
+	Quarantine     *string              `json:"quarantine"`      // reason for the quarantine
 	PendingCluster *string              `json:"pending_cluster"` // prepared for, not joined
 	InvitedAt      *uint64              `json:"invited_at"`      // index; null: founded the cluster
 	Term           uint64               `json:"term"`
 	VoteTerm       *uint64              `json:"vote_term"` // null: never voted
-	Vote           *string              `json:"vote"`      // Raft address of whom it voted for
+	Vote           *string              `json:"vote"`      // Raft address of the candidate
 	FirstIndex     uint64               `json:"first_index"`
 	LastIndex      uint64               `json:"last_index"`
 	Configuration  *configurationOutput `json:"configuration"` // null: none
@@ -79,7 +79,7 @@ type raftInspectOutput struct {
 	Damage         []damageOutput       `json:"damage"`
 }
 
-// configurationOutput is who belongs to the cluster as of an index.
+// configurationOutput is the Raft configuration at a log index.
 type configurationOutput struct {
 	Index   uint64                   `json:"index"`
 	Servers []configuredServerOutput `json:"servers"`
@@ -99,7 +99,7 @@ type raftSnapshotOutput struct {
 	Term          uint64              `json:"term"`
 	Bytes         int64               `json:"bytes"`
 	WrittenAt     *time.Time          `json:"written_at"`
-	StateAt       *time.Time          `json:"state_at"` // of the last command in it
+	StateAt       *time.Time          `json:"state_at"` // time of the last command
 	ClusterID     *string             `json:"cluster_id"`
 	Configuration configurationOutput `json:"configuration"`
 }
@@ -113,7 +113,7 @@ type raftEntryOutput struct {
 	Bytes    int                      `json:"bytes"`
 	Offset   int64                    `json:"offset"` // in the file
 	Commands []string                 `json:"commands"`
-	Servers  []configuredServerOutput `json:"servers"` // of a configuration
+	Servers  []configuredServerOutput `json:"servers"` // configuration entries only
 }
 
 func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {
@@ -233,15 +233,14 @@ func writeEntries(w io.Writer, entries []consensus.Entry) error {
 	}
 	t := view.Table{Columns: []view.Column{view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"), view.Left("HOLDS")}}
 	for _, e := range entries {
-		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At), strconv.Itoa(e.Bytes), holds(e))
+		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At), strconv.Itoa(e.Bytes), entrySummary(e))
 	}
 	fmt.Fprintln(w)
 	return t.Write(w, true)
 }
 
-// holds says what is in an entry: "submit_jobs x12, cancel_jobs", or a configuration's
-// members.
-func holds(e consensus.Entry) string {
+// entrySummary summarizes a log entry as its commands ("submit_jobs x12, cancel_jobs") or its members.
+func entrySummary(e consensus.Entry) string {
 	var parts []string
 	for _, s := range e.Servers {
 		parts = append(parts, s.Name+" ("+roleOf(s)+")")

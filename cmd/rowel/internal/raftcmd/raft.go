@@ -15,11 +15,12 @@ import (
 )
 
 const (
-	exitWhole   = "0 done, and nothing that was read is damaged"
-	exitDamaged = "65 something is damaged"
+	exitIntact  = "0 done, and nothing that was read is damaged"
+	exitCorrupt = "65 something is damaged"
 	exitLocked  = "73 a controller runs there, or no controller's data is there"
 )
 
+// Raft returns the command "rowel raft".
 func Raft(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "raft",
@@ -45,11 +46,11 @@ func openOffline(c *cli.Context) (*consensus.Offline, error) {
 	return offline, err
 }
 
-// damageOutput is one damaged place.
+// damageOutput is one corrupt location.
 type damageOutput struct {
-	File    string  `json:"file"`   // in dir
-	Offset  *int64  `json:"offset"` // in the file; null: no one place
-	Index   *uint64 `json:"index"`  // of the log entry; null: none
+	File    string  `json:"file"`   // relative to dir
+	Offset  *int64  `json:"offset"` // byte offset; null if unknown
+	Index   *uint64 `json:"index"`  // log index; null if not in an entry
 	Problem string  `json:"problem"`
 }
 
@@ -61,7 +62,7 @@ func toDamageOutputs(list []consensus.Damage) []damageOutput {
 	return out
 }
 
-// offsetOrNull makes -1, for an unknown place, null.
+// offsetOrNull returns nil for an unknown (negative) offset.
 func offsetOrNull(offset int64) *int64 {
 	if offset < 0 {
 		return nil
@@ -69,19 +70,19 @@ func offsetOrNull(offset int64) *int64 {
 	return &offset
 }
 
-// damaged is the error of a directory in which damage was found, a line for each place.
-func damaged(dir string, list []consensus.Damage) error {
+// corruptionError lists the corrupt locations, one per line. It returns nil if there are none.
+func corruptionError(dir string, list []consensus.Damage) error {
 	if len(list) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("%s is damaged in %s; nothing was changed. docs/recovery.md says what can be done", dir, places(len(list)))}
+	lines := []string{fmt.Sprintf("%s is damaged in %s; nothing was changed. docs/recovery.md says what can be done", dir, countPlaces(len(list)))}
 	for _, d := range list {
 		lines = append(lines, view.Printable(d.String()))
 	}
 	return &command.ExitError{Code: core.ExitBadInput, Err: errors.New(strings.Join(lines, "\n"))}
 }
 
-func places(n int) string {
+func countPlaces(n int) string {
 	if n == 1 {
 		return "one place"
 	}

@@ -37,7 +37,7 @@ is kept beside the new one. DIR is the controller's data_dir. Read docs/recovery
 	}
 }
 
-// raftRecoverOutput is what raft recover prints with --json.
+// raftRecoverOutput is the JSON output of raft recover.
 type raftRecoverOutput struct {
 	Dir            string                   `json:"dir"`
 	Done           bool                     `json:"done"` // false: only planned
@@ -46,11 +46,11 @@ type raftRecoverOutput struct {
 	ClusterID      string                   `json:"cluster_id"`
 	NewServerID    *string                  `json:"new_server_id"`
 	NewClusterID   *string                  `json:"new_cluster_id"`
-	Backup         *string                  `json:"backup"`      // where the old directory is
+	Backup         *string                  `json:"backup"`      // path of the old directory
 	LeftBehind     []configuredServerOutput `json:"left_behind"` // must join with empty directories
 	StateIndex     uint64                   `json:"state_index"` // last entry that is kept
 	StateTerm      uint64                   `json:"state_term"`
-	StateAt        *time.Time               `json:"state_at"` // of the last command that is kept
+	StateAt        *time.Time               `json:"state_at"` // time of the last kept command
 	LastIndex      uint64                   `json:"last_index"`
 	UnconfirmedMax uint64                   `json:"unconfirmed_entries_max"` // kept, and perhaps never acknowledged
 	Damage         []damageOutput           `json:"damage"`

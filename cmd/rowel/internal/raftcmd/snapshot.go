@@ -22,6 +22,7 @@ import (
 
 const exitBadSnapshot = "65 the file is no snapshot, or is damaged"
 
+// Snapshot returns the command "rowel snapshot".
 func Snapshot() *cli.Command {
 	return &cli.Command{
 		Name:     "snapshot",
@@ -69,7 +70,7 @@ func snapshotSave(c *cli.Context) error {
 		return err
 	}
 	defer file.discard()
-	ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM) // the unfinished file goes too
+	ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM) // so that the temporary file is removed
 	defer stop()
 	bar := view.NewProgress(c.App.ErrWriter, 0)
 	err = client.SaveSnapshot(ctx, c.Bool("stale"), func(size int64) (io.Writer, error) {
@@ -137,23 +138,23 @@ func snapshotInspect(c *cli.Context) error {
 	return errors.Join(damage, err)
 }
 
-// snapshotOutput is what snapshot save and inspect print with --json.
+// snapshotOutput is the JSON output of snapshot save and inspect.
 type snapshotOutput struct {
 	File      string            `json:"file"`
 	Bytes     int64             `json:"bytes"`
-	Whole     bool              `json:"whole"` // read to its end, and every checksum is right
+	Whole     bool              `json:"whole"` // complete, with valid checksums
 	Format    int               `json:"format"`
 	ClusterID *string           `json:"cluster_id"`
-	Cluster   *string           `json:"cluster"` // the human name; null in format 1
+	Cluster   *string           `json:"cluster"` // cluster name; null in format 1
 	Index     uint64            `json:"index"`
 	Term      *uint64           `json:"term"`    // null in format 1
-	At        *time.Time        `json:"at"`      // of the last change in it
-	Version   *string           `json:"version"` // of the Rowel that wrote it; null in format 1
+	At        *time.Time        `json:"at"`      // time of the last change
+	Version   *string           `json:"version"` // Rowel version of the writer; null in format 1
 	SHA256    *string           `json:"sha256"`  // null in format 1
 	NextJob   uint64            `json:"next_job"`
 	Jobs      map[string]uint64 `json:"jobs"` // by state
 	Nodes     int               `json:"nodes"`
-	Members   int               `json:"members"` // controllers that it knows the addresses of
+	Members   int               `json:"members"` // controllers with a recorded address
 	Plugins   int               `json:"plugins"`
 }
 
@@ -178,9 +179,9 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	}
 	fact("File", "%s, %d bytes, format %d", s.File, s.Bytes, s.Format)
 	if s.Cluster != nil {
-		fact("Cluster", "%s (%s)", *s.Cluster, text(s.ClusterID))
+		fact("Cluster", "%s (%s)", *s.Cluster, stringOrEmpty(s.ClusterID))
 	} else {
-		fact("Cluster", "%s", text(s.ClusterID))
+		fact("Cluster", "%s", stringOrEmpty(s.ClusterID))
 	}
 	if s.Term != nil {
 		fact("State", "up to entry %d of term %d, last changed %s", s.Index, *s.Term, notation.Time(timeOrZero(s.At)))
@@ -207,7 +208,7 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	return err
 }
 
-func text(s *string) string {
+func stringOrEmpty(s *string) string {
 	if s == nil {
 		return ""
 	}

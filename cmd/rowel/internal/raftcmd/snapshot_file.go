@@ -11,13 +11,13 @@ import (
 	"github.com/rowelhq/rowel/core/controller"
 )
 
-// snapshotFile is a snapshot on its way to disk. It has another name until it is whole.
+// snapshotFile is a snapshot being written. It has a temporary name until it is verified.
 type snapshotFile struct {
 	path string
 	file *os.File // nil once it is complete
 }
 
-// newSnapshotFile makes an empty file beside path, for its owner alone.
+// newSnapshotFile creates a temporary file with mode 0600 beside path.
 func newSnapshotFile(path string) (*snapshotFile, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, cannotCreate(fmt.Errorf("%s is not a file", path))
@@ -29,7 +29,7 @@ func newSnapshotFile(path string) (*snapshotFile, error) {
 	return &snapshotFile{path: path, file: file}, nil
 }
 
-// begin empties the file and returns what adds to it; sent hears how many bytes it has.
+// begin truncates the file and returns a writer that reports the running byte count to sent.
 func (s *snapshotFile) begin(sent func(int)) (io.Writer, error) {
 	if err := s.file.Truncate(0); err != nil {
 		return nil, cannotCreate(err)
@@ -37,10 +37,10 @@ func (s *snapshotFile) begin(sent func(int)) (io.Writer, error) {
 	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
 		return nil, cannotCreate(err)
 	}
-	return &countedWriter{w: s.file, sent: sent}, nil
+	return &countingWriter{w: s.file, progress: sent}, nil
 }
 
-// complete makes the file durable, reads it back and gives it its name.
+// complete syncs and verifies the file, then renames it into place.
 func (s *snapshotFile) complete() (contents controller.SnapshotContents, size int64, err error) {
 	if err := s.file.Sync(); err != nil {
 		return contents, 0, cannotCreate(err)
@@ -58,12 +58,12 @@ func (s *snapshotFile) complete() (contents controller.SnapshotContents, size in
 	if err := os.Rename(s.file.Name(), s.path); err != nil {
 		return contents, 0, cannotCreate(err)
 	}
-	_ = s.file.Close() // its bytes are on disk
+	_ = s.file.Close() // already synced
 	s.file = nil
 	return contents, info.Size(), syncDir(filepath.Dir(s.path))
 }
 
-// discard removes a file that did not become whole.
+// discard removes the temporary file unless complete succeeded.
 func (s *snapshotFile) discard() {
 	if s.file != nil {
 		_ = s.file.Close()
@@ -87,17 +87,17 @@ func cannotCreate(err error) error {
 	return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the snapshot: %w", err)}
 }
 
-// countedWriter tells how many bytes went through.
-type countedWriter struct {
-	w     io.Writer
-	total int
-	sent  func(int)
+// countingWriter reports the total number of bytes written.
+type countingWriter struct {
+	w        io.Writer
+	total    int
+	progress func(int)
 }
 
-func (c *countedWriter) Write(b []byte) (int, error) {
+func (c *countingWriter) Write(b []byte) (int, error) {
 	n, err := c.w.Write(b)
 	c.total += n
-	c.sent(c.total)
+	c.progress(c.total)
 	if err != nil {
 		return n, cannotCreate(err)
 	}

@@ -39,10 +39,10 @@ assigned after the save. See docs/backup.md.`,
 	}
 }
 
-// snapshotRestoreOutput is what snapshot restore prints with --json.
+// snapshotRestoreOutput is the JSON output of snapshot restore.
 type snapshotRestoreOutput struct {
 	File    string `json:"file"`
-	Jobs    uint64 `json:"jobs"` // in the state now
+	Jobs    uint64 `json:"jobs"` // jobs after the restore
 	NextJob uint64 `json:"next_job"`
 	Stopped uint64 `json:"stopped"` // running jobs that the restore ended
 

@@ -21,24 +21,24 @@ error with its file and byte. DIR is the controller's data_dir. Nothing is writt
 meanwhile.`,
 			`rowel raft verify /var/lib/rowel
 			rowel raft verify --json /mnt/backup/rowel`,
-			"0 everything is as it was written", command.ExitUsage, exitDamaged, exitLocked),
+			"0 everything is as it was written", command.ExitUsage, exitCorrupt, exitLocked),
 		Flags:  []cli.Flag{command.JSONFlag()},
 		Action: raftVerify,
 	}
 }
 
-// raftVerifyOutput is what raft verify prints with --json.
+// raftVerifyOutput is the JSON output of raft verify.
 type raftVerifyOutput struct {
-	Dir        string         `json:"dir"` // that holds raft.db
+	Dir        string         `json:"dir"` // directory of raft.db
 	Whole      bool           `json:"whole"`
 	StoreBytes int64          `json:"store_bytes"`
-	Pages      int            `json:"pages"`       // of raft.db that hold something
+	Pages      int            `json:"pages"`       // used pages of raft.db
 	FirstIndex uint64         `json:"first_index"` // 0: the log is empty
 	LastIndex  uint64         `json:"last_index"`
-	Snapshots  int            `json:"snapshots"`   // that were read to their end
+	Snapshots  int            `json:"snapshots"`   // snapshots read completely
 	StateIndex uint64         `json:"state_index"` // last entry up to which the state was replayed
-	Quarantine *string        `json:"quarantine"`  // why it does not start any more; null: it does
-	Diagnosis  *string        `json:"diagnosis"`   // of a quarantined store: what the replay says of the cause
+	Quarantine *string        `json:"quarantine"`  // reason; null if not quarantined
+	Diagnosis  *string        `json:"diagnosis"`   // cause of the quarantine, according to the replay
 	Damage     []damageOutput `json:"damage"`
 }
 
@@ -64,7 +64,7 @@ func raftVerify(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return damaged(v.Dir, v.Damage)
+	return corruptionError(v.Dir, v.Damage)
 }
 
 func verificationText(v consensus.Verification) string {

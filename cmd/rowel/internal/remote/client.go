@@ -13,6 +13,7 @@ import (
 // defaultAddress is the local controller's socket in the default data directory.
 const defaultAddress = "unix:/var/lib/rowel/rowel.sock"
 
+// AddressFlag returns the --address flag.
 func AddressFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name:  "address",
@@ -20,6 +21,7 @@ func AddressFlag() cli.Flag {
 	}
 }
 
+// PatienceFlag returns the --patience flag, which sets the retry timeout.
 func PatienceFlag() cli.Flag {
 	return &cli.DurationFlag{
 		Name:  "patience",
@@ -28,34 +30,34 @@ func PatienceFlag() cli.Flag {
 	}
 }
 
+// StaleFlag returns the --stale flag, which allows reads from a non-leader.
 func StaleFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "stale", Usage: "take what the controller that answers has, even if it is behind or has no leader"}
 }
 
-// Flags are the flags of a command that talks to a controller, before its own.
+// Flags returns a command's own flags followed by --address and --patience.
 func Flags(own ...cli.Flag) []cli.Flag {
 	return append(own, AddressFlag(), PatienceFlag())
 }
 
-// NewClient returns a client for the controllers that the command line, else ROWEL_ADDR, else
-// the login, else the local socket names. It shows them what the login has. Close it after
-// use.
+// NewClient returns a client with the saved login's credentials. The addresses come from --address, ROWEL_ADDR, the
+// login or the local socket, in that order. The caller must close it.
 func NewClient(c *cli.Context) (*api.Client, error) {
 	patience := c.Duration("patience")
 	if patience <= 0 {
 		return nil, command.UsageErrorf("--patience must be longer than zero, such as 15s")
 	}
-	login, err := savedLogin()
+	login, err := loadLogin()
 	if err != nil {
 		return nil, err
 	}
 	var options []api.Option
-	byDefault := []string{defaultAddress}
+	defaults := []string{defaultAddress}
 	if login != nil {
 		if options, err = login.Options(); err != nil {
 			return nil, err
 		}
-		byDefault = login.Addresses
+		defaults = login.Addresses
 	}
 	if c.IsSet("address") {
 		client, err := api.NewClient(command.SplitList(c.String("address")), patience, options...)
@@ -66,7 +68,7 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 	}
 	addresses := command.SplitList(os.Getenv("ROWEL_ADDR"))
 	if len(addresses) == 0 {
-		addresses = byDefault
+		addresses = defaults
 	}
 	client, err := api.NewClient(addresses, patience, options...)
 	if core.KindOf(err) == core.Invalid {

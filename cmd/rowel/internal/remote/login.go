@@ -15,29 +15,29 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
-// Login is what this user's commands show controllers over TCP. It lies in a file of its
-// owner's alone.
+// Login holds a user's credentials for TCP connections to the controllers.
 type Login struct {
-	Addresses []string `json:"addresses"` // where to go when nothing else is said
+	Addresses []string `json:"addresses"` // default controllers
 	Cluster   string   `json:"cluster"`
-	CA        string   `json:"ca,omitempty"`    // PEM; a token of the cluster's knows the authority itself
-	Token     string   `json:"token,omitempty"` // or a certificate
-	Cert      string   `json:"cert,omitempty"`  // a file: it may be renewed
+	CA        string   `json:"ca,omitempty"`    // PEM; empty for a cluster token, which pins the CA
+	Token     string   `json:"token,omitempty"` // empty if a certificate is used
+	Cert      string   `json:"cert,omitempty"`  // a path, so that renewals take effect
 	Key       string   `json:"key,omitempty"`
 }
 
-// LoginPath returns where the login is, or will be.
+// LoginPath returns the path of the login file, or "" without ROWEL_LOGIN and a home directory.
 func LoginPath() string {
 	if path := os.Getenv("ROWEL_LOGIN"); path != "" {
 		return path
 	}
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "" // without a home nobody is logged in
+		return ""
 	}
 	return filepath.Join(dir, "rowel", "login.json")
 }
 
+// Save writes the login to LoginPath with mode 0600.
 func (l *Login) Save() error {
 	path := LoginPath()
 	if path == "" {
@@ -53,8 +53,8 @@ func (l *Login) Save() error {
 	return command.ReplaceFile(path, append(contents, '\n'), 0o600)
 }
 
-// savedLogin returns what login remembered, nil if nobody is logged in.
-func savedLogin() (*Login, error) {
+// loadLogin returns the saved login, or nil if there is none.
+func loadLogin() (*Login, error) {
 	path := LoginPath()
 	contents, err := inputfile.ReadJSON(path)
 	if path == "" || errors.Is(err, os.ErrNotExist) {
@@ -70,7 +70,7 @@ func savedLogin() (*Login, error) {
 	return l, nil
 }
 
-// Options returns how a client shows who this is.
+// Options returns the client options that authenticate with this login.
 func (l *Login) Options() ([]api.Option, error) {
 	if l.Token != "" && l.CA == "" {
 		pin, err := api.TokenPin(l.Token)

@@ -25,6 +25,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// Alloc returns the command "rowel alloc".
 func Alloc(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "alloc",
@@ -53,24 +54,23 @@ func alloc(c *cli.Context, now time.Time) error {
 	if len(argv) == 0 {
 		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
 	}
-	return withNodes(c, r, "interactive", func(ctx context.Context, asked *core.Submission, _ *core.Job, variables []string) (int, error) {
-		for _, variable := range asked.Payload.Environment { // the image is for the tasks
+	return withAllocation(c, r, "interactive", func(ctx context.Context, submission *core.Submission, _ *core.Job, variables []string) (int, error) {
+		for _, variable := range submission.Payload.Environment { // steps inherit the container settings
 			if strings.HasPrefix(variable, "ROWEL_CONTAINER_") {
 				variables = append(variables, variable)
 			}
 		}
-		return runHere(ctx, c, argv, variables)
+		return runLocal(ctx, c, argv, variables)
 	})
 }
 
-// runHere runs a command on this machine until it is over. When the job is over before it, ctx is done, and the
-// command is told to hang up.
-func runHere(ctx context.Context, c *cli.Context, argv, variables []string) (int, error) {
+// runLocal runs a command on this machine and returns its exit code. The command gets SIGHUP when ctx is done.
+func runLocal(ctx context.Context, c *cli.Context, argv, variables []string) (int, error) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGHUP) }
 	cmd.Env = append(os.Environ(), variables...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.App.Reader, c.App.Writer, c.App.ErrWriter
-	ignored := make(chan os.Signal, 1) // of the terminal: they are for the shell, which must not inherit that they are ignored
+	ignored := make(chan os.Signal, 1) // caught, because the shell would inherit SIG_IGN
 	signal.Notify(ignored, unix.SIGINT, unix.SIGQUIT)
 	defer signal.Stop(ignored)
 	err := cmd.Run()
@@ -84,29 +84,29 @@ func runHere(ctx context.Context, c *cli.Context, argv, variables []string) (int
 	return cmd.ProcessState.ExitCode(), nil
 }
 
-// runTasks runs the tasks of a job of their own, tied to this process as those of a step are.
+// runTasks allocates a new job and runs argv in it as a step attached to this process.
 func runTasks(c *cli.Context, r *batch.Request, input batch.Input, argv []string) error {
-	return withNodes(c, r, filepath.Base(argv[0]), func(ctx context.Context, asked *core.Submission, job *core.Job, variables []string) (int, error) {
-		shares, err := allocationOf(job).spread(job.Spec, uint32(len(job.Placements)))
+	return withAllocation(c, r, filepath.Base(argv[0]), func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+		shares, err := allocationOf(job).distribute(job.Spec, uint32(len(job.Placements)))
 		if err != nil {
 			return core.ExitFailure, err
 		}
-		asked.Payload = core.Payload{Argv: argv, Environment: append(asked.Payload.Environment, variables...)}
-		return runOutside(ctx, c, r, input, &step.Call{Job: job.ID, Attempt: job.Attempt, Nodes: shares}, asked)
+		submission.Payload = core.Payload{Argv: argv, Environment: append(submission.Payload.Environment, variables...)}
+		return runRemoteStep(ctx, c, r, input, &step.Call{Job: job.ID, Attempt: job.Attempt, Nodes: shares}, submission)
 	})
 }
 
-// errJobOver is the cause of leaving what uses a job's nodes.
-var errJobOver = errors.New("the job is over")
+// errJobFinished is the cancellation cause when the job ends while its allocation is in use.
+var errJobFinished = errors.New("the job is over")
 
-// withNodes queues a job that runs nothing by itself, has its nodes used once it has them, and ends it with the
-// exit code that comes of that. variables describe the job.
-func withNodes(c *cli.Context, r *batch.Request, name string, use func(ctx context.Context, asked *core.Submission, job *core.Job, variables []string) (int, error)) error {
-	by, err := Submitter()
+// withAllocation submits a job that only holds nodes, calls use once it runs, and ends the job with the exit code of
+// use. variables are the job's environment variables.
+func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error)) error {
+	sender, err := Submitter()
 	if err != nil {
 		return err
 	}
-	asked, notes, err := r.Submission(core.Payload{Argv: []string{core.HoldCommand}}, name, by)
+	submission, notes, err := r.Submission(core.Payload{Argv: []string{core.HoldCommand}}, name, sender)
 	if err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
@@ -118,7 +118,7 @@ func withNodes(c *cli.Context, r *batch.Request, name string, use func(ctx conte
 	defer client.Close()
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
-	job, hold, err := awaitNodes(ctx, c, client, asked)
+	job, hold, err := awaitNodes(ctx, c, client, submission)
 	if err != nil {
 		return err
 	}
@@ -126,16 +126,16 @@ func withNodes(c *cli.Context, r *batch.Request, name string, use func(ctx conte
 	defer unwatch()
 	go func() {
 		if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
-			command.Warn(c.App.ErrWriter, cmp.Or(jobEnd(ended[0]), errJobOver.Error()))
-			cancel(errJobOver)
+			command.Warn(c.App.ErrWriter, cmp.Or(endMessage(ended[0]), errJobFinished.Error()))
+			cancel(errJobFinished)
 		}
 	}()
-	addresses, err := addressesOf(ctx, client, job)
+	addresses, err := nodeAddresses(ctx, client, job)
 	if err != nil {
 		return errors.Join(err, cancelJob(client, job.ID))
 	}
-	code, err := use(ctx, asked, job, shim.Variables(job, addresses))
-	if context.Cause(ctx) == errJobOver {
+	code, err := use(ctx, submission, job, shim.Variables(job, addresses))
+	if context.Cause(ctx) == errJobFinished {
 		return command.ExitWith(max(code, core.ExitFailure))
 	}
 	unwatch()
@@ -145,12 +145,12 @@ func withNodes(c *cli.Context, r *batch.Request, name string, use func(ctx conte
 	return errors.Join(command.ExitWith(code), err)
 }
 
-func takeHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {
+func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	name := step.NewName()
 	held := make(chan *step.Hold, 1)
 	var hold *step.Hold
-	way, err := followSteps(ctx, cancel, c, name, func(m *wire.StepMessage) {
+	transport, err := openStepRelay(ctx, cancel, c, name, func(m *wire.StepMessage) {
 		if hold == nil {
 			hold = <-held
 		}
@@ -160,7 +160,7 @@ func takeHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, e
 		cancel(err)
 		return nil, err
 	}
-	h := step.NewHold(way, job, name)
+	h := step.NewHold(transport, job, name)
 	held <- h
 	go h.Keep(ctx)
 	return h, nil
@@ -168,18 +168,18 @@ func takeHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, e
 
 // awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
 // holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job.
-func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, asked *core.Submission) (*core.Job, *step.Hold, error) {
+func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, submission *core.Submission) (*core.Job, *step.Hold, error) {
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
-	job := *asked
-	job.Payload.Environment = nil // that is for what uses the nodes
+	job := *submission
+	job.Payload.Environment = nil // only the steps need it
 	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
 	if err != nil {
 		return nil, nil, err
 	}
 	command.WarnAll(c.App.ErrWriter, submitted.Notes)
 	ref := core.JobRef{ID: submitted.Jobs[0]}
-	var refused error // by a node of the attempt that was tried last
+	var refused error // node error of the latest attempt
 	var hold *step.Hold
 	for tried := uint32(0); ; {
 		running, err := awaitRunning(ctx, c, client, ref)
@@ -192,7 +192,7 @@ func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, ask
 			}
 			return nil, nil, errors.Join(command.ExitWith(core.ExitFailure), refused)
 		}
-		if hold, err = takeHold(holding, c, running); err != nil {
+		if hold, err = acquireHold(holding, c, running); err != nil {
 			return nil, nil, errors.Join(err, cancelJob(client, ref.ID))
 		}
 		if tried, refused = running.Attempt, hold.Ready(ctx); refused == nil {
@@ -206,7 +206,7 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
 	explaining, explained := context.WithCancel(ctx)
 	defer explained()
-	go a.explainWaiting(explaining, client, ref)
+	go a.reportPendingReason(explaining, client, ref)
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 300*time.Millisecond) {
 		jobs, _, err := client.Job(ctx, ref, false)
 		switch {
@@ -215,7 +215,7 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 		case err != nil:
 			return nil, err
 		case jobs[0].State.Terminal():
-			return nil, exitAs(jobs, c.App.ErrWriter)
+			return nil, exitWithJobs(jobs, c.App.ErrWriter)
 		case jobs[0].State == core.JobRunning:
 			return jobs[0], nil
 		}
@@ -226,17 +226,17 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 	}
 }
 
-// cancelJob gives up a job whatever became of the command's own context.
+// cancelJob cancels a job, even if the command's context is done.
 func cancelJob(client *api.Client, id core.JobID) error {
 	done, err := client.Cancel(context.Background(), core.JobSelection{Refs: []core.JobRef{{ID: id}}})
-	if err == nil && len(done.Errors) > 0 && core.KindOf(done.Errors[0]) != core.Conflict { // it is over
+	if err == nil && len(done.Errors) > 0 && core.KindOf(done.Errors[0]) != core.Conflict { // Conflict: already finished
 		err = done.Errors[0]
 	}
 	return err
 }
 
-// addressesOf returns where the nodes of a job can be reached.
-func addressesOf(ctx context.Context, client *api.Client, job *core.Job) ([]string, error) {
+// nodeAddresses returns the addresses of a job's nodes in rank order.
+func nodeAddresses(ctx context.Context, client *api.Client, job *core.Job) ([]string, error) {
 	nodes, err := client.Nodes(ctx, false)
 	if err != nil {
 		return nil, err

@@ -18,26 +18,26 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// allocation is what a job has, as its processes know it: by their variables.
+// allocation describes the nodes and CPUs of a running job.
 type allocation struct {
-	job     core.JobID
-	attempt uint32
-	nodes   []string
-	cpus    []uint32 // on each node
-	here    string   // the node where this process is a part of the job; empty: none
-	spool   string   // of that node's agent
+	job       core.JobID
+	attempt   uint32
+	nodes     []string
+	cpus      []uint32 // on each node
+	localNode string   // node of this process; empty outside the job's nodes
+	spool     string   // spool directory of the local agent
 }
 
 // insideJob reports whether this process belongs to a job.
 func insideJob() bool { return os.Getenv("ROWEL_JOB_ID") != "" }
 
-func allocationHere() (*allocation, error) {
+func allocationFromEnv() (*allocation, error) {
 	id, err := strconv.ParseUint(os.Getenv("ROWEL_JOB_ID"), 10, 64)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "ROWEL_JOB_ID is %.80q, which is no job's number", os.Getenv("ROWEL_JOB_ID"))
 	}
-	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // not set: none
-	a := &allocation{job: core.JobID(id), attempt: uint32(restarts) + 1, here: os.Getenv("ROWEL_NODENAME")}
+	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
+	a := &allocation{job: core.JobID(id), attempt: uint32(restarts) + 1, localNode: os.Getenv("ROWEL_NODENAME")}
 	if a.nodes, err = core.ExpandHosts(os.Getenv("ROWEL_JOB_NODELIST")); err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func allocationHere() (*allocation, error) {
 	return a, nil
 }
 
-// allocationOf returns what a job has for a process that is no part of it.
+// allocationOf returns a job's allocation for a process outside the job.
 func allocationOf(job *core.Job) *allocation {
 	a := &allocation{job: job.ID, attempt: job.Attempt}
 	for _, on := range job.Placements {
@@ -60,7 +60,7 @@ func allocationOf(job *core.Job) *allocation {
 	return a
 }
 
-// expandCounts reads what Slurm writes of several nodes: "4(x2),3".
+// expandCounts parses Slurm's per-node counts, such as "4(x2),3".
 func expandCounts(text string) (counts []uint32, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		number, times, repeated := strings.Cut(strings.TrimSuffix(part, ")"), "(x")
@@ -77,8 +77,8 @@ func expandCounts(text string) (counts []uint32, err error) {
 	return counts, nil
 }
 
-// spread gives tasks to so many of the nodes, or to those that are listed, evenly and in order.
-func (a *allocation) spread(spec *core.JobSpec, nodes uint32) ([]step.Share, error) {
+// distribute spreads tasks evenly over the spec's node list, or else over the given number of nodes.
+func (a *allocation) distribute(spec *core.JobSpec, nodes uint32) ([]step.Share, error) {
 	chosen := a.nodes
 	if list := spec.On().NodeList; list != "" {
 		listed, err := core.ExpandHosts(list)
@@ -111,13 +111,13 @@ func (a *allocation) spread(spec *core.JobSpec, nodes uint32) ([]step.Share, err
 	return shares, nil
 }
 
-// run runs a step and exits as it did. Its messages go by the agent of this node, where it is one of
-// the job's, else by the controllers.
+// run runs a step and returns its exit code as an error. Messages go through the local agent on a node of the job,
+// and through the controllers elsewhere.
 func (a *allocation) run(c *cli.Context, call *step.Call) error {
-	call.Job, call.Attempt, call.Here, call.Name = a.job, a.attempt, a.here, step.NewName()
+	call.Job, call.Attempt, call.Here, call.Name = a.job, a.attempt, a.localNode, step.NewName()
 	ctx, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
-	if slices.ContainsFunc(call.Nodes, func(s step.Share) bool { return s.Node != a.here }) {
+	if slices.ContainsFunc(call.Nodes, func(s step.Share) bool { return s.Node != a.localNode }) {
 		if err := a.connect(ctx, cancel, c, call); err != nil {
 			return err
 		}
@@ -130,42 +130,42 @@ func (a *allocation) run(c *cli.Context, call *step.Call) error {
 }
 
 func (a *allocation) connect(ctx context.Context, cancel context.CancelCauseFunc, c *cli.Context, call *step.Call) error {
-	if a.here != "" && a.spool != "" {
+	if a.localNode != "" && a.spool != "" {
 		connected := make(chan struct{}, 1)
-		way := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, call.Name)
-		call.Way = way
+		transport := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, call.Name)
+		call.Way = transport
 		go func() {
-			if err := way.Follow(ctx, func() { offer(connected) }, call.Take); err != nil {
+			if err := transport.Follow(ctx, func() { notify(connected) }, call.Take); err != nil {
 				cancel(err)
 			}
 		}()
 		return await(ctx, connected)
 	}
-	way, err := followSteps(ctx, cancel, c, call.Name, call.Take)
+	transport, err := openStepRelay(ctx, cancel, c, call.Name, call.Take)
 	if err == nil {
-		call.Way = way
+		call.Way = transport
 	}
 	return err
 }
 
-// followSteps opens the way by the controllers. ctx is cancelled with why if it is refused later.
-func followSteps(ctx context.Context, cancel context.CancelCauseFunc, c *cli.Context, name string, each func(*wire.StepMessage)) (step.Way, error) {
+// openStepRelay opens a step transport through the controllers. A later failure is passed to cancel.
+func openStepRelay(ctx context.Context, cancel context.CancelCauseFunc, c *cli.Context, name string, each func(*wire.StepMessage)) (step.Way, error) {
 	client, err := remote.NewClient(c)
 	if err != nil {
 		return nil, err
 	}
 	context.AfterFunc(ctx, client.Close)
 	connected := make(chan struct{}, 1)
-	way := client.NewStepWay()
+	transport := client.NewStepWay()
 	go func() {
-		if err := way.Follow(ctx, name, func() { offer(connected) }, each); err != nil {
+		if err := transport.Follow(ctx, name, func() { notify(connected) }, each); err != nil {
 			cancel(err)
 		}
 	}()
-	return way, await(ctx, connected)
+	return transport, await(ctx, connected)
 }
 
-func offer(signal chan struct{}) {
+func notify(signal chan struct{}) {
 	select {
 	case signal <- struct{}{}:
 	default:

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// Attach returns the command "rowel attach".
 func Attach() *cli.Command {
 	return &cli.Command{
 		Name:      "attach",
@@ -47,19 +48,19 @@ func attachJob(c *cli.Context) error {
 	defer client.Close()
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM)
 	defer stop()
-	show := &Attachment{Stdout: c.App.Writer, Stderr: &sharedWriter{to: c.App.ErrWriter}}
-	lost := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, show.show)
-	if core.KindOf(lost) == core.Denied {
-		return lost
+	show := &Attachment{Stdout: c.App.Writer, Stderr: &lockedWriter{to: c.App.ErrWriter}}
+	streamErr := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, show.writeOutput)
+	if core.KindOf(streamErr) == core.Denied {
+		return streamErr
 	}
 	jobs, err := client.Wait(ctx, ref)
 	switch {
 	case ctx.Err() != nil:
 		return command.ExitWith(exitInterrupted)
 	case err != nil:
-		return errors.Join(err, lost)
-	case lost != nil && !neverRan(jobs):
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("the output of job %s is lost to us: %v", c.Args().First(), lost))
+		return errors.Join(err, streamErr)
+	case streamErr != nil && !neverRan(jobs):
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("the output of job %s is lost to us: %v", c.Args().First(), streamErr))
 	}
-	return exitAs(jobs, c.App.ErrWriter)
+	return exitWithJobs(jobs, c.App.ErrWriter)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/container"
 )
 
-// Contain is what stands for a job's program that runs in an image.
+// Contain returns the hidden command that runs a job's program in a container image.
 func Contain() *cli.Command {
 	return &cli.Command{
 		Name:      "contain",

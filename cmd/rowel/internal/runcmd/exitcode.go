@@ -12,11 +12,11 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// signalBase is what shells add to the number of the signal that ended a process.
+// signalBase is added to a signal number to form an exit code, as in shells.
 const signalBase = 128
 
-// jobExitCode returns what a process that stands for a job exits with: the job's own
-// code, 128+signal if a signal ended it, and 1 for every other end that is no success.
+// jobExitCode maps a finished job to an exit code: its own code, 128+signal if it was killed, or 1 for any other
+// failure.
 func jobExitCode(j *core.Job) int {
 	switch {
 	case j.State == core.JobCompleted:
@@ -29,9 +29,8 @@ func jobExitCode(j *core.Job) int {
 	return core.ExitFailure
 }
 
-// jobEnd tells how a job ended that did not run to an end of its own, or whose node knows why it failed; empty
-// otherwise.
-func jobEnd(j *core.Job) string {
+// endMessage describes an abnormal end of a job. It returns "" for a plain exit with any code.
+func endMessage(j *core.Job) string {
 	switch {
 	case j.State == core.JobCompleted, j.State == core.JobFailed && j.Reason == core.ReasonNonZeroExitCode && j.Message == "":
 		return ""
@@ -42,11 +41,11 @@ func jobEnd(j *core.Job) string {
 	if j.State == core.JobCancelled && j.CancelledBy != "" {
 		return text + " by " + j.CancelledBy
 	}
-	return text + because(j)
+	return text + reasonSuffix(j)
 }
 
-// because gives a job's reason and message, as far as there are any.
-func because(j *core.Job) string {
+// reasonSuffix formats a job's reason and message, if any, for the end of a sentence.
+func reasonSuffix(j *core.Job) string {
 	switch {
 	case j.Reason == core.ReasonNone && j.Message == "":
 		return ""
@@ -58,29 +57,28 @@ func because(j *core.Job) string {
 	return fmt.Sprintf(": %s (%s)", j.Reason, j.Message)
 }
 
-// exitAs returns the highest exit code of jobs that are over as an error, having told on
-// stderr about those that did not end by themselves.
-func exitAs(jobs []*core.Job, stderr io.Writer) error {
+// exitWithJobs reports abnormal ends on stderr and returns the jobs' highest exit code as an error.
+func exitWithJobs(jobs []*core.Job, stderr io.Writer) error {
 	code := core.ExitOK
 	for _, j := range jobs {
 		code = max(code, jobExitCode(j))
-		if text := jobEnd(j); text != "" {
+		if text := endMessage(j); text != "" {
 			command.Warn(stderr, text)
 		}
 	}
 	return command.ExitWith(code)
 }
 
-// waitFor blocks until a job, or every element of an array, is over and exits as it did.
+// waitFor waits for a job or a whole array and returns its exit code as an error.
 func waitFor(ctx context.Context, client *api.Client, ref core.JobRef, stderr io.Writer) error {
 	jobs, err := client.Wait(ctx, ref)
 	if err != nil {
 		return err
 	}
-	return exitAs(jobs, stderr)
+	return exitWithJobs(jobs, stderr)
 }
 
-// waitAll blocks until every job is over and returns the records.
+// waitAll waits for all jobs to finish and returns their records.
 func waitAll(ctx context.Context, client *api.Client, refs []core.JobRef) ([]*core.Job, error) {
 	var jobs []*core.Job
 	for _, ref := range refs {

@@ -15,18 +15,17 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Attachment ties a job to a terminal.
+// Attachment connects a job to the output streams and interrupts of this process.
 type Attachment struct {
 	Stdout, Stderr io.Writer
 	Interrupts     <-chan os.Signal
-	ReasonInterval time.Duration // how long a job may wait before its reason is told
+	ReasonInterval time.Duration // polling interval for a pending job's reason
 }
 
-// Follow submits a job, shows its output and waits for its end, which it returns as the
-// exit code of an error. `rowel dev` runs its command with it too.
+// Follow submits a job, streams its output and waits for it. A nonzero exit code is returned as a command.ExitError.
 func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *Attachment) error {
 	ctx, cancel := context.WithCancelCause(ctx)
-	a.Stderr = &sharedWriter{to: a.Stderr}
+	a.Stderr = &lockedWriter{to: a.Stderr}
 	ids := make(chan core.JobID, 1)
 	var watching sync.WaitGroup
 	watching.Go(func() { a.watchInterrupts(ctx, cancel, client, ids) })
@@ -40,26 +39,26 @@ func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *At
 	command.WarnAll(a.Stderr, submitted.Notes)
 	ref := core.JobRef{ID: submitted.Jobs[0]}
 	ids <- ref.ID
-	watching.Go(func() { a.explainWaiting(ctx, client, ref) })
+	watching.Go(func() { a.reportPendingReason(ctx, client, ref) })
 
-	lost := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, a.show)
+	streamErr := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, a.writeOutput)
 	jobs, err := client.Wait(ctx, ref)
 	if err != nil {
 		return orInterrupted(ctx, err)
 	}
-	if lost != nil && !neverRan(jobs) {
-		command.Warn(a.Stderr, fmt.Sprintf("the output of job %d is lost to us: %v", ref.ID, lost))
+	if streamErr != nil && !neverRan(jobs) {
+		command.Warn(a.Stderr, fmt.Sprintf("the output of job %d is lost to us: %v", ref.ID, streamErr))
 	}
-	return exitAs(jobs, a.Stderr)
+	return exitWithJobs(jobs, a.Stderr)
 }
 
-// neverRan reports whether a job ended before its first instruction: it has no output.
+// neverRan reports whether a job ended without starting, and so has no output.
 func neverRan(jobs []*core.Job) bool {
 	return len(jobs) == 1 && (jobs[0].StartedAt.IsZero() || jobs[0].Reason == core.ReasonJobLaunchFailure)
 }
 
-// show writes a piece of output where it belongs.
-func (a *Attachment) show(stream wire.OutputStream, data []byte) error {
+// writeOutput writes a chunk of job output to the matching stream.
+func (a *Attachment) writeOutput(stream wire.OutputStream, data []byte) error {
 	to := a.Stdout
 	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		to = a.Stderr
@@ -68,7 +67,7 @@ func (a *Attachment) show(stream wire.OutputStream, data []byte) error {
 	return err
 }
 
-// errDetached is the cause of leaving a job to itself.
+// errDetached is the cancellation cause when the user detaches from a job.
 var errDetached = errors.New("interrupted")
 
 // orInterrupted returns the exit code of an interruption if there was one, else err.
@@ -79,8 +78,8 @@ func orInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-// watchInterrupts cancels the job at the first interrupt and leaves it at the second. An
-// interrupt before the job is known to be queued ends the submission.
+// watchInterrupts cancels the job on the first interrupt and detaches on the second. An interrupt before the
+// submission is acknowledged aborts the request.
 func (a *Attachment) watchInterrupts(ctx context.Context, detach context.CancelCauseFunc, client *api.Client, ids <-chan core.JobID) {
 	select {
 	case <-ctx.Done():
@@ -115,12 +114,12 @@ func (a *Attachment) cancelJob(ctx context.Context, client *api.Client, id core.
 	}
 }
 
-// explainWaiting says why a job has not started, when it has not for a while and
-// whenever the reason changes.
-func (a *Attachment) explainWaiting(ctx context.Context, client *api.Client, ref core.JobRef) {
+// reportPendingReason prints the reason of a job that is still pending after ReasonInterval, and again whenever it
+// changes.
+func (a *Attachment) reportPendingReason(ctx context.Context, client *api.Client, ref core.JobRef) {
 	ticker := time.NewTicker(a.ReasonInterval)
 	defer ticker.Stop()
-	var told core.Reason
+	var reported core.Reason
 	for {
 		select {
 		case <-ctx.Done():
@@ -129,25 +128,25 @@ func (a *Attachment) explainWaiting(ctx context.Context, client *api.Client, ref
 		}
 		jobs, _, err := client.Job(ctx, ref, true)
 		if err != nil {
-			continue // the call that waits for the job tells
+			continue // the Wait call reports errors
 		}
 		if len(jobs) == 0 || jobs[0].State != core.JobPending {
 			return
 		}
-		if j := jobs[0]; j.Reason != core.ReasonNone && j.Reason != told {
-			told = j.Reason
-			command.Warn(a.Stderr, fmt.Sprintf("job %s is waiting%s", j.DisplayID(), because(j)))
+		if j := jobs[0]; j.Reason != core.ReasonNone && j.Reason != reported {
+			reported = j.Reason
+			command.Warn(a.Stderr, fmt.Sprintf("job %s is waiting%s", j.DisplayID(), reasonSuffix(j)))
 		}
 	}
 }
 
-// sharedWriter lets several goroutines write whole pieces to one place.
-type sharedWriter struct {
+// lockedWriter serializes concurrent writes.
+type lockedWriter struct {
 	mu sync.Mutex
 	to io.Writer // guarded by mu
 }
 
-func (w *sharedWriter) Write(p []byte) (int, error) {
+func (w *lockedWriter) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.to.Write(p)

@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// writeForecast says when a job would start, in the words of sbatch --test-only.
+// writeForecast prints a job's expected start in the format of sbatch --test-only.
 func writeForecast(c *cli.Context, e *core.Explanation) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, view.ToExplanation(e))

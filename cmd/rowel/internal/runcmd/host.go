@@ -13,34 +13,34 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Host is what an agent starts where tasks of a job run whose caller is elsewhere.
+// Host returns the hidden command that an agent starts to run tasks for steps launched on other machines.
 func Host() *cli.Command {
 	return &cli.Command{
 		Name:   "host",
 		Hidden: true,
 		Usage:  "run tasks of a job for callers on other nodes; agents start it",
 		Action: func(c *cli.Context) error {
-			a, err := allocationHere()
+			a, err := allocationFromEnv()
 			if err != nil {
 				return err
 			}
 			if a.spool == "" {
 				return core.Errorf(core.Invalid, "a host is started by an agent, within a job")
 			}
-			ctx, stop := signal.NotifyContext(c.Context, unix.SIGTERM) // it stays while there are tasks
+			ctx, stop := signal.NotifyContext(c.Context, unix.SIGTERM) // the host still waits for running tasks
 			defer stop()
-			way := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, "")
-			host := step.NewHost(way, hclog.New(&hclog.LoggerOptions{Name: "host", Output: c.App.ErrWriter}))
-			lost := make(chan error, 1)
+			transport := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, "")
+			host := step.NewHost(transport, hclog.New(&hclog.LoggerOptions{Name: "host", Output: c.App.ErrWriter}))
+			streamErr := make(chan error, 1)
 			go func() {
-				if err := way.Follow(c.Context, func() {}, func(m *wire.StepMessage) { host.Take(m) }); err != nil {
-					lost <- err
+				if err := transport.Follow(c.Context, func() {}, func(m *wire.StepMessage) { host.Take(m) }); err != nil {
+					streamErr <- err
 					stop()
 				}
 			}()
 			code := host.Run(ctx)
 			select {
-			case err := <-lost:
+			case err := <-streamErr:
 				return err
 			default:
 				return command.ExitWith(int(code))

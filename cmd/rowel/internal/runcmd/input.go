@@ -14,9 +14,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// feeds reports whether a job of one task has to be tied to this process because it may read what that is given: a file or a
-// pipe, or a terminal if --input asks for it. Otherwise the job can be left to itself.
-func feeds(c *cli.Context, input batch.Input, spec *core.JobSpec) bool {
+// forwardsStdin reports whether a single-task job needs this process's standard input: a file, a pipe, or a terminal
+// with --input. Such a job cannot be detached.
+func forwardsStdin(c *cli.Context, input batch.Input, spec *core.JobSpec) bool {
 	stdin, isFile := c.App.Reader.(*os.File)
 	if !isFile || input.None || input.File != "" || spec.Output != "" || spec.Error != "" {
 		return false
@@ -25,25 +25,24 @@ func feeds(c *cli.Context, input batch.Input, spec *core.JobSpec) bool {
 	return err == nil && (c.IsSet("input") || !view.IsTerminal(stdin) && !isNullDevice(info))
 }
 
-// isNullDevice compares device numbers: a container's /dev/null is another file than its host's.
+// isNullDevice compares device numbers, because a container's /dev/null is a different file from the host's.
 func isNullDevice(info os.FileInfo) bool {
 	var null syscall.Stat_t
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	return ok && info.Mode()&os.ModeCharDevice != 0 && syscall.Stat(os.DevNull, &null) == nil && stat.Rdev == null.Rdev
 }
 
-// checkReader refuses a task that there will not be.
-func checkReader(c *cli.Context, input batch.Input, tasks uint32) error {
+// checkInputTask rejects an --input task number that is out of range.
+func checkInputTask(c *cli.Context, input batch.Input, tasks uint32) error {
 	if input.Reader != nil && *input.Reader >= tasks {
 		return command.UsageErrorf("%s: --input: there is no task %d, they are numbered from 0 to %d", command.Name(c), *input.Reader, tasks-1)
 	}
 	return nil
 }
 
-// openInput returns what the tasks of a step are to read: the file that --input names, as this process finds it, or what this
-// process is given.
+// openInput opens a step's standard input: the local file given by --input, or this process's standard input.
 func openInput(c *cli.Context, input batch.Input, spec *core.JobSpec) (io.ReadCloser, error) {
-	if err := checkReader(c, input, spec.Tasks); err != nil {
+	if err := checkInputTask(c, input, spec.Tasks); err != nil {
 		return nil, err
 	}
 	path := input.File

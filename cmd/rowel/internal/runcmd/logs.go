@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// Logs returns the command "rowel logs".
 func Logs() *cli.Command {
 	return &cli.Command{
 		Name:      "logs",
@@ -49,5 +50,5 @@ func logs(c *cli.Context) error {
 	}
 	defer client.Close()
 	show := &Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}
-	return client.Logs(c.Context, ref, stream, c.Bool("follow"), show.show)
+	return client.Logs(c.Context, ref, stream, c.Bool("follow"), show.writeOutput)
 }

@@ -14,9 +14,10 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 )
 
-// exitInterrupted is what a process exits with that SIGINT ended.
+// exitInterrupted is the exit code after SIGINT.
 const exitInterrupted = signalBase + int(unix.SIGINT)
 
+// Run returns the command "rowel run".
 func Run(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "run",
@@ -45,32 +46,32 @@ func runJob(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	by, err := Submitter()
+	sender, err := Submitter()
 	if err != nil {
 		return err
 	}
 	if c.IsSet("jobid") && c.String("jobid") != os.Getenv("ROWEL_JOB_ID") {
-		return runInJob(c, now, payload.Argv, by)
+		return runInJob(c, now, payload.Argv, sender)
 	}
 	r := batch.New(now)
 	if insideJob() {
-		r = batch.NewStep(now, by.Environment)
+		r = batch.NewStep(now, sender.Environment)
 	}
 	if err := r.Apply(command.OptionSettings(c, batch.OnRun)); err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	input := r.TakeInput()
 	if insideJob() {
-		return runStep(c, r, input, payload.Argv, by)
+		return runStep(c, r, input, payload.Argv, sender)
 	}
-	job, notes, err := r.Submission(payload, filepath.Base(payload.Argv[0]), by)
+	job, notes, err := r.Submission(payload, filepath.Base(payload.Argv[0]), sender)
 	if err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
-	if err := checkReader(c, input, job.Spec.Tasks); err != nil {
+	if err := checkInputTask(c, input, job.Spec.Tasks); err != nil {
 		return err
 	}
-	if job.Spec.Tasks > 1 || r.Label || r.Terminal || feeds(c, input, &job.Spec) {
+	if job.Spec.Tasks > 1 || r.Label || r.Terminal || forwardsStdin(c, input, &job.Spec) {
 		if job.Spec.Output != "" || job.Spec.Error != "" {
 			return command.UsageErrorf("%s: the output of several tasks comes here: use > instead of --output and --error", command.Name(c))
 		}

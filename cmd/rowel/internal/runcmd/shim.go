@@ -6,7 +6,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/shim"
 )
 
-// Shim is what an agent starts for each job that runs at once.
+// Shim returns the hidden command that an agent starts to supervise a running job.
 func Shim() *cli.Command {
 	return &cli.Command{
 		Name:      "shim",

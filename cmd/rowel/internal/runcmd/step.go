@@ -13,10 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/agent/step"
 )
 
-// runStep starts tasks on the nodes of the job that this process belongs to, and exits with the highest of their
-// codes.
-func runStep(c *cli.Context, r *batch.Request, input batch.Input, argv []string, by batch.Submitter) error {
-	job, notes, err := r.Submission(core.Payload{Argv: argv}, argv[0], by)
+// runStep runs a step in the job that this process belongs to and returns the highest task exit code as an error.
+func runStep(c *cli.Context, r *batch.Request, input batch.Input, argv []string, sender batch.Submitter) error {
+	job, notes, err := r.Submission(core.Payload{Argv: argv}, argv[0], sender)
 	if err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
@@ -25,11 +24,11 @@ func runStep(c *cli.Context, r *batch.Request, input batch.Input, argv []string,
 	if spec.Output != "" || spec.Error != "" {
 		return command.UsageErrorf("%s: inside a job output goes where it does: use > instead of --output and --error", command.Name(c))
 	}
-	a, err := allocationHere()
+	a, err := allocationFromEnv()
 	if err != nil {
 		return err
 	}
-	shares, err := a.sharesFor(c, spec)
+	shares, err := a.distributeStep(c, spec)
 	if err != nil {
 		return err
 	}
@@ -43,23 +42,23 @@ func runStep(c *cli.Context, r *batch.Request, input batch.Input, argv []string,
 		Stdin: stdin, Reader: input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
 	}
 	if r.Terminal {
-		defer lendTerminal(call)()
+		defer attachTerminal(call)()
 	}
-	defer passSignals(call)()
+	defer forwardSignals(call)()
 	return a.run(c, call)
 }
 
-// sharesFor spreads the tasks of a step over as many nodes as it asks for, or else over all.
-func (a *allocation) sharesFor(c *cli.Context, spec *core.JobSpec) ([]step.Share, error) {
+// distributeStep spreads a step's tasks over --nodes nodes, by default over all.
+func (a *allocation) distributeStep(c *cli.Context, spec *core.JobSpec) ([]step.Share, error) {
 	nodes := spec.Nodes
 	if !c.IsSet("nodes") {
 		nodes = min(uint32(len(a.nodes)), spec.Tasks)
 	}
-	return a.spread(spec, nodes)
+	return a.distribute(spec, nodes)
 }
 
-// passSignals gives a step the signals that this process gets, until it is called off.
-func passSignals(call *step.Call) (callOff func()) {
+// forwardSignals relays this process's signals to a step until stop is called.
+func forwardSignals(call *step.Call) (stop func()) {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, unix.SIGINT, unix.SIGTERM, unix.SIGHUP, unix.SIGUSR1, unix.SIGUSR2)
 	call.Signals = signals

@@ -24,13 +24,14 @@ import (
 // maxScriptBytes bounds a batch script.
 const maxScriptBytes = 4 << 20
 
-// submitOutput is what submit --json prints.
+// submitOutput is the JSON output of submit.
 type submitOutput struct {
 	JobID     core.JobID `json:"job_id"`
 	Duplicate bool       `json:"duplicate"`
-	Notes     []string   `json:"notes"` // of admission rules
+	Notes     []string   `json:"notes"` // messages from admission plugins
 }
 
+// Submit returns the command "rowel submit".
 func Submit(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "submit",
@@ -100,8 +101,7 @@ func submit(c *cli.Context, now time.Time) error {
 	return waitFor(c.Context, client, core.JobRef{ID: id}, c.App.ErrWriter)
 }
 
-// batchSubmission makes the submission that a command line asks for, and warns of what is
-// not quite as it was asked for.
+// batchSubmission builds a submission from the script, environment and flags, and prints any warnings.
 func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Request, error) {
 	payload, name, err := batchPayload(c)
 	if err != nil {
@@ -122,11 +122,11 @@ func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Re
 	if err != nil {
 		return nil, nil, command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
-	by, err := Submitter()
+	sender, err := Submitter()
 	if err != nil {
 		return nil, nil, err
 	}
-	job, notes, err := r.Submission(payload, name, by)
+	job, notes, err := r.Submission(payload, name, sender)
 	switch {
 	case err != nil && directives == 0:
 		return nil, nil, command.UsageErrorf("%s: %w", command.Name(c), err)
@@ -143,8 +143,7 @@ func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Re
 	return job, r, nil
 }
 
-// applyScript takes over the options in a script, if the payload has one, and returns
-// how many there were.
+// applyScript applies the script's #SBATCH directives, if any, and returns their number.
 func applyScript(r *batch.Request, payload *core.Payload) (directives int, err error) {
 	if len(payload.Script) == 0 {
 		return 0, nil
@@ -159,8 +158,7 @@ func applyScript(r *batch.Request, payload *core.Payload) (directives int, err e
 	return len(settings), err
 }
 
-// batchPayload returns what to run and what to call it: a script from a file or from
-// standard input, a command, or a line for the shell.
+// batchPayload returns the payload and default job name for a script file, standard input, a command or --wrap.
 func batchPayload(c *cli.Context) (core.Payload, string, error) {
 	args := c.Args().Slice()
 	switch {
@@ -181,7 +179,7 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 		script, err := readScript(c.App.Reader, "standard input")
 		return core.Payload{Script: script, Argv: args[min(1, len(args)):]}, "sbatch", err
 	}
-	if err := wantText(c, args); err != nil {
+	if err := checkUTF8(c, args); err != nil {
 		return core.Payload{}, "", err
 	}
 	file, err := os.Open(args[0])
@@ -193,16 +191,16 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 	return core.Payload{Script: script, Argv: args[1:]}, filepath.Base(args[0]), err
 }
 
-// CommandPayload makes the payload of a command that no shell sees.
+// CommandPayload returns the payload that runs argv without a shell.
 func CommandPayload(c *cli.Context, argv []string) (core.Payload, error) {
 	if len(argv) == 0 || argv[0] == "" {
 		return core.Payload{}, command.UsageErrorf("%s: the command is missing. Type \"rowel %[1]s --help\" for an example", command.Name(c))
 	}
-	return core.Payload{Argv: argv}, wantText(c, argv)
+	return core.Payload{Argv: argv}, checkUTF8(c, argv)
 }
 
-// wantText refuses arguments that are not UTF-8: the wire cannot carry them.
-func wantText(c *cli.Context, args []string) error {
+// checkUTF8 rejects arguments that are not UTF-8, which protobuf strings require.
+func checkUTF8(c *cli.Context, args []string) error {
 	for _, arg := range args {
 		if !utf8.ValidString(arg) {
 			return command.UsageErrorf("%s: argument %.80q is not valid UTF-8", command.Name(c), arg)

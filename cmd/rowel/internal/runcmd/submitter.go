@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Submitter is who runs this process, and where.
+// Submitter returns the user, host, directory, environment and limits of this process.
 func Submitter() (batch.Submitter, error) {
 	directory, err := os.Getwd()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/hook"
 )
 
-// Task is what stands for a task until its prolog is over.
+// Task returns the hidden command that runs the task prolog and then executes the task.
 func Task() *cli.Command {
 	return &cli.Command{
 		Name:      "task",

@@ -11,9 +11,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// lendTerminal gives a step this process's terminal: every key goes to its task, and what that
-// prints comes here. Without a terminal the task still has one of its own, of the usual size.
-func lendTerminal(call *step.Call) (giveBack func()) {
+// attachTerminal puts the terminal in raw mode and forwards its size changes to a step. Without a local terminal the
+// task gets a pseudo-terminal of 80x24.
+func attachTerminal(call *step.Call) (restore func()) {
 	call.Terminal = &wire.WindowSize{Rows: 24, Columns: 80}
 	stdin := int(os.Stdin.Fd())
 	before, err := term.MakeRaw(stdin)

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// shellLimits returns the umask and the soft limits of this process that a job may get.
+// shellLimits returns this process's umask and soft resource limits as SLURM_ variables.
 func shellLimits() []string {
 	var variables []string
 	if status, err := os.ReadFile("/proc/self/status"); err == nil {

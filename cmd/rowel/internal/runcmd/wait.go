@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
+// Wait returns the command "rowel wait".
 func Wait(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "wait",
@@ -43,7 +44,7 @@ func Wait(now command.Clock) *cli.Command {
 					return err
 				}
 			}
-			return exitAs(jobs, c.App.ErrWriter)
+			return exitWithJobs(jobs, c.App.ErrWriter)
 		},
 	}
 }

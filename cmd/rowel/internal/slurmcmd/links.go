@@ -14,12 +14,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// slurmNames are the commands of Slurm that rowel answers to, also when it is called by
-// their name.
+// slurmNames are the supported Slurm commands, valid as subcommands and as program names.
 var slurmNames = []string{"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sprio", "sshare"}
 
-// ExpandProgramName puts the command in front that a program's name stands for: "squeue -u alice" is
-// "rowel squeue -u alice".
+// ExpandProgramName turns a call through a Slurm link into a subcommand: "squeue -u alice" becomes "rowel squeue -u
+// alice".
 func ExpandProgramName(words []string) []string {
 	name := filepath.Base(words[0])
 	if !slices.Contains(slurmNames, name) {
@@ -31,6 +30,7 @@ func ExpandProgramName(words []string) []string {
 	return append([]string{"rowel", name}, words[1:]...)
 }
 
+// SlurmLinks returns the command "rowel slurm-links".
 func SlurmLinks() *cli.Command {
 	return &cli.Command{
 		Name:      "slurm-links",
@@ -62,7 +62,7 @@ something else.`, strings.Join(slurmNames, ", ")),
 	}
 }
 
-// linkTo makes a link, unless it is there.
+// linkTo creates a symbolic link. An identical existing link is not an error.
 func linkTo(program, link string) error {
 	err := os.Symlink(program, link)
 	if !errors.Is(err, os.ErrExist) {

@@ -28,11 +28,11 @@ import (
 
 var update = flag.Bool("update", false, "regenerate the tables of docs/slurm.md")
 
-// slurmManual has tables between a line "<!-- NAME -->" and the next empty line. They are
-// made from the code's own: run this test with -update after changing those.
+// slurmManual has generated tables between a line "<!-- NAME -->" and the next empty line. Run this test with -update
+// to regenerate them.
 const slurmManual = "../../../../docs/slurm.md"
 
-func TestSlurmManualSaysWhatTheCodeDoes(t *testing.T) {
+func TestSlurmManualIsUpToDate(t *testing.T) {
 	content, err := os.ReadFile(slurmManual)
 	if err != nil {
 		t.Fatal(err)
@@ -68,8 +68,7 @@ func TestSlurmManualSaysWhatTheCodeDoes(t *testing.T) {
 	}
 }
 
-// constants returns the words of core's constants of a type with what their comments say, in the
-// order of the source.
+// constants returns the value and comment of each constant of a type in package core, in source order.
 func constants(t *testing.T, of string) (words [][2]string) {
 	t.Helper()
 	files, err := filepath.Glob("../../../../core/*.go")
@@ -157,7 +156,7 @@ func refusedOptions() string {
 	return b.String()
 }
 
-// slurmCommands lists the commands and their options, but for those about a job.
+// slurmCommands lists the commands and their options, except job options.
 func slurmCommands() string {
 	var b strings.Builder
 	b.WriteString("| command | is | options |\n| --- | --- | --- |\n")

@@ -21,6 +21,7 @@ import (
 // maxSacct bounds how many jobs one call prints.
 const maxSacct = 100_000
 
+// Sacct returns the command "rowel sacct".
 func Sacct(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "sacct",
@@ -91,7 +92,7 @@ func sacct(c *cli.Context, now time.Time) error {
 	return jobflag.WriteRecords(c, layout, jobs)
 }
 
-// sacctFilter asks for a user's jobs of today unless told otherwise.
+// sacctFilter builds the history filter. The default is today's jobs of the caller, or of all users for root.
 func sacctFilter(c *cli.Context, refs []core.JobRef, now time.Time) (api.HistoryFilter, error) {
 	filter := api.HistoryFilter{Users: c.StringSlice("user"), Limit: maxSacct}
 	for _, ref := range refs {

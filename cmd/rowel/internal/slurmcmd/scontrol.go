@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// Scontrol returns the command "rowel scontrol".
 func Scontrol() *cli.Command {
 	return &cli.Command{
 		Name:      "scontrol",
@@ -48,7 +49,7 @@ func Scontrol() *cli.Command {
 	}
 }
 
-// showHosts writes a host list out, one name a line, or folds names into one.
+// showHosts expands a host list to one name per line, or folds names into a host list.
 func showHosts(c *cli.Context, how, list string) error {
 	if list == "" {
 		list = os.Getenv("SLURM_JOB_NODELIST")
@@ -65,7 +66,7 @@ func showHosts(c *cli.Context, how, list string) error {
 	return err
 }
 
-// fromScontrol returns a request of scontrol's as rowel's own command line.
+// fromScontrol translates scontrol arguments to a native command line.
 func fromScontrol(args []string) ([]string, error) {
 	verb, rest := strings.ToLower(args[0]), args[1:]
 	if own, ok := map[string][]string{
@@ -126,7 +127,7 @@ func fromWrite(args []string) ([]string, error) {
 	return []string{"job", "script", args[1], args[2]}, nil
 }
 
-// jobUpdates are the keys of "scontrol update JobId=..." and the options that they are.
+// jobUpdates maps the keys of "scontrol update JobId=..." to the flags of rowel update.
 var jobUpdates = map[string]string{
 	"timelimit": "time", "jobname": "job-name", "name": "job-name", "partition": "partition", "comment": "comment",
 	"nice": "nice", "priority": "priority", "arraytaskthrottle": "array-limit",

@@ -19,7 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// The columns of sinfo, of sinfo -s, -l and -R.
+// Default formats of sinfo, sinfo -s, -l and -R.
 const (
 	sinfoFormat        = "%9P %.5a %.10l %.6D %.6t %N"
 	sinfoSummaryFormat = "%9P %.5a %.10l %.16F %N"
@@ -27,12 +27,13 @@ const (
 	sinfoReasonFormat  = "%20E %9u %19H %N"
 )
 
-// nodeGroup is a line of sinfo: nodes of a partition that do not differ in what it shows.
+// nodeGroup is one line of sinfo: the nodes of a partition that agree in the displayed fields.
 type nodeGroup struct {
 	partition *cluster.Partition
 	nodes     []*core.Node // at least one
 }
 
+// Sinfo returns the command "rowel sinfo".
 func Sinfo() *cli.Command {
 	return &cli.Command{
 		Name:     "sinfo",
@@ -132,7 +133,7 @@ func sinfoLayout(c *cli.Context, nodes []*core.Node) string {
 	return cmp.Or(os.Getenv("SINFO_FORMAT"), sinfoFormat)
 }
 
-// groupNodes joins lines that differ only in what is summed up or listed.
+// groupNodes merges lines that differ only in aggregated fields.
 func groupNodes(lines []nodeGroup, fields []*columns.Field[nodeGroup]) []nodeGroup {
 	var grouped []nodeGroup
 	places := map[string]int{}
@@ -160,10 +161,10 @@ func groupNodes(lines []nodeGroup, fields []*columns.Field[nodeGroup]) []nodeGro
 	return grouped
 }
 
-// nodeFields are what sinfo can say of nodes that share a line.
+// nodeFields returns the output fields of sinfo.
 func nodeFields(rules *cluster.Rules) []columns.Field[nodeGroup] {
-	first := func(say func(*core.Node) string) func(nodeGroup) string {
-		return func(g nodeGroup) string { return say(g.nodes[0]) }
+	first := func(format func(*core.Node) string) func(nodeGroup) string {
+		return func(g nodeGroup) string { return format(g.nodes[0]) }
 	}
 	names := func(g nodeGroup) []string {
 		var list []string
@@ -228,19 +229,18 @@ func nodeFields(rules *cluster.Rules) []columns.Field[nodeGroup] {
 		}},
 	}
 	for i := range fields {
-		fields[i].Width = -20 // as sinfo -O has it
+		fields[i].Width = -20 // default width of sinfo -O
 	}
 	return fields
 }
 
-// nodeStateCodes are the states as %t has them.
+// nodeStateCodes maps node states to the abbreviations of %t.
 var nodeStateCodes = map[core.NodeState]string{
 	core.NodeIdle: "idle", core.NodeMixed: "mix", core.NodeAllocated: "alloc",
 	core.NodeDraining: "drng", core.NodeDrained: "drain", core.NodeDown: "down",
 }
 
-// isNodeState reports whether a word means a state: its name, its code, or drain for both
-// that a drained node can be in.
+// isNodeState reports whether word is a state's name or code. "drain" matches both draining and drained.
 func isNodeState(word string, state core.NodeState) bool {
 	return strings.EqualFold(word, string(state)) || strings.EqualFold(word, nodeStateCodes[state]) ||
 		strings.EqualFold(word, "drain") && state == core.NodeDraining

@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
+// Sprio returns the command "rowel sprio".
 func Sprio() *cli.Command {
 	return &cli.Command{
 		Name:     "sprio",
@@ -66,7 +67,7 @@ func sprio(c *cli.Context) error {
 	return layout.Write(c.App.Writer, jobs, !c.Bool("noheader"))
 }
 
-// sprioFormat has a column for each factor with a weight.
+// sprioFormat returns the default format, with a column for each weighted factor.
 func sprioFormat(weights cluster.Factors, long, norm bool) string {
 	format := "%.15i %9r"
 	if long {
@@ -90,15 +91,15 @@ func sprioFormat(weights cluster.Factors, long, norm bool) string {
 	return format
 }
 
-// priorityFields are what sprio can say of a job, or of the weights, which have none.
+// priorityFields returns the output fields of sprio. A row without a job holds the weights.
 func priorityFields(weights cluster.Factors) []columns.Field[api.JobPriority] {
 	type row = api.JobPriority
-	ofJob := func(weight string, say func(*core.Job) string) func(row) string {
+	ofJob := func(weight string, format func(*core.Job) string) func(row) string {
 		return func(r row) string {
 			if r.Job == nil {
 				return weight
 			}
-			return say(r.Job)
+			return format(r.Job)
 		}
 	}
 	fields := []columns.Field[row]{

@@ -21,13 +21,14 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// The columns of squeue, of squeue -l and of squeue --start.
+// Default formats of squeue, squeue -l and squeue --start.
 const (
 	squeueFormat      = "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"
 	squeueLongFormat  = "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
 	squeueStartFormat = "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
 )
 
+// Squeue returns the command "rowel squeue".
 func Squeue(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "squeue",
@@ -57,7 +58,7 @@ func Squeue(now command.Clock) *cli.Command {
 			&cli.StringFlag{Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns by names: jobid:8,state"},
 			command.NoHeaderFlag(),
 		),
-		Action: func(c *cli.Context) error { return repeatedly(c, now, squeue) },
+		Action: func(c *cli.Context) error { return iterate(c, now, squeue) },
 	}
 }
 
@@ -119,14 +120,14 @@ func squeue(c *cli.Context, now time.Time) error {
 		}
 	}
 	if c.Bool("array") {
-		jobs = eachElement(jobs)
+		jobs = expandArrays(jobs)
 	}
 	slices.SortStableFunc(jobs, order)
 	return layout.Write(c.App.Writer, jobs, !c.Bool("noheader"))
 }
 
-// repeatedly lists once, or every so many seconds as --iterate asks.
-func repeatedly(c *cli.Context, now command.Clock, list func(*cli.Context, time.Time) error) error {
+// iterate calls list once, or repeatedly at the --iterate interval.
+func iterate(c *cli.Context, now command.Clock, list func(*cli.Context, time.Time) error) error {
 	for {
 		if err := list(c, now()); err != nil || c.Uint("iterate") == 0 {
 			return err
@@ -140,8 +141,8 @@ func repeatedly(c *cli.Context, now command.Clock, list func(*cli.Context, time.
 	}
 }
 
-// eachElement gives every element of an array that has not started a record of its own.
-func eachElement(jobs []*core.Job) []*core.Job {
+// expandArrays returns a separate record for each pending array element.
+func expandArrays(jobs []*core.Job) []*core.Job {
 	var all []*core.Job
 	for _, j := range jobs {
 		if !j.ArrayMaster() {
@@ -170,7 +171,7 @@ func squeueLayout(c *cli.Context, fields []columns.Field[*core.Job]) (*columns.L
 	return columns.ParseLetters(fields, format)
 }
 
-// squeueFilter returns which jobs pass what the controller does not filter by.
+// squeueFilter returns a predicate for the filters that the controller does not apply.
 func squeueFilter(c *cli.Context, refs []core.JobRef) (func(*core.Job) bool, error) {
 	var nodes []string
 	if c.IsSet("nodelist") {
@@ -191,7 +192,7 @@ func squeueFilter(c *cli.Context, refs []core.JobRef) (func(*core.Job) bool, err
 	}, nil
 }
 
-// refersTo reports whether a reference is to a record: to the job, its array, or the element.
+// refersTo reports whether ref names the job, its array or one of its elements.
 func refersTo(ref core.JobRef, j *core.Job) bool {
 	if ref.Index == nil {
 		return ref.ID == j.ID || ref.ID == j.ArrayID
@@ -202,8 +203,7 @@ func refersTo(ref core.JobRef, j *core.Job) bool {
 	return ref.ID == j.ArrayID && *ref.Index == j.ArrayIndex
 }
 
-// jobFields are what squeue can say of a job, and of when it is expected to start. What is not there is written as
-// squeue does.
+// jobFields returns the output fields of squeue, with Slurm's placeholders for missing values.
 func jobFields(now time.Time, starts map[core.JobID]core.ExpectedStart) []columns.Field[*core.Job] {
 	null := func(text string) string { return cmp.Or(text, "(null)") }
 	count := func(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
@@ -267,7 +267,7 @@ func jobFields(now time.Time, starts map[core.JobID]core.ExpectedStart) []column
 		{Name: "STDERR", Title: "STDERR", Value: func(j job) string { return view.ErrorFile(j.Spec) }},
 	}
 	for i := range fields {
-		fields[i].Width = -20 // as squeue -O has it
+		fields[i].Width = -20 // default width of squeue -O
 	}
 	return fields
 }

@@ -16,12 +16,13 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// The columns of sshare, and of sshare -l.
+// Default formats of sshare and sshare -l.
 const (
 	sshareFormat     = "account%-20,user,rawshares,normshares,rawusage,effectvusage,fairshare"
 	sshareLongFormat = "account%-20,user,rawshares,normshares,rawusage,effectvusage,fairshare,levelfs"
 )
 
+// Sshare returns the command "rowel sshare".
 func Sshare() *cli.Command {
 	return &cli.Command{
 		Name:     "sshare",
@@ -85,7 +86,7 @@ func sshare(c *cli.Context) error {
 	return layout.WriteRuled(c.App.Writer, all, !c.Bool("noheader"))
 }
 
-// shareFields are what sshare can say of an account, or of a user in one.
+// shareFields returns the output fields of sshare.
 func shareFields() []columns.Field[cluster.FairShare] {
 	type share = cluster.FairShare
 	return []columns.Field[share]{

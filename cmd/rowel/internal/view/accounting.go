@@ -12,13 +12,13 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// The columns of sacct, and of sacct -b.
+// Default formats of sacct and sacct -b.
 const (
 	AccountingFormat      = "jobid,jobname,partition,account,alloccpus,state,exitcode"
 	BriefAccountingFormat = "jobid,state,exitcode"
 )
 
-// AccountingFields are what sacct can say of a job, with its widths.
+// AccountingFields returns the output fields of sacct and history --format, with sacct's widths.
 func AccountingFields(now time.Time) []columns.Field[*core.Job] {
 	type job = *core.Job
 	count := func(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
@@ -61,7 +61,7 @@ func AccountingFields(now time.Time) []columns.Field[*core.Job] {
 		{Name: "NCPUS", Title: "NCPUS", Width: 10, Value: func(j job) string { return count(CPUCount(j)) }},
 		{Name: "ReqCPUS", Title: "ReqCPUS", Width: 8, Value: func(j job) string { return count(j.Spec.Tasks * j.Spec.CPUsPerTask) }},
 		{Name: "ReqMem", Title: "ReqMem", Width: 10, Value: func(j job) string { return notation.Memory(max(j.Spec.MemoryMiB, j.Spec.MemPerCPU)) }},
-		{Name: "AllocTRES", Title: "AllocTRES", Width: 10, Value: allocated},
+		{Name: "AllocTRES", Title: "AllocTRES", Width: 10, Value: allocatedTRES},
 		{Name: "AllocNodes", Title: "AllocNodes", Width: 10, Value: func(j job) string { return strconv.Itoa(len(j.Placements)) }},
 		{Name: "NNodes", Title: "NNodes", Width: 8, Value: func(j job) string { return count(NodeCount(j)) }},
 		{Name: "NTasks", Title: "NTasks", Width: 8, Value: func(j job) string { return count(j.Spec.Tasks) }},
@@ -73,8 +73,8 @@ func AccountingFields(now time.Time) []columns.Field[*core.Job] {
 	}
 }
 
-// allocated returns what a job has on all its nodes together, as Slurm writes it: cpu=8,gres/gpu:a100=2,mem=64G,node=2.
-func allocated(j *core.Job) string {
+// allocatedTRES formats a job's total resources in Slurm's notation: cpu=8,gres/gpu:a100=2,mem=64G,node=2.
+func allocatedTRES(j *core.Job) string {
 	if len(j.Placements) == 0 {
 		return ""
 	}

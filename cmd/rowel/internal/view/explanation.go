@@ -6,18 +6,18 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Explanation is what explain --json prints.
+// Explanation is the JSON output of explain.
 type Explanation struct {
 	Job             string       `json:"job"` // as squeue shows it
 	Reason          string       `json:"reason"`
 	Message         string       `json:"message"`
-	Nodes           uint32       `json:"nodes"` // that it is to get
-	CPUs            uint32       `json:"cpus"`  // on each of them
+	Nodes           uint32       `json:"nodes"` // nodes requested
+	CPUs            uint32       `json:"cpus"`  // per node
 	MemoryMiB       uint64       `json:"memory_mib"`
 	Gres            string       `json:"gres"`
 	TotalNodes      uint32       `json:"total_nodes"`
-	FreeNodes       uint32       `json:"free_nodes"` // with room now
-	Rules           []ruleOutput `json:"rules"`      // a node counts at the first that it does not pass
+	FreeNodes       uint32       `json:"free_nodes"` // nodes that fit the job now
+	Rules           []ruleOutput `json:"rules"`      // each node counts under the first rule it fails
 	JobsAhead       uint32       `json:"jobs_ahead"`
 	ExpectedStartAt *time.Time   `json:"expected_start_at"` // null: not known
 	ExpectedNodes   []string     `json:"expected_nodes"`
@@ -29,6 +29,7 @@ type ruleOutput struct {
 	Examples []string `json:"examples"`
 }
 
+// ToExplanation converts an explanation to its JSON form.
 func ToExplanation(e *core.Explanation) Explanation {
 	out := Explanation{
 		Job: e.Job.DisplayID(), Reason: e.Reason.String(), Message: e.Message, Nodes: e.Nodes,

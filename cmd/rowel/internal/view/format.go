@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// Printable replaces control characters.
+// Printable replaces control characters and invalid UTF-8 with question marks.
 func Printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r >= 0x7f && r < 0xa0 || r == utf8.RuneError {
@@ -23,11 +23,13 @@ func Printable(text string) string {
 	}, text)
 }
 
+// Decimal formats n in base 10.
 func Decimal(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
 
+// Fraction formats n with six decimal places.
 func Fraction(n float64) string { return strconv.FormatFloat(n, 'f', 6, 64) }
 
-// IndentedAccount shows where an account stands in the tree.
+// IndentedAccount returns the account name indented by its depth in the tree.
 func IndentedAccount(s cluster.FairShare) string {
 	if s.Account == "" && s.User == "" {
 		return "root"
@@ -35,7 +37,7 @@ func IndentedAccount(s cluster.FairShare) string {
 	return strings.Repeat(" ", int(s.Depth)) + s.Account
 }
 
-// OrDash returns a value or, for none, a dash.
+// OrDash returns the value, or "-" for nil.
 func OrDash(value *string) string {
 	if value == nil {
 		return "-"
@@ -43,11 +45,12 @@ func OrDash(value *string) string {
 	return *value
 }
 
+// Seconds formats seconds as a Go duration, rounded to 10 microseconds.
 func Seconds(seconds float64) string {
 	return time.Duration(seconds * float64(time.Second)).Round(10 * time.Microsecond).String()
 }
 
-// StateCounts writes how many are in each state: known states in their own order.
+// StateCounts formats nonzero counts as "2 PENDING, 1 RUNNING" in the given order, with unknown states last.
 func StateCounts[N uint32 | uint64](counts map[string]N, order []string) string {
 	states := make([]string, 0, len(counts))
 	for state := range counts {
@@ -77,6 +80,7 @@ func StateCounts[N uint32 | uint64](counts map[string]N, order []string) string 
 	return strings.Join(parts, ", ")
 }
 
+// JobStateNames returns the names of all job states in display order.
 func JobStateNames() []string {
 	var names []string
 	for s := core.JobPending; s.Known(); s++ {
@@ -85,4 +89,5 @@ func JobStateNames() []string {
 	return names
 }
 
+// Duration formats d in Slurm's notation, rounded to seconds.
 func Duration(d time.Duration) string { return notation.Duration(d.Round(time.Second)) }

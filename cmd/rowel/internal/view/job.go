@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// ArrayTask returns an array element's index, or the pending indexes of an array.
 func ArrayTask(j *core.Job) string {
 	if j.ArrayMaster() {
 		return j.ArrayPending.String()
@@ -17,7 +18,7 @@ func ArrayTask(j *core.Job) string {
 	return fmt.Sprint(j.ArrayIndex)
 }
 
-// EndTime returns when a job ended, or will at the latest.
+// EndTime returns a job's actual end time, or else the time at which its limit expires.
 func EndTime(j *core.Job) time.Time {
 	if !j.EndedAt.IsZero() {
 		return j.EndedAt
@@ -26,6 +27,7 @@ func EndTime(j *core.Job) time.Time {
 	return end
 }
 
+// ErrorFile returns the path of a job's standard error, which defaults to its output file.
 func ErrorFile(s *core.JobSpec) string {
 	if s.Error == "" {
 		return s.Output
@@ -33,7 +35,7 @@ func ErrorFile(s *core.JobSpec) string {
 	return s.Error
 }
 
-// NodesOrReason returns where a job runs or, in parentheses, why it does not.
+// NodesOrReason returns a job's node list, or its reason in parentheses if it has no nodes.
 func NodesOrReason(j *core.Job) string {
 	if j.State == core.JobPending || len(j.Placements) == 0 {
 		return "(" + j.Reason.String() + ")"
@@ -41,6 +43,7 @@ func NodesOrReason(j *core.Job) string {
 	return core.FoldHosts(PlacementNodes(j))
 }
 
+// PlacementNodes returns the names of a job's nodes in rank order.
 func PlacementNodes(j *core.Job) []string {
 	names := make([]string, len(j.Placements))
 	for i, p := range j.Placements {
@@ -49,12 +52,12 @@ func PlacementNodes(j *core.Job) []string {
 	return names
 }
 
-// NodeCount returns how many nodes a job has, or asks for at least.
+// NodeCount returns a job's allocated node count, or else the requested minimum.
 func NodeCount(j *core.Job) uint32 {
 	return cmp.Or(uint32(len(j.Placements)), j.Spec.Nodes)
 }
 
-// CPUCount returns how many CPUs a job has, or asks for.
+// CPUCount returns a job's allocated CPU count, or else the requested count.
 func CPUCount(j *core.Job) uint32 {
 	cpus := uint32(0)
 	for _, p := range j.Placements {
@@ -63,6 +66,7 @@ func CPUCount(j *core.Job) uint32 {
 	return cmp.Or(cpus, j.Spec.Tasks*j.Spec.CPUsPerTask)
 }
 
+// TimeLimit formats a time limit as squeue does.
 func TimeLimit(limit time.Duration) string {
 	if limit == core.Unlimited {
 		return "UNLIMITED"
@@ -70,8 +74,8 @@ func TimeLimit(limit time.Duration) string {
 	return notation.Elapsed(limit)
 }
 
-// ExpectedStarts pairs the jobs that wait with when they are expected to start; those of
-// which nothing is known come last, in the order of the queue.
+// ExpectedStarts returns the pending jobs sorted by expected start, and the estimates by job ID. Jobs without an
+// estimate come last, in queue order. It modifies jobs.
 func ExpectedStarts(jobs []*core.Job, starts []core.ExpectedStart) ([]*core.Job, map[core.JobID]core.ExpectedStart) {
 	known := make(map[core.JobID]core.ExpectedStart, len(starts))
 	for _, s := range starts {

@@ -6,18 +6,18 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// JobList is what queue and wait print.
+// JobList is the JSON output of queue and wait.
 type JobList struct {
 	Jobs []Job `json:"jobs"`
 }
 
-// Job is one record of a job.
+// Job is the JSON form of a job record.
 type Job struct {
 	ID           string      `json:"id"` // as squeue shows it: "12", "12_3", "12_[4-7%2]"
 	JobID        core.JobID  `json:"job_id"`
 	ArrayJobID   *core.JobID `json:"array_job_id"`
-	ArrayIndex   *uint32     `json:"array_index"`   // of an element
-	ArrayPending *string     `json:"array_pending"` // of what has not started: "4-7"
+	ArrayIndex   *uint32     `json:"array_index"`   // array elements only
+	ArrayPending *string     `json:"array_pending"` // pending indexes, such as "4-7"
 	Name         string      `json:"name"`
 	User         string      `json:"user"`
 	UID          uint32      `json:"uid"`
@@ -32,8 +32,8 @@ type Job struct {
 	Nice        uint32        `json:"nice"`
 	Attempt     uint32        `json:"attempt"`
 	CancelledBy *string       `json:"cancelled_by"`
-	RequeuedBy  *string       `json:"requeued_by"`  // until its processes are gone, and of an attempt that ended so
-	PreemptedBy *core.JobID   `json:"preempted_by"` // the job that it makes or made way for; null: none
+	RequeuedBy  *string       `json:"requeued_by"`  // set during a requeue and on requeued attempts
+	PreemptedBy *core.JobID   `json:"preempted_by"` // the preempting job, if any
 	Held        *string       `json:"held"`         // "user", "operator"; null: not held
 
 	NodeCount        uint32  `json:"node_count"`
@@ -44,7 +44,7 @@ type Job struct {
 	TimeLimitSeconds *int64  `json:"time_limit_seconds"` // null: unlimited
 	WorkDir          string  `json:"work_dir"`
 	Output           *string `json:"output"` // null: kept by the agent
-	Error            *string `json:"error"`  // null: where output goes
+	Error            *string `json:"error"`  // null: same as output
 
 	Nodes  []placementOutput `json:"nodes"` // in order of rank
 	Policy string            `json:"policy"`
@@ -55,11 +55,11 @@ type Job struct {
 	EndedAt        *time.Time `json:"ended_at"`
 	ExpectedEndAt  *time.Time `json:"expected_end_at"` // when the time limit is reached
 	ElapsedSeconds int64      `json:"elapsed_seconds"`
-	ExitCode       *int32     `json:"exit_code"` // null: not over
+	ExitCode       *int32     `json:"exit_code"` // null until finished
 	Signal         *int32     `json:"signal"`    // null: none
 
-	CPUSeconds *float64 `json:"cpu_seconds"`   // that its processes used; null: not over, or not measured
-	MaxRSS     *uint64  `json:"max_rss_bytes"` // that the largest of them had; likewise
+	CPUSeconds *float64 `json:"cpu_seconds"`   // CPU time used; null if unfinished or not measured
+	MaxRSS     *uint64  `json:"max_rss_bytes"` // peak memory; null if unfinished or not measured
 
 	termsOutput
 }
@@ -71,6 +71,7 @@ type placementOutput struct {
 	MemoryMiB uint64 `json:"memory_mib"`
 }
 
+// ToJobs converts job records to their JSON form. The result is never nil.
 func ToJobs(jobs []*core.Job, now time.Time) []Job {
 	out := make([]Job, len(jobs))
 	for i, j := range jobs {
@@ -79,6 +80,7 @@ func ToJobs(jobs []*core.Job, now time.Time) []Job {
 	return out
 }
 
+// ToJob converts a job record to its JSON form, with the elapsed time as of now.
 func ToJob(j *core.Job, now time.Time) Job {
 	s := j.Spec
 	out := Job{

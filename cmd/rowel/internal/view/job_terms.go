@@ -8,39 +8,39 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// termsOutput is what of a job says who pays for it, and when and where it may run.
+// termsOutput holds a job's accounting fields and scheduling constraints.
 type termsOutput struct {
 	Account string `json:"account"`
 	QOS     string `json:"qos"`
 
-	Partitions  []string `json:"partitions"` // that it may run in; its own first until it starts
-	MaxNodes    *uint32  `json:"max_nodes"`  // null: as many as node_count
+	Partitions  []string `json:"partitions"` // eligible partitions; while pending, the current one first
+	MaxNodes    *uint32  `json:"max_nodes"`  // null: same as node_count
 	Gres        string   `json:"gres"`       // on each node
 	Exclusive   bool     `json:"exclusive"`
 	Licenses    string   `json:"licenses"`
 	Constraint  string   `json:"constraint"`
 	NodeList    string   `json:"node_list"`
-	Prefer      string   `json:"prefer"`        // features, where that costs no time
-	CPUsPerNode uint32   `json:"cpus_per_node"` // at least
-	Overcommit  bool     `json:"overcommit"`    // the tasks of a node share the CPUs of one
+	Prefer      string   `json:"prefer"`        // features preferred if they do not delay the start
+	CPUsPerNode uint32   `json:"cpus_per_node"` // minimum
+	Overcommit  bool     `json:"overcommit"`    // a node's tasks share one task's CPUs
 	Exclude     string   `json:"exclude"`
 	Reservation *string  `json:"reservation"`
-	TmpMiB      uint64   `json:"tmp_mib"`    // that the file system of /tmp has on each node
-	Contiguous  bool     `json:"contiguous"` // the names of its nodes follow one another
-	SpreadJob   bool     `json:"spread_job"` // over as many nodes as have room
-	NoKill      bool     `json:"no_kill"`    // it goes on without nodes that fail, but for the first
-	WCKey       *string  `json:"wckey"`      // a label to account by
+	TmpMiB      uint64   `json:"tmp_mib"`    // minimum size of /tmp on each node
+	Contiguous  bool     `json:"contiguous"` // requires consecutive node names
+	SpreadJob   bool     `json:"spread_job"` // uses as many nodes as possible
+	NoKill      bool     `json:"no_kill"`    // survives the failure of any node but the first
+	WCKey       *string  `json:"wckey"`      // accounting label
 
 	BeginAt        *time.Time `json:"begin_at"`
 	DeadlineAt     *time.Time `json:"deadline_at"`
-	MinTimeSeconds *int64     `json:"min_time_seconds"` // that will do as well
-	Dependencies   []string   `json:"dependencies"`     // as --dependency has them
-	AnyDependency  bool       `json:"any_dependency"`   // one of them is enough
-	WaitsFor       []string   `json:"waits_for"`        // those that are not met
+	MinTimeSeconds *int64     `json:"min_time_seconds"` // shortest acceptable time limit
+	Dependencies   []string   `json:"dependencies"`     // in --dependency syntax
+	AnyDependency  bool       `json:"any_dependency"`   // one satisfied dependency suffices
+	WaitsFor       []string   `json:"waits_for"`        // unsatisfied dependencies
 
 	Input    *string `json:"input"`
 	MailType string  `json:"mail_type"`
-	MailUser *string `json:"mail_user"` // null: its owner
+	MailUser *string `json:"mail_user"` // null: the job's owner
 }
 
 func toTermsOutput(j *core.Job) termsOutput {
@@ -69,7 +69,7 @@ func dependencyNames(list []core.Dependency) []string {
 	return names
 }
 
-// ConstraintLines returns what a job asks for besides resources as scontrol prints it: what is set.
+// ConstraintLines formats the accounting fields and constraints that a job sets, as lines of scontrol show job.
 func ConstraintLines(s *core.JobSpec) []string {
 	on := s.On()
 	separator := ","

@@ -8,11 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// The structs in this file and beside the commands are a contract: docs/cli.md describes
-// them, fields are added and never renamed or removed. Times are RFC 3339 in UTC or
-// null, durations are seconds, states are names, lists are never null.
-
-// WriteJSON prints a value.
+// WriteJSON prints a value as indented JSON without HTML escaping.
 func WriteJSON(w io.Writer, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")
@@ -20,7 +16,7 @@ func WriteJSON(w io.Writer, value any) error {
 	return encoder.Encode(value)
 }
 
-// OrNull makes the zero value null.
+// OrNull returns a pointer to value, or nil for the zero value.
 func OrNull[T comparable](value T) *T {
 	var zero T
 	if value == zero {
@@ -29,6 +25,7 @@ func OrNull[T comparable](value T) *T {
 	return &value
 }
 
+// TimeOrNull returns t in UTC, or nil for the zero time.
 func TimeOrNull(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
@@ -37,6 +34,7 @@ func TimeOrNull(t time.Time) *time.Time {
 	return &t
 }
 
+// ProtoTime is TimeOrNull for a protobuf timestamp, which may be nil.
 func ProtoTime(t *timestamppb.Timestamp) *time.Time {
 	if t == nil {
 		return nil

@@ -7,29 +7,28 @@ import (
 	"time"
 )
 
-// Plot is curves over time, drawn as SVG: panels below each other, which share what is
-// drawn in which colour.
+// Plot is a time series chart of stacked panels with a shared legend.
 type Plot struct {
-	Names     []string // by colour
+	Names     []string // legend; at most two series
 	Duration  time.Duration
-	TimeLabel func(time.Duration) string // writes a point of the time axis
+	TimeLabel func(time.Duration) string // formats a time axis label
 	Panels    []Panel
 }
 
-// Panel is one measure: a curve for each name, in their order.
+// Panel shows one metric, with a curve for each of the plot's names.
 type Panel struct {
 	Title  string
-	Max    float64 // the top of its scale
+	Max    float64 // upper end of the y axis
 	Curves []Curve
 }
 
-// Curve is means over equal steps.
+// Curve is a series of averages over equal time steps.
 type Curve struct {
 	Step   time.Duration
 	Values []float64
 }
 
-// The measures of a plot, in pixels.
+// Plot dimensions in pixels.
 const (
 	plotWidth  = 900.0
 	plotHeight = 220.0
@@ -38,10 +37,10 @@ const (
 	plotGap    = 60.0
 )
 
-// plotColours are told apart by people who see few colours, too (Okabe and Ito).
+// plotColours is a colour-blind-safe palette (Okabe and Ito).
 var plotColours = []string{"#0072b2", "#d55e00"}
 
-// SVG draws it.
+// SVG renders the plot.
 func (p *Plot) SVG() []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %g %g" font-family="sans-serif" font-size="12">`+"\n",
@@ -72,7 +71,7 @@ func (p *Plot) axes(b *strings.Builder, top float64, shown Panel) {
 	}
 }
 
-func (p *Plot) line(b *strings.Builder, top, most float64, c Curve, colour string) {
+func (p *Plot) line(b *strings.Builder, top, maximum float64, c Curve, colour string) {
 	step := plotWidth * float64(c.Step) / float64(max(p.Duration, 1))
 	b.WriteString(`<path fill="none" stroke-width="1.2" stroke="` + colour + `" d="`)
 	for i, value := range c.Values {
@@ -80,7 +79,7 @@ func (p *Plot) line(b *strings.Builder, top, most float64, c Curve, colour strin
 		if i == 0 {
 			cmd = 'M'
 		}
-		fmt.Fprintf(b, "%c%.1f %.1f", cmd, plotLeft+(float64(i)+0.5)*step, top+plotHeight*(1-value/most))
+		fmt.Fprintf(b, "%c%.1f %.1f", cmd, plotLeft+(float64(i)+0.5)*step, top+plotHeight*(1-value/maximum))
 	}
 	b.WriteString(`"/>` + "\n")
 }

@@ -6,27 +6,28 @@ import (
 	"strings"
 )
 
-// Progress draws how far a transfer is on one line of a terminal, and nothing elsewhere.
+// Progress is a one-line progress bar. It prints only to a terminal.
 type Progress struct {
 	w       io.Writer // nil: no terminal
 	total   int
-	percent int // as drawn last; -1: not yet
+	percent int // last value drawn; -1 before the first
 }
 
-// progressFrom is the size from which a transfer takes long enough to show.
-const progressFrom = 1 << 20
+// minProgressBytes is the smallest transfer that gets a progress bar.
+const minProgressBytes = 1 << 20
 
 const progressWidth = 40
 
+// NewProgress returns a progress bar for a transfer of total bytes. Transfers below 1 MiB show none.
 func NewProgress(w io.Writer, total int) *Progress {
 	p := &Progress{total: total, percent: -1}
-	if total >= progressFrom && IsTerminal(w) {
+	if total >= minProgressBytes && IsTerminal(w) {
 		p.w = w
 	}
 	return p
 }
 
-// NewItemProgress is newProgress for what is counted in pieces, however few.
+// NewItemProgress returns a progress bar for total items, with no minimum.
 func NewItemProgress(w io.Writer, total int) *Progress {
 	p := &Progress{total: total, percent: -1}
 	if IsTerminal(w) {
@@ -35,7 +36,7 @@ func NewItemProgress(w io.Writer, total int) *Progress {
 	return p
 }
 
-// Update draws that so many bytes are on their way.
+// Update redraws the bar for done bytes or items.
 func (p *Progress) Update(done int) {
 	percent := 100 * done / max(p.total, 1)
 	if p.w == nil || percent == p.percent {

@@ -6,27 +6,28 @@ import (
 	"unicode/utf8"
 )
 
-// Table is rows of text under one header, printed in columns as wide as their widest
-// cell. Numbers, and what else reads from the right, go to the right.
+// Table prints rows of text in aligned columns, each as wide as its widest cell.
 type Table struct {
 	Columns []Column
 	Rows    [][]string
 }
 
+// Column is a table column's title and alignment.
 type Column struct {
 	title string
 	right bool
 }
 
-// Left and right make the columns of a table.
-func Left(title string) Column  { return Column{title: title} }
+// Left returns a left-aligned column.
+func Left(title string) Column { return Column{title: title} }
+
+// Right returns a right-aligned column.
 func Right(title string) Column { return Column{title: title, right: true} }
 
 // Add appends a row, which has one cell for each column.
 func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
-// Write prints the table. Cells are made printable: what a user named a job must not
-// move the cursor of whoever lists it.
+// Write prints the table. Cells pass through Printable, so that a job name cannot inject terminal escape sequences.
 func (t *Table) Write(w io.Writer, header bool) error {
 	var rows [][]string
 	if header {

@@ -14,14 +14,15 @@ func IsTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+// TerminalRows returns the height of the terminal w, or a default if w is not one.
 func TerminalRows(w io.Writer) int {
 	if file, ok := w.(*os.File); ok {
 		if size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil && size.Row > 0 {
 			return int(size.Row)
 		}
 	}
-	return plainRows
+	return defaultRows
 }
 
-// plainRows is the height of a page where there is no terminal to ask.
-const plainRows = 50
+// defaultRows is the page height without a terminal.
+const defaultRows = 50

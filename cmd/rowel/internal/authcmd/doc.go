@@ -1,0 +1,2 @@
+// Package authcmd implements the commands for certificates, tokens, login and the audit log.
+package authcmd

@@ -1,0 +1,3 @@
+// Package daemoncmd implements the long-running commands (controller, agent, dev, operator) and the configuration
+// check.
+package daemoncmd

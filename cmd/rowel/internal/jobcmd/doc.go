@@ -1,0 +1,3 @@
+// Package jobcmd implements the commands that list, inspect and change submitted jobs, such as queue, history, cancel
+// and update.
+package jobcmd

@@ -1,0 +1,3 @@
+// Package slurmcmd implements squeue, sinfo, sacct, sprio, sshare, scontrol and the links with Slurm's names. sbatch,
+// srun, salloc and scancel are aliases of native commands.
+package slurmcmd
