@@ -53,14 +53,12 @@ jobs stands in the jobs. It takes an admin. --json prints an object a line.`,
 			&cli.UintFlag{Name: "limit", Aliases: []string{"n"}, Value: 100, Usage: "`N` at most so many, the newest"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return runAudit(c, now()) },
 	}
 }
 
 func runAudit(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	filter := api.AuditFilter{Users: c.StringSlice("user"), Denied: c.Bool("denied"), Limit: int(min(c.Uint("limit"), 1<<20))}
 	if c.IsSet("since") {
 		var err error
@@ -68,19 +66,16 @@ func runAudit(c *cli.Context, now time.Time) error {
 			return command.UsageErrorf("audit: --since: %w", err)
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	events, err := client.Audit(c.Context, filter)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return writeAuditJSON(c.App.Writer, events)
-	}
-	return writeAudit(c.App.Writer, events)
+	return remote.Do(c, func(client *api.Client) error {
+		events, err := client.Audit(c.Context, filter)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return writeAuditJSON(c.App.Writer, events)
+		}
+		return writeAudit(c.App.Writer, events)
+	})
 }
 
 func writeAuditJSON(w io.Writer, events []core.AuditEvent) error {
@@ -95,7 +90,7 @@ func writeAuditJSON(w io.Writer, events []core.AuditEvent) error {
 }
 
 func writeAudit(w io.Writer, events []core.AuditEvent) error {
-	t := view.Table{Columns: []view.Column{view.Left("TIME"), view.Left("USER"), view.Left("FROM"), view.Left("CALL"), view.Left("TARGET"), view.Left("OUTCOME")}}
+	t := view.NewTable(view.Left("TIME"), view.Left("USER"), view.Left("FROM"), view.Left("CALL"), view.Left("TARGET"), view.Left("OUTCOME"))
 	for _, e := range events {
 		outcome := cmp.Or(e.Refused, "done")
 		if e.Times > 1 {

@@ -3,7 +3,6 @@ package authcmd
 import (
 	"crypto/rand"
 	"crypto/x509"
-	"fmt"
 	"os"
 	"path/filepath"
 
@@ -11,7 +10,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/pki"
@@ -43,14 +41,12 @@ certificate. The key stays here. Prints what belongs into the configuration.`,
 			&cli.StringFlag{Name: "dir", Value: "/etc/rowel/tls", Usage: "`DIR` where to keep certificate and key"},
 			remote.PatienceFlag(), command.JSONFlag(),
 		},
+		Before: command.Args(1, 1),
 		Action: runJoin,
 	}
 }
 
 func runJoin(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	token, err := readSecret(c, "Token")
 	if err != nil {
 		return err
@@ -96,10 +92,6 @@ func runJoin(c *cli.Context) error {
 			return err
 		}
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, out)
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "# %s %s of cluster %s\nname    = %q\ncluster = %q\ntls {\n  ca   = %q\n  cert = %q\n  key  = %q\n}\n",
+	return command.Printf(c, out, "# %s %s of cluster %s\nname    = %q\ncluster = %q\ntls {\n  ca   = %q\n  cert = %q\n  key  = %q\n}\n",
 		out.Role, out.Name, out.Cluster, out.Name, out.Cluster, out.CA, out.Cert, out.Key)
-	return err
 }

@@ -36,6 +36,7 @@ token of your site's OpenID provider. On a controller's own machine nobody need 
 			&cli.StringFlag{Name: "key", Usage: "`FILE` its key"},
 			remote.PatienceFlag(),
 		},
+		Before: command.Args(1, 1),
 		Action: runLogin,
 	}
 }
@@ -47,10 +48,8 @@ func Logout() *cli.Command {
 		Category:    command.CategoryCluster,
 		Usage:       "forget what login remembered",
 		Description: command.Manual("Removes the file that login wrote.", "rowel logout", command.ExitDone, command.ExitUsage),
+		Before:      command.Args(0, 0),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 0); err != nil {
-				return err
-			}
 			if err := os.Remove(remote.LoginPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 			}
@@ -60,9 +59,6 @@ func Logout() *cli.Command {
 }
 
 func runLogin(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	l := &remote.Login{Addresses: command.SplitList(c.Args().First())}
 	if err := readCredentials(c, l); err != nil {
 		return err

@@ -76,11 +76,9 @@ can be anybody in the cluster, so keep it off the cluster's machines. CLUSTER is
 			`rowel tls init prod
 			rowel tls init prod --dir /root/rowel-ca`,
 			command.ExitDone, command.ExitUsage, "73 a file is there already, or cannot be written"),
-		Flags: []cli.Flag{caDirFlag(), daysFlag(3650), command.JSONFlag()},
+		Flags:  []cli.Flag{caDirFlag(), daysFlag(3650), command.JSONFlag()},
+		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
 			lifetime, err := validity(c)
 			if err != nil {
 				return err
@@ -115,14 +113,12 @@ as a host list, or a user's name. Certificates hold for this role and name alone
 			&cli.StringFlag{Name: "cluster", Usage: "`NAME` of the cluster; default: the one that the authority was made for"},
 			command.JSONFlag(),
 		},
+		Before: command.Args(2, 2),
 		Action: func(c *cli.Context) error { return tlsIssue(c, now()) },
 	}
 }
 
 func tlsIssue(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 2, 2); err != nil {
-		return err
-	}
 	lifetime, err := validity(c)
 	if err != nil {
 		return err
@@ -170,11 +166,9 @@ func tlsRenewCommand(now command.Clock) *cli.Command {
 certificates again when they change, and at SIGHUP; no connection is dropped.`,
 			`rowel tls renew tls/ctl-1.pem tls/n*.pem`,
 			command.ExitDone, command.ExitUsage, "65 a file is no certificate, or there is no such authority", "73 a file cannot be written"),
-		Flags: []cli.Flag{caDirFlag(), daysFlag(365), command.JSONFlag()},
+		Flags:  []cli.Flag{caDirFlag(), daysFlag(365), command.JSONFlag()},
+		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, -1); err != nil {
-				return err
-			}
 			lifetime, err := validity(c)
 			if err != nil {
 				return err

@@ -39,11 +39,9 @@ func tlsInspectCommand(now command.Clock) *cli.Command {
 		Description: command.Manual("Prints a line for each certificate in the files.",
 			`rowel tls inspect /etc/rowel/tls/*.pem`,
 			"0 all are valid", "1 one has expired, or is not valid yet", command.ExitUsage, "65 a file has no certificate"),
-		Flags: []cli.Flag{command.JSONFlag()},
+		Flags:  []cli.Flag{command.JSONFlag()},
+		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, -1); err != nil {
-				return err
-			}
 			output, invalid := certificatesOutput{Certificates: []certificateOutput{}}, false
 			for _, file := range c.Args().Slice() {
 				certs, err := readCertificates(file)
@@ -102,7 +100,7 @@ func writeCertificates(c *cli.Context, output certificatesOutput) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, output)
 	}
-	t := view.Table{Columns: []view.Column{view.Left("ROLE"), view.Left("NAME"), view.Left("CLUSTER"), view.Left("EXPIRES"), view.Left("HOSTS"), view.Left("FILE")}}
+	t := view.NewTable(view.Left("ROLE"), view.Left("NAME"), view.Left("CLUSTER"), view.Left("EXPIRES"), view.Left("HOSTS"), view.Left("FILE"))
 	for _, cert := range output.Certificates {
 		expires := cert.NotAfter.Format(time.DateOnly)
 		if cert.Expired {

@@ -68,10 +68,8 @@ Only admins make tokens of others.`,
 			&cli.StringFlag{Name: "comment", Usage: "`TEXT` what it is for"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(0, 1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 1); err != nil {
-				return err
-			}
 			return createToken(c, api.NewToken{Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for")})
 		},
 	}
@@ -89,11 +87,9 @@ admin, and controllers with tls.ca_key.`,
 			`rowel join-token agent n129
 			rowel join-token controller ctl-4 --for 24h`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(&cli.DurationFlag{Name: "for", Usage: "`TIME` how long it can be used; default: 1h, at most 168h"}, command.JSONFlag()),
+		Flags:  remote.Flags(&cli.DurationFlag{Name: "for", Usage: "`TIME` how long it can be used; default: 1h, at most 168h"}, command.JSONFlag()),
+		Before: command.Args(2, 2),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 2, 2); err != nil {
-				return err
-			}
 			role := c.Args().First()
 			if role == core.TokenUser {
 				return command.UsageErrorf("join-token: people do not join but log in: rowel token create %s", c.Args().Get(1))
@@ -107,21 +103,18 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 	if c.IsSet("for") && wanted.Life < time.Second {
 		return command.UsageErrorf("%s: --for %s is no time for which a token could be good: give at least 1s", command.Name(c), wanted.Life)
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		token, secret, err := client.CreateToken(c.Context, wanted)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
+		}
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("token %s for %s %s, until %s. This is the only time that you see it:", token.ID, token.Role, token.Name, notation.Time(token.ExpiresAt)))
+		_, err = fmt.Fprintln(c.App.Writer, secret)
 		return err
-	}
-	defer client.Close()
-	token, secret, err := client.CreateToken(c.Context, wanted)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
-	}
-	command.Warn(c.App.ErrWriter, fmt.Sprintf("token %s for %s %s, until %s. This is the only time that you see it:", token.ID, token.Role, token.Name, notation.Time(token.ExpiresAt)))
-	_, err = fmt.Fprintln(c.App.Writer, secret)
-	return err
+	})
 }
 
 func tokenListCommand() *cli.Command {
@@ -130,21 +123,14 @@ func tokenListCommand() *cli.Command {
 		Usage:       "list your tokens, or everybody's as an admin",
 		Description: command.Manual("Lists tokens, never their secrets.", "rowel token list", command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:       remote.Flags(command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 0); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Before:      command.Args(0, 0),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			tokens, err := client.Tokens(c.Context)
 			if err != nil {
 				return err
 			}
 			output := tokensOutput{Tokens: []tokenOutput{}}
-			t := view.Table{Columns: []view.Column{view.Left("TOKEN"), view.Left("FOR"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("MADE-BY"), view.Left("COMMENT")}}
+			t := view.NewTable(view.Left("TOKEN"), view.Left("FOR"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("MADE-BY"), view.Left("COMMENT"))
 			for _, token := range tokens {
 				out := toTokenOutput(token)
 				output.Tokens = append(output.Tokens, out)
@@ -154,7 +140,7 @@ func tokenListCommand() *cli.Command {
 				return view.WriteJSON(c.App.Writer, output)
 			}
 			return t.Write(c.App.Writer, true)
-		},
+		}),
 	}
 }
 
@@ -165,16 +151,9 @@ func tokenRevokeCommand() *cli.Command {
 		ArgsUsage:   "TOKEN",
 		Description: command.Manual("TOKEN is what rowel token list shows. It takes effect at once on every controller that is caught up.", "rowel token revoke k3v9qz7a2m", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:       remote.Flags(),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Before:      command.Args(1, 1),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			return client.RevokeToken(c.Context, c.Args().First())
-		},
+		}),
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
@@ -49,14 +50,12 @@ elsewhere --yes is needed. All of it changes at once, or nothing. If somebody el
 			&cli.BoolFlag{Name: "dry-run", Aliases: []string{"n"}, Usage: "only check, and print what would change"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, 1),
 		Action: apply,
 	}
 }
 
 func apply(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	ask := !c.Bool("yes") && !c.Bool("dry-run")
 	if ask && (c.Bool("json") || !view.IsTerminal(c.App.Reader) || !view.IsTerminal(c.App.Writer)) {
 		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change", command.Name(c))
@@ -65,36 +64,33 @@ func apply(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	before, seen, err := client.Spec(c.Context)
-	if err != nil {
-		return err
-	}
-	diff := config.DiffSpecs(before, spec)
-	if err := writePlan(c, &diff); err != nil {
-		return err
-	}
-	replaced := core.SpecReplaced{Index: seen, Unchanged: true}
-	if !diff.Empty() {
-		if _, err := client.ReplaceSpec(c.Context, spec, seen, true); err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		before, seen, err := client.Spec(c.Context)
+		if err != nil {
 			return err
 		}
-		if ask {
-			if yes, err := confirm(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
+		diff := config.DiffSpecs(before, spec)
+		if err := writePlan(c, &diff); err != nil {
+			return err
+		}
+		replaced := core.SpecReplaced{Index: seen, Unchanged: true}
+		if !diff.Empty() {
+			if _, err := client.ReplaceSpec(c.Context, spec, seen, true); err != nil {
 				return err
 			}
-		}
-		if !c.Bool("dry-run") {
-			if replaced, err = client.ReplaceSpec(c.Context, spec, seen, false); err != nil {
-				return err
+			if ask {
+				if yes, err := confirm(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
+					return err
+				}
+			}
+			if !c.Bool("dry-run") {
+				if replaced, err = client.ReplaceSpec(c.Context, spec, seen, false); err != nil {
+					return err
+				}
 			}
 		}
-	}
-	return writeApplied(c, &diff, replaced)
+		return writeApplied(c, &diff, replaced)
+	})
 }
 
 // readSpec reads the file that the command line names.
@@ -165,16 +161,9 @@ func Export() *cli.Command {
 		Description: command.Manual("Prints what rowel apply takes: partitions, QOS, accounts, users, limits, reservations and active plugins, as they are now.",
 			`rowel export > spec.hcl
 			rowel export --json | jq .partitions`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 0); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(0, 0),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			spec, _, err := client.Spec(c.Context)
 			if err != nil {
 				return err
@@ -184,6 +173,6 @@ func Export() *cli.Command {
 			}
 			_, err = c.App.Writer.Write(config.FormatSpec(spec))
 			return err
-		},
+		}),
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -42,14 +43,12 @@ jobs that are over stay for jobs.retention, an hour. With --follow it goes on wi
 			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only what happened later; default: all, with --follow nothing before now"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return events(c, now()) },
 	}
 }
 
 func events(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	var after time.Time
 	if c.Bool("follow") {
 		after = now
@@ -60,16 +59,13 @@ func events(c *cli.Context, now time.Time) error {
 			return command.UsageErrorf("%s: --starttime: %w", command.Name(c), err)
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	write := writeEvent
-	if c.Bool("json") {
-		write = writeEventJSON
-	}
-	return client.Events(c.Context, after, c.Bool("follow"), func(e *wire.Event) error { return write(c.App.Writer, e) })
+	return remote.Do(c, func(client *api.Client) error {
+		write := writeEvent
+		if c.Bool("json") {
+			write = writeEventJSON
+		}
+		return client.Events(c.Context, after, c.Bool("follow"), func(e *wire.Event) error { return write(c.App.Writer, e) })
+	})
 }
 
 func writeEvent(w io.Writer, e *wire.Event) error {

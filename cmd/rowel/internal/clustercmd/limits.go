@@ -44,19 +44,12 @@ for each user of a QOS or account appear for users who have jobs there. Limits o
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only limits of these users"},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
-		Action: limits,
+		Before: command.Args(0, 0),
+		Action: remote.Action(limits),
 	}
 }
 
-func limits(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+func limits(c *cli.Context, client *api.Client) error {
 	all, err := client.Limits(c.Context, c.Bool("stale"))
 	if err != nil {
 		return err
@@ -77,7 +70,7 @@ func limits(c *cli.Context) error {
 }
 
 func writeLimits(w io.Writer, list []api.LimitUsage, header bool) error {
-	t := view.Table{Columns: []view.Column{view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"), view.Right("MOST")}}
+	t := view.NewTable(view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"), view.Right("MOST"))
 	for _, l := range list {
 		amount := func(n uint64) string {
 			if l.Measure == cluster.MemoryMiB {

@@ -2,14 +2,12 @@ package clustercmd
 
 import (
 	"context"
-	"fmt"
 	"net"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core/api"
 )
 
@@ -70,32 +68,23 @@ member without a vote; it gets one once it is caught up and has answered for raf
 raft.peers name a member needs no command: it joins by itself.`,
 			"rowel member add ctl-4.example.org:6821", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, 1),
 		Action: memberAdd,
 	}
 }
 
 func memberAdd(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	address := c.Args().First()
 	if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
 		return command.UsageErrorf("%s: %.80q is no Raft address: write HOST:PORT", command.Name(c), address)
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	member, err := client.AddMember(c.Context, address)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, memberAddOutput{Member: toMemberOutput(member)})
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "Added %s at %s as a %s\n", member.GetServerId(), member.GetRaftAddress(), member.GetRole())
-	return err
+	return remote.Do(c, func(client *api.Client) error {
+		member, err := client.AddMember(c.Context, address)
+		if err != nil {
+			return err
+		}
+		return command.Printf(c, memberAddOutput{Member: toMemberOutput(member)}, "Added %s at %s as a %s\n", member.GetServerId(), member.GetRaftAddress(), member.GetRole())
+	})
 }
 
 // memberChange describes a subcommand that changes the membership of one controller.
@@ -112,26 +101,15 @@ func memberChangeCommand(m memberChange) *cli.Command {
 		ArgsUsage: "SERVER",
 		Description: command.Manual(m.paragraph+" SERVER is a name, an ID or a Raft address, as rowel member list shows them.",
 			"rowel member "+m.name+" ctl-3", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, 1),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			server := c.Args().First()
 			if err := m.call(client, c.Context, server); err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, memberNameOutput{Server: server})
-			}
-			_, err = fmt.Fprintf(c.App.Writer, "%s %s\n", m.done, server)
-			return err
-		},
+			return command.Printf(c, memberNameOutput{Server: server}, "%s %s\n", m.done, server)
+		}),
 	}
 }
 
@@ -144,25 +122,14 @@ func memberTransferCommand() *cli.Command {
 Requests that come meanwhile wait a moment and are answered. SERVER is a name, an ID or a Raft address.`,
 			`rowel member transfer
 			rowel member transfer ctl-2`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 1); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(0, 1),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			leader, err := client.TransferLeadership(c.Context, c.Args().First())
 			if err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, memberTransferOutput{Leader: leader})
-			}
-			_, err = fmt.Fprintf(c.App.Writer, "%s leads now\n", leader)
-			return err
-		},
+			return command.Printf(c, memberTransferOutput{Leader: leader}, "%s leads now\n", leader)
+		}),
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -60,16 +61,9 @@ to have on disk (MATCH), and how many it lacks (LAG). A voter counts for the quo
 caught up and stable; a standby was demoted and stays without. Without a leader, --stale shows what one controller knows.`,
 			`rowel member list
 			rowel member list --stale --address ctl-2.example.org:6817`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 0); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
+		Before: command.Args(0, 0),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			members, at, err := client.Members(c.Context, c.Bool("stale"))
 			if err != nil {
 				return err
@@ -82,15 +76,15 @@ caught up and stable; a standby was demoted and stays without. Without a leader,
 				output.Members = append(output.Members, toMemberOutput(m))
 			}
 			return view.WriteJSON(c.App.Writer, output)
-		},
+		}),
 	}
 }
 
 func writeMembers(w io.Writer, members []*wire.MemberStatus, at time.Time, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Left("NAME"), view.Left("ROLE"), view.Left("HEALTH"), view.Right("CONTACT"), view.Right("MATCH"), view.Right("LAG"),
 		view.Left("VERSION"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID"),
-	}}
+	)
 	for _, m := range members {
 		contact, match, lag := "never", strconv.FormatUint(m.GetMatchIndex(), 10), strconv.FormatUint(m.GetLag(), 10)
 		switch {

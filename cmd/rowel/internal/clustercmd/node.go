@@ -68,6 +68,7 @@ func Node(now command.Clock) *cli.Command {
 				Description: command.Manual("Puts nodes back into service. A node that is down comes back by itself, once its agent answers; one that a check holds unfit, once the check is content.",
 					"rowel node resume n1 n2", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 				Flags:  remote.Flags(command.JSONFlag()),
+				Before: command.Args(1, -1),
 				Action: nodeResume,
 			},
 		},
@@ -80,34 +81,31 @@ func nodeShow(c *cli.Context, now time.Time) error {
 			return err
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	names := c.Args().Slice()
-	if len(names) == 0 {
-		nodes, err := client.Nodes(c.Context, c.Bool("stale"))
-		if err != nil {
-			return err
+	return remote.Do(c, func(client *api.Client) error {
+		names := c.Args().Slice()
+		if len(names) == 0 {
+			nodes, err := client.Nodes(c.Context, c.Bool("stale"))
+			if err != nil {
+				return err
+			}
+			for _, n := range nodes {
+				names = append(names, n.Name)
+			}
 		}
-		for _, n := range nodes {
-			names = append(names, n.Name)
+		for i, name := range names {
+			if i > 0 {
+				fmt.Fprintln(c.App.Writer)
+			}
+			detail, err := client.Node(c.Context, name, c.Bool("stale"))
+			if err == nil {
+				err = showNode(c, detail, now)
+			}
+			if err != nil {
+				return err
+			}
 		}
-	}
-	for i, name := range names {
-		if i > 0 {
-			fmt.Fprintln(c.App.Writer)
-		}
-		detail, err := client.Node(c.Context, name, c.Bool("stale"))
-		if err == nil {
-			err = showNode(c, detail, now)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func showNode(c *cli.Context, detail *api.NodeDetail, now time.Time) error {
@@ -192,9 +190,6 @@ func nodeDrain(c *cli.Context) error {
 }
 
 func nodeResume(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, -1); err != nil {
-		return err
-	}
 	return changeNodes(c, func(client *api.Client, names []string) error {
 		notes, err := client.Resume(c.Context, names)
 		for _, note := range notes {
@@ -212,16 +207,13 @@ func changeNodes(c *cli.Context, change func(*api.Client, []string) error) error
 			return command.UsageErrorf("%s: %w", command.Name(c), err)
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	if err := change(client, names); err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, nodeNamesOutput{names})
-	}
-	return nil
+	return remote.Do(c, func(client *api.Client) error {
+		if err := change(client, names); err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, nodeNamesOutput{names})
+		}
+		return nil
+	})
 }

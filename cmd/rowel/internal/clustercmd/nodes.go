@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // nodesOutput is the JSON output of nodes.
@@ -29,19 +30,12 @@ func Nodes() *cli.Command {
 			`rowel nodes
 			rowel nodes --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
-		Action: nodes,
+		Before: command.Args(0, 0),
+		Action: remote.Action(nodes),
 	}
 }
 
-func nodes(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+func nodes(c *cli.Context, client *api.Client) error {
 	list, err := client.Nodes(c.Context, c.Bool("stale"))
 	if err != nil {
 		return err
@@ -57,9 +51,9 @@ func nodes(c *cli.Context) error {
 }
 
 func writeNodes(w io.Writer, list []*core.Node, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Left("NODELIST"), view.Left("STATE"), view.Right("CPUS(A/I/T)"), view.Right("MEMORY(A/T)"), view.Right("JOBS"), view.Left("REASON"),
-	}}
+	)
 	for _, n := range list {
 		t.Add(n.Name, string(n.State()),
 			fmt.Sprintf("%d/%d/%d", n.Allocated.CPUs, n.Free().CPUs, n.Capacity.CPUs),

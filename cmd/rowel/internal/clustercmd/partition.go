@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -43,7 +44,7 @@ func Partition() *cli.Command {
 			ArgsUsage:   "[PARTITION...]",
 			Description: command.Manual("Prints partitions, or those that are named, in the form of scontrol: their rules and their nodes.", "rowel partition show gpu", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:       remote.Flags(command.JSONFlag()),
-			Action:      showPartitions,
+			Action:      remote.Action(showPartitions),
 		}, {
 			Name:      "state",
 			Usage:     "let partitions take and start jobs, or not",
@@ -52,20 +53,13 @@ func Partition() *cli.Command {
 takes them and starts none, drain starts those it has, inactive does neither. Jobs that run go on.`,
 				"rowel partition state drain gpu", command.ExitDone, "1 refused: somebody else has changed the specification meanwhile", command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(),
-			Action: setPartitionState,
+			Before: command.Args(2, -1),
+			Action: remote.Action(setPartitionState),
 		}},
 	}
 }
 
-func setPartitionState(c *cli.Context) error {
-	if err := command.WantArgs(c, 2, -1); err != nil {
-		return err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+func setPartitionState(c *cli.Context, client *api.Client) error {
 	spec, seen, err := client.Spec(c.Context)
 	if err != nil {
 		return err
@@ -81,12 +75,7 @@ func setPartitionState(c *cli.Context) error {
 	return err
 }
 
-func showPartitions(c *cli.Context) error {
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+func showPartitions(c *cli.Context, client *api.Client) error {
 	spec, _, err := client.Spec(c.Context)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // reservationsOutput is the JSON output of reservation show.
@@ -40,38 +41,35 @@ func Reservation(now command.Clock) *cli.Command {
 }
 
 func showReservations(c *cli.Context, now time.Time) error {
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	spec, _, err := client.Spec(c.Context)
-	if err != nil {
-		return err
-	}
-	output := reservationsOutput{Reservations: append([]core.Reservation{}, spec.Reservations...)}
-	if c.NArg() > 0 {
-		output.Reservations = output.Reservations[:0]
-	}
-	for _, name := range c.Args().Slice() {
-		at := slices.IndexFunc(spec.Reservations, func(r core.Reservation) bool { return r.Name == name })
-		if at < 0 {
-			return core.Errorf(core.NotFound, "reservation %.80q does not exist", name)
-		}
-		output.Reservations = append(output.Reservations, spec.Reservations[at])
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	for i := range output.Reservations {
-		if i > 0 {
-			fmt.Fprintln(c.App.Writer)
-		}
-		if err := writeReservation(c.App.Writer, &output.Reservations[i], now); err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		spec, _, err := client.Spec(c.Context)
+		if err != nil {
 			return err
 		}
-	}
-	return nil
+		output := reservationsOutput{Reservations: append([]core.Reservation{}, spec.Reservations...)}
+		if c.NArg() > 0 {
+			output.Reservations = output.Reservations[:0]
+		}
+		for _, name := range c.Args().Slice() {
+			at := slices.IndexFunc(spec.Reservations, func(r core.Reservation) bool { return r.Name == name })
+			if at < 0 {
+				return core.Errorf(core.NotFound, "reservation %.80q does not exist", name)
+			}
+			output.Reservations = append(output.Reservations, spec.Reservations[at])
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, output)
+		}
+		for i := range output.Reservations {
+			if i > 0 {
+				fmt.Fprintln(c.App.Writer)
+			}
+			if err := writeReservation(c.App.Writer, &output.Reservations[i], now); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // writeReservation prints one reservation in scontrol's format.

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -42,19 +43,12 @@ What was used is billed as the specification says, in hours, of which half count
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only these users"},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
-		Action: shares,
+		Before: command.Args(0, 0),
+		Action: remote.Action(shares),
 	}
 }
 
-func shares(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+func shares(c *cli.Context, client *api.Client) error {
 	all, err := client.Shares(c.Context, c.Bool("stale"))
 	if err != nil {
 		return err
@@ -79,9 +73,9 @@ func shares(c *cli.Context) error {
 }
 
 func writeShares(w io.Writer, list []cluster.FairShare, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Left("ACCOUNT"), view.Left("USER"), view.Right("SHARES"), view.Right("PART"), view.Right("HOURS"), view.Right("PART USED"), view.Right("FACTOR"),
-	}}
+	)
 	for _, s := range list {
 		factor := ""
 		if s.User != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -68,16 +69,9 @@ policy if it is the leader, and what an operator should look at.`,
 			`rowel status
 			rowel status --address ctl-2.example.org:6817 --json`,
 			"0 the controller answered, ready or not", command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 0); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(0, 0),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			status, err := client.Status(c.Context)
 			if err != nil {
 				return err
@@ -87,7 +81,7 @@ policy if it is the leader, and what an operator should look at.`,
 				return view.WriteJSON(c.App.Writer, output)
 			}
 			return writeStatus(c.App.Writer, output)
-		},
+		}),
 	}
 }
 
@@ -149,7 +143,7 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	if len(s.Members) == 0 {
 		return nil
 	}
-	t := view.Table{Columns: []view.Column{view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID")}}
+	t := view.NewTable(view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID"))
 	for _, m := range s.Members {
 		t.Add(m.Name, m.Role, m.RaftAddress, m.APIAddress, m.ServerID)
 	}

@@ -36,6 +36,7 @@ Without a terminal it prints that once, or --count times.`,
 			&cli.DurationFlag{Name: "every", Aliases: []string{"d"}, Value: 2 * time.Second, Usage: "`TIME` between two looks"},
 			&cli.UintFlag{Name: "count", Aliases: []string{"n"}, Usage: "`N` looks; default: no end on a terminal, else 1"},
 		),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return top(c, now) },
 	}
 }
@@ -44,40 +45,34 @@ Without a terminal it prints that once, or --count times.`,
 const clearScreen = "\x1b[H\x1b[J"
 
 func top(c *cli.Context, now command.Clock) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	live, rows := view.IsTerminal(c.App.Writer), view.TerminalRows(c.App.Writer)
-	count := int(c.Uint("count"))
-	if count == 0 && !live {
-		count = 1
-	}
-	for frame := 1; ; frame++ {
-		s, err := fetchOverview(c.Context, client)
-		if err != nil {
-			return err
+	return remote.Do(c, func(client *api.Client) error {
+		live, rows := view.IsTerminal(c.App.Writer), view.TerminalRows(c.App.Writer)
+		count := int(c.Uint("count"))
+		if count == 0 && !live {
+			count = 1
 		}
-		var screen bytes.Buffer
-		if live {
-			screen.WriteString(clearScreen)
+		for frame := 1; ; frame++ {
+			s, err := fetchOverview(c.Context, client)
+			if err != nil {
+				return err
+			}
+			var screen bytes.Buffer
+			if live {
+				screen.WriteString(clearScreen)
+			}
+			if err := s.write(&screen, now(), rows); err != nil {
+				return err
+			}
+			if _, err := c.App.Writer.Write(screen.Bytes()); err != nil || frame == count {
+				return err
+			}
+			select {
+			case <-time.After(c.Duration("every")):
+			case <-c.Context.Done():
+				return nil
+			}
 		}
-		if err := s.write(&screen, now(), rows); err != nil {
-			return err
-		}
-		if _, err := c.App.Writer.Write(screen.Bytes()); err != nil || frame == count {
-			return err
-		}
-		select {
-		case <-time.After(c.Duration("every")):
-		case <-c.Context.Done():
-			return nil
-		}
-	}
+	})
 }
 
 // overview holds the data for one frame of top.
@@ -161,7 +156,7 @@ func (s overview) partitions() *view.Table {
 		q.running++
 		q.cpus += view.CPUCount(job)
 	}
-	t := &view.Table{Columns: []view.Column{view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("WAITING"), view.Left("FOR")}}
+	t := view.NewTable(view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("WAITING"), view.Left("FOR"))
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		q := queues[name]
 		reasons := slices.Sorted(maps.Keys(q.reasons))
@@ -179,7 +174,7 @@ func (s overview) partitions() *view.Table {
 func (s overview) largest(now time.Time, rows int) *view.Table {
 	running := slices.DeleteFunc(slices.Clone(s.jobs), func(j *core.Job) bool { return !j.State.Allocated() })
 	slices.SortStableFunc(running, func(a, b *core.Job) int { return cmp.Compare(view.CPUCount(b), view.CPUCount(a)) })
-	t := &view.Table{Columns: []view.Column{view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Left("ST"), view.Right("TIME"), view.Right("CPUS"), view.Left("NODELIST")}}
+	t := view.NewTable(view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Left("ST"), view.Right("TIME"), view.Right("CPUS"), view.Left("NODELIST"))
 	for _, j := range running[:min(len(running), rows)] {
 		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)), view.Decimal(view.CPUCount(j)), core.FoldHosts(view.PlacementNodes(j)))
 	}

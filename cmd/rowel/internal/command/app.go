@@ -59,6 +59,11 @@ func Name(c *cli.Context) string {
 	return strings.TrimPrefix(c.Command.HelpName, "rowel ")
 }
 
+// Args returns a Before hook that checks the argument count with WantArgs.
+func Args(minimum, maximum int) cli.BeforeFunc {
+	return func(c *cli.Context) error { return WantArgs(c, minimum, maximum) }
+}
+
 // WantArgs returns a usage error if the argument count is out of range. A negative maximum means no limit.
 func WantArgs(c *cli.Context, minimum, maximum int) error {
 	switch n := c.NArg(); {

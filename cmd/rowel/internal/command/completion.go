@@ -63,10 +63,8 @@ func Completion() *cli.Command {
 			`eval "$(rowel completion bash)"
 			eval "$(rowel completion zsh)"
 			rowel completion fish | source`, ExitDone, ExitUsage),
+		Before: Args(1, 1),
 		Action: func(c *cli.Context) error {
-			if err := WantArgs(c, 1, 1); err != nil {
-				return err
-			}
 			script, ok := scripts[c.Args().First()]
 			if !ok {
 				return UsageErrorf("%s: %.80q is not one of bash, zsh and fish", Name(c), c.Args().First())

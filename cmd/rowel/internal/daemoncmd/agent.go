@@ -39,14 +39,12 @@ run this command once with --reset.`,
 			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
 			&cli.BoolFlag{Name: "kill-jobs", Usage: "with --reset, end running jobs (default: refuse to reset)"},
 		},
+		Before: command.Args(0, 0),
 		Action: runAgent,
 	}
 }
 
 func runAgent(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	if c.Bool("kill-jobs") && !c.Bool("reset") {
 		return command.UsageErrorf("%s: --kill-jobs requires --reset", command.Name(c))
 	}

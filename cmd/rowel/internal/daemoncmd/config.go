@@ -46,15 +46,13 @@ checks what only that daemon needs. Nothing is started.`,
 				&cli.StringFlag{Name: "role", Usage: "`controller|agent` check for this daemon too"},
 				command.JSONFlag(),
 			},
+			Before: command.Args(1, 1),
 			Action: configCheck,
 		}},
 	}
 }
 
 func configCheck(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	role := c.String("role")
 	if !slices.Contains([]string{"", "controller", "agent"}, role) {
 		return command.UsageErrorf("%s: --role is controller or agent, not %.80q", command.Name(c), role)

@@ -29,14 +29,12 @@ removal from the cluster, unless raft.on_removed says otherwise.`,
 			"0 it was asked to stop, or is no longer a member of its cluster", command.ExitUsage, "69 a port is taken, or something else it needs is not there",
 			"70 its core died: restart it", "73 the data directory cannot be made or is locked", "78 the configuration is wrong"),
 		Flags:  []cli.Flag{configFlag()},
+		Before: command.Args(0, 0),
 		Action: runController,
 	}
 }
 
 func runController(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	loaded, err := loadConfig(c, (*config.Config).CheckController)
 	if err != nil {
 		return err

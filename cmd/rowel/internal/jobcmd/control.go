@@ -110,26 +110,23 @@ func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelec
 
 // controlSelection is control for a command whose options are not filters.
 func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	done := core.Controlled{}
-	batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
-	if len(batches) == 0 {
-		batches = [][]core.JobRef{nil}
-	}
-	for _, batch := range batches {
-		some, err := do(c.Context, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
-		if err != nil {
-			return err
+	return remote.Do(c, func(client *api.Client) error {
+		done := core.Controlled{}
+		batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
+		if len(batches) == 0 {
+			batches = [][]core.JobRef{nil}
 		}
-		done.Errors = append(done.Errors, some.Errors...)
-		command.WarnAll(c.App.ErrWriter, some.Notes)
-		done.Changed += some.Changed
-	}
-	return writeControlled(c, jobs.Refs, done)
+		for _, batch := range batches {
+			some, err := do(c.Context, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
+			if err != nil {
+				return err
+			}
+			done.Errors = append(done.Errors, some.Errors...)
+			command.WarnAll(c.App.ErrWriter, some.Notes)
+			done.Changed += some.Changed
+		}
+		return writeControlled(c, jobs.Refs, done)
+	})
 }
 
 func writeControlled(c *cli.Context, refs []core.JobRef, done core.Controlled) error {

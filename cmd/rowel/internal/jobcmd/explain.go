@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // Explain returns the command "rowel explain".
@@ -27,31 +28,26 @@ func Explain(now command.Clock) *cli.Command {
 has said so, when it is expected to start. The rules are those that decide.`,
 			`rowel explain 7`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error { return explain(c, now()) },
 	}
 }
 
 func explain(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	ref, err := jobflag.ParseRef(c.Args().First())
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	e, err := client.Explain(c.Context, ref)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, view.ToExplanation(&e))
-	}
-	return writeExplanation(c.App.Writer, &e, now)
+	return remote.Do(c, func(client *api.Client) error {
+		e, err := client.Explain(c.Context, ref)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, view.ToExplanation(&e))
+		}
+		return writeExplanation(c.App.Writer, &e, now)
+	})
 }
 
 func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
@@ -65,7 +61,7 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 		fmt.Fprintf(w, ", %s", e.Message)
 	}
 	fmt.Fprintf(w, ".\nIt asks for %s with %v each.\n\nOf %s\n", countNodes(e.Nodes), e.Need, countNodes(e.Total))
-	t := view.Table{Columns: []view.Column{view.Right(""), view.Left("")}}
+	t := view.NewTable(view.Right(""), view.Left(""))
 	for _, r := range e.Rules {
 		examples := core.FoldHosts(r.Examples)
 		if more := int(r.Nodes) - len(r.Examples); more > 0 {

@@ -45,6 +45,7 @@ func History(now command.Clock) *cli.Command {
 			&cli.BoolFlag{Name: "noheader", Usage: "print no header"},
 			remote.StaleFlag(), command.JSONFlag(),
 		)...),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return history(c, now()) },
 	}
 }
@@ -53,9 +54,6 @@ func History(now command.Clock) *cli.Command {
 const defaultHistoryLimit = 1000
 
 func history(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	filter, err := historyFilter(c, now)
 	if err != nil {
 		return err
@@ -66,30 +64,27 @@ func history(c *cli.Context, now time.Time) error {
 			return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	jobs, truncated, err := client.History(c.Context, filter)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, historyOutput{view.ToJobs(jobs, now), truncated})
-	}
-	if layout != nil {
-		err = jobflag.WriteRecords(c, layout, jobs)
-	} else {
-		err = writeHistory(c.App.Writer, jobs, now, !c.Bool("noheader"))
-	}
-	if err != nil {
-		return err
-	}
-	if truncated {
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d: narrow the list, or raise --limit", filter.Limit))
-	}
-	return nil
+	return remote.Do(c, func(client *api.Client) error {
+		jobs, truncated, err := client.History(c.Context, filter)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, historyOutput{view.ToJobs(jobs, now), truncated})
+		}
+		if layout != nil {
+			err = jobflag.WriteRecords(c, layout, jobs)
+		} else {
+			err = writeHistory(c.App.Writer, jobs, now, !c.Bool("noheader"))
+		}
+		if err != nil {
+			return err
+		}
+		if truncated {
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d: narrow the list, or raise --limit", filter.Limit))
+		}
+		return nil
+	})
 }
 
 func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
@@ -111,10 +106,10 @@ func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
 }
 
 func writeHistory(w io.Writer, jobs []*core.Job, now time.Time, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Left("JobID"), view.Left("JobName"), view.Left("User"), view.Left("Partition"), view.Left("State"), view.Right("ExitCode"),
 		view.Right("Elapsed"), view.Left("Start"), view.Left("End"), view.Left("NodeList"),
-	}}
+	)
 	for _, j := range jobs {
 		where := core.FoldHosts(view.PlacementNodes(j))
 		if where == "" {

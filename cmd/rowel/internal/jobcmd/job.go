@@ -43,13 +43,14 @@ func Job(now command.Clock) *cli.Command {
 				`rowel job show 7
 				rowel job show 12_3 --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
-			Action: func(c *cli.Context) error { return jobShow(c, now()) },
+			Before: command.Args(0, 1),
+			Action: remote.Action(func(c *cli.Context, client *api.Client) error { return jobShow(c, client, now()) }),
 		}},
 	}
 }
 
-func jobShow(c *cli.Context, now time.Time) error {
-	jobs, payload, err := fetchJobs(c)
+func jobShow(c *cli.Context, client *api.Client, now time.Time) error {
+	jobs, payload, err := fetchJobs(c, client)
 	if err != nil {
 		return err
 	}
@@ -68,15 +69,7 @@ func jobShow(c *cli.Context, now time.Time) error {
 }
 
 // fetchJobs returns the records and payload of the named job, or all unfinished jobs without an argument.
-func fetchJobs(c *cli.Context) ([]*core.Job, *core.Payload, error) {
-	if err := command.WantArgs(c, 0, 1); err != nil {
-		return nil, nil, err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer client.Close()
+func fetchJobs(c *cli.Context, client *api.Client) ([]*core.Job, *core.Payload, error) {
 	if c.NArg() == 0 {
 		jobs, err := client.Jobs(c.Context, api.JobFilter{Stale: c.Bool("stale")})
 		return jobs, nil, err

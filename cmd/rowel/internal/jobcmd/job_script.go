@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 func jobScriptCommand() *cli.Command {
@@ -21,44 +22,39 @@ func jobScriptCommand() *cli.Command {
 		Description: command.Manual("Prints the script of a job that is not over, as it was submitted, or writes it into a file that does not exist yet.",
 			"rowel job script 7", command.ExitDone, command.ExitRefused, command.ExitUsage, "65 the file exists, or cannot be written", command.ExitUnavailable),
 		Flags:  remote.Flags(),
+		Before: command.Args(1, 2),
 		Action: jobScript,
 	}
 }
 
 func jobScript(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 2); err != nil {
-		return err
-	}
 	ref, err := jobflag.ParseRef(c.Args().First())
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	_, payload, err := client.Job(c.Context, ref, false)
-	switch {
-	case err != nil:
-		return err
-	case payload == nil:
-		return core.Errorf(core.NotFound, "job %s: its script is not kept: it is over, or not yours", ref)
-	case len(payload.Script) == 0:
-		return core.Errorf(core.NotFound, "job %s has no script: it runs a command", ref)
-	}
-	name := c.Args().Get(1)
-	if name == "" || name == "-" {
-		_, err = c.App.Writer.Write(payload.Script)
-		return err
-	}
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return core.Errorf(core.Invalid, "%s exists: remove it or name another file", name)
-	}
-	if err != nil {
-		return command.AsInvalid(err)
-	}
-	_, err = file.Write(payload.Script)
-	return errors.Join(err, file.Close())
+	return remote.Do(c, func(client *api.Client) error {
+		_, payload, err := client.Job(c.Context, ref, false)
+		switch {
+		case err != nil:
+			return err
+		case payload == nil:
+			return core.Errorf(core.NotFound, "job %s: its script is not kept: it is over, or not yours", ref)
+		case len(payload.Script) == 0:
+			return core.Errorf(core.NotFound, "job %s has no script: it runs a command", ref)
+		}
+		name := c.Args().Get(1)
+		if name == "" || name == "-" {
+			_, err = c.App.Writer.Write(payload.Script)
+			return err
+		}
+		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if errors.Is(err, fs.ErrExist) {
+			return core.Errorf(core.Invalid, "%s exists: remove it or name another file", name)
+		}
+		if err != nil {
+			return command.AsInvalid(err)
+		}
+		_, err = file.Write(payload.Script)
+		return errors.Join(err, file.Close())
+	})
 }

@@ -68,10 +68,10 @@ func priority(c *cli.Context) error {
 }
 
 func writePriorities(w io.Writer, jobs []api.JobPriority, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Right("JOBID"), view.Left("USER"), view.Left("PARTITION"), view.Right("PRIORITY"), view.Right("BASE"), view.Right("AGE"), view.Right("FAIRSHARE"),
 		view.Right("SIZE"), view.Right("PARTITION"), view.Right("QOS"), view.Right("NICE"),
-	}}
+	)
 	for _, j := range jobs {
 		cells := []string{j.Job.DisplayID(), j.Job.Spec.User, j.Job.Spec.Partition, view.Decimal(j.Job.Priority)}
 		f := j.Factors

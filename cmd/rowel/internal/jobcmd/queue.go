@@ -36,14 +36,12 @@ func Queue(now command.Clock) *cli.Command {
 			&cli.BoolFlag{Name: "start", Usage: "when and where jobs that wait are expected to start, as far as the policy has said"},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return queue(c, now()) },
 	}
 }
 
 func queue(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	ids, err := jobflag.ParseIDs(c.StringSlice("jobs"))
 	if err != nil {
 		return err
@@ -56,36 +54,33 @@ func queue(c *cli.Context, now time.Time) error {
 	if c.Bool("me") {
 		filter.Users = append(filter.Users, jobflag.UserName())
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	jobs, err := client.Jobs(c.Context, filter)
-	if err != nil {
-		return err
-	}
-	if c.Bool("start") {
-		starts, err := client.Expected(c.Context)
+	return remote.Do(c, func(client *api.Client) error {
+		jobs, err := client.Jobs(c.Context, filter)
 		if err != nil {
 			return err
 		}
-		waiting, known := view.ExpectedStarts(jobs, starts)
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, toStartsOutput(waiting, known))
+		if c.Bool("start") {
+			starts, err := client.Expected(c.Context)
+			if err != nil {
+				return err
+			}
+			waiting, known := view.ExpectedStarts(jobs, starts)
+			if c.Bool("json") {
+				return view.WriteJSON(c.App.Writer, toStartsOutput(waiting, known))
+			}
+			return writeStarts(c.App.Writer, waiting, known, !c.Bool("noheader"))
 		}
-		return writeStarts(c.App.Writer, waiting, known, !c.Bool("noheader"))
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now)})
-	}
-	return writeQueue(c.App.Writer, jobs, now, c.Bool("long"), !c.Bool("noheader"))
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now)})
+		}
+		return writeQueue(c.App.Writer, jobs, now, c.Bool("long"), !c.Bool("noheader"))
+	})
 }
 
 func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Right("TIME"), view.Right("NODES"), view.Left("NODELIST(REASON)"),
-	}}
+	)
 	more := []view.Column{view.Left("ACCOUNT"), view.Left("QOS"), view.Right("PRIORITY"), view.Right("TIME_LIMIT")}
 	const at = 4 // index of the extra columns
 	if long {

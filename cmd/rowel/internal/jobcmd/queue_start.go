@@ -23,9 +23,9 @@ type startOutput struct {
 }
 
 func writeStarts(w io.Writer, waiting []*core.Job, known map[core.JobID]core.ExpectedStart, header bool) error {
-	t := view.Table{Columns: []view.Column{
+	t := view.NewTable(
 		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Left("START_TIME"), view.Right("NODES"), view.Left("SCHEDNODES"), view.Left("NODELIST(REASON)"),
-	}}
+	)
 	for _, j := range waiting {
 		at, nodes := "N/A", "(null)"
 		if s := known[j.ID]; !s.At.IsZero() {

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -63,43 +64,38 @@ which waited longest. Utilisation is of the CPUs that there are now. Who does no
 			&cli.BoolFlag{Name: "archive", Usage: "from the PostgreSQL database, which may keep jobs longer"},
 			remote.StaleFlag(), command.JSONFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return runReport(c, now()) },
 	}
 }
 
 func runReport(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	since, until, err := jobflag.TimeRange(c, "now-7days", now)
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	r, err := client.Report(c.Context, &wire.ReportRequest{
-		Since: wire.FromTime(since), Until: wire.FromTime(until), Users: c.StringSlice("user"), Accounts: c.StringSlice("accounts"),
-		Partitions: c.StringSlice("partition"), Stale: c.Bool("stale"), Archive: c.Bool("archive"),
-	})
-	if err != nil {
-		return err
-	}
-	if path := c.String("plot"); path != "" {
-		if err := os.WriteFile(path, plotReport(r), 0o644); err != nil {
-			return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the plot: %w", command.TrimPathError(err))}
+	return remote.Do(c, func(client *api.Client) error {
+		r, err := client.Report(c.Context, &wire.ReportRequest{
+			Since: wire.FromTime(since), Until: wire.FromTime(until), Users: c.StringSlice("user"), Accounts: c.StringSlice("accounts"),
+			Partitions: c.StringSlice("partition"), Stale: c.Bool("stale"), Archive: c.Bool("archive"),
+		})
+		if err != nil {
+			return err
 		}
-	}
-	out, err := toReportOutput(r, now)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, out)
-	}
-	return writeReport(c.App.Writer, out)
+		if path := c.String("plot"); path != "" {
+			if err := os.WriteFile(path, plotReport(r), 0o644); err != nil {
+				return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the plot: %w", command.TrimPathError(err))}
+			}
+		}
+		out, err := toReportOutput(r, now)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, out)
+		}
+		return writeReport(c.App.Writer, out)
+	})
 }
 
 func toReportOutput(r *wire.ReportResponse, now time.Time) (reportOutput, error) {
@@ -152,7 +148,7 @@ func writeReport(w io.Writer, r reportOutput) error {
 		title string
 		sums  []reportSumOutput
 	}{{"ACCOUNT", r.Accounts}, {"USER", r.Users}, {"PARTITION", r.Partitions}} {
-		t := view.Table{Columns: []view.Column{view.Left(group.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"), view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST")}}
+		t := view.NewTable(view.Left(group.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"), view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST"))
 		all := r.All
 		all.Name = "all"
 		for _, s := range append(slices.Clone(group.sums[:min(len(group.sums), reportRows)]), all) {
@@ -167,7 +163,7 @@ func writeReport(w io.Writer, r reportOutput) error {
 		}
 		fmt.Fprintln(w)
 	}
-	t := view.Table{Columns: []view.Column{view.Right("WAITED"), view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Right("CPUS")}}
+	t := view.NewTable(view.Right("WAITED"), view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Right("CPUS"))
 	for _, j := range r.Waits {
 		t.Add(view.Duration(j.StartedAt.Sub(*j.SubmittedAt)), j.ID, j.Name, j.User, j.Partition, strconv.FormatUint(uint64(j.Tasks*j.CPUsPerTask), 10))
 	}

@@ -49,10 +49,8 @@ Admission rules and limits judge the changed job as they judge a submission.`,
 			&cli.StringFlag{Name: "dependency", Aliases: []string{"d"}, Usage: "`LIST` of jobs that it waits for; empty for none"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, -1); err != nil {
-				return err
-			}
 			changes, err := jobChanges(c, now())
 			if err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
@@ -46,14 +47,12 @@ seconds.`,
 			&cli.StringFlag{Name: "on", Usage: "`leader`: the check is asked there, and sees what agents measure; default: on every node"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, 1),
 		Action: pluginActivate,
 	}
 }
 
 func pluginActivate(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	ref, err := pluginRef(c)
 	if err != nil {
 		return err
@@ -75,24 +74,21 @@ func pluginActivate(c *cli.Context) error {
 			return err
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged})
+		}
+		verb := "Activated"
+		if unchanged {
+			verb = "Already active:"
+		}
+		_, err = fmt.Fprintf(c.App.Writer, "%s %s\n", verb, at.PluginRef)
 		return err
-	}
-	defer client.Close()
-	at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged})
-	}
-	verb := "Activated"
-	if unchanged {
-		verb = "Already active:"
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "%s %s\n", verb, at.PluginRef)
-	return err
+	})
 }
 
 // readPluginConfig reads a plugin configuration file and returns it as compact JSON.
@@ -123,26 +119,15 @@ func pluginDeactivateCommand() *cli.Command {
 configuration, then the embedded one. The plugin stays installed; rowel plugin rollback puts it back.`,
 			`rowel plugin deactivate strict
 			rowel plugin deactivate strict --partition default`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
+		Before: command.Args(1, 1),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			name, partition := c.Args().First(), c.String("partition")
 			if err := client.DeactivatePlugin(c.Context, name, partition); err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, pluginDeactivateOutput{Name: name, Partition: view.OrNull(partition)})
-			}
-			_, err = fmt.Fprintf(c.App.Writer, "Deactivated %s\n", name)
-			return err
-		},
+			return command.Printf(c, pluginDeactivateOutput{Name: name, Partition: view.OrNull(partition)}, "Deactivated %s\n", name)
+		}),
 	}
 }
 
@@ -163,16 +148,9 @@ func pluginRollbackCommand() *cli.Command {
 		Description: command.Manual(`Undoes the last activation or deactivation in the place of the plugin, with the configuration and grants of then;
 the eight last steps can be undone. What comes back is tried first, as with rowel plugin activate.`,
 			"rowel plugin rollback strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
+		Before: command.Args(1, 1),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			at, err := client.RollbackPlugin(c.Context, c.Args().First(), c.String("partition"))
 			if err != nil {
 				return err
@@ -187,7 +165,7 @@ the eight last steps can be undone. What comes back is tried first, as with rowe
 			}
 			_, err = fmt.Fprintln(c.App.Writer, text)
 			return err
-		},
+		}),
 	}
 }
 
@@ -203,25 +181,14 @@ func pluginResetCommand() *cli.Command {
 		ArgsUsage: "NAME",
 		Description: command.Manual("Closes the circuit of a plugin on every controller, also of the embedded policy, and tries again at once what did not start.",
 			"rowel plugin reset strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, 1),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			name := c.Args().First()
 			if err := client.ResetPlugin(c.Context, name); err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, pluginResetOutput{Name: name})
-			}
-			_, err = fmt.Fprintf(c.App.Writer, "Reset %s\n", name)
-			return err
-		},
+			return command.Printf(c, pluginResetOutput{Name: name}, "Reset %s\n", name)
+		}),
 	}
 }

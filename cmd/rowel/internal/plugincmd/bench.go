@@ -60,12 +60,12 @@ func pluginBench(c *cli.Context) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(setup, compared))
 	}
-	rows := view.Table{Columns: []view.Column{
+	rows := view.NewTable(
 		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Right("STARTS"), view.Right("CPUS"),
-	}}
+	)
 	for _, at := range compared {
-		addBenchResult(&rows, at.Cluster, at.Mine)
-		addBenchResult(&rows, at.Cluster, at.Embedded)
+		addBenchResult(rows, at.Cluster, at.Mine)
+		addBenchResult(rows, at.Cluster, at.Embedded)
 	}
 	return rows.Write(c.App.Writer, true)
 }

@@ -178,7 +178,7 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 	if _, err := fmt.Fprintln(w); err != nil {
 		return err
 	}
-	calls := view.Table{Columns: []view.Column{view.Left("ASKED ABOUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER")}}
+	calls := view.NewTable(view.Left("ASKED ABOUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"))
 	for _, call := range r.Calls {
 		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)), megafuel(call.Fuel), call.Answer)
 	}

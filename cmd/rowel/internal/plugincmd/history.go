@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // pluginHistoryOutput is the JSON output of plugin history.
@@ -47,41 +48,36 @@ func pluginHistoryCommand() *cli.Command {
 			&cli.IntFlag{Name: "limit", Value: 100, Usage: "`N` how many at most"},
 			command.NoHeaderFlag(), command.JSONFlag(),
 		),
+		Before: command.Args(0, 1),
 		Action: pluginHistory,
 	}
 }
 
 func pluginHistory(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 1); err != nil {
-		return err
-	}
 	if c.Int("limit") < 1 {
 		return command.UsageErrorf("%s: --limit must be 1 or more", command.Name(c))
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	events, err := client.PluginEvents(c.Context, c.Args().First(), c.Int("limit"))
-	if err != nil {
-		return err
-	}
-	if !c.Bool("json") {
-		return writePluginEvents(c.App.Writer, events, !c.Bool("noheader"))
-	}
-	output := pluginHistoryOutput{Events: []pluginEventOutput{}}
-	for _, e := range events {
-		output.Events = append(output.Events, pluginEventOutput{
-			Number: e.Number, Action: e.Action, Name: e.Name, Version: e.Version, SHA256: e.SHA256,
-			Partition: view.OrNull(e.Partition), Config: view.OrNull(e.Config), Grants: append([]string{}, e.Grants...), By: e.By, At: view.TimeOrNull(e.At),
-		})
-	}
-	return view.WriteJSON(c.App.Writer, output)
+	return remote.Do(c, func(client *api.Client) error {
+		events, err := client.PluginEvents(c.Context, c.Args().First(), c.Int("limit"))
+		if err != nil {
+			return err
+		}
+		if !c.Bool("json") {
+			return writePluginEvents(c.App.Writer, events, !c.Bool("noheader"))
+		}
+		output := pluginHistoryOutput{Events: []pluginEventOutput{}}
+		for _, e := range events {
+			output.Events = append(output.Events, pluginEventOutput{
+				Number: e.Number, Action: e.Action, Name: e.Name, Version: e.Version, SHA256: e.SHA256,
+				Partition: view.OrNull(e.Partition), Config: view.OrNull(e.Config), Grants: append([]string{}, e.Grants...), By: e.By, At: view.TimeOrNull(e.At),
+			})
+		}
+		return view.WriteJSON(c.App.Writer, output)
+	})
 }
 
 func writePluginEvents(w io.Writer, events []*core.PluginEvent, header bool) error {
-	t := view.Table{Columns: []view.Column{view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"), view.Left("BY"), view.Left("CONFIG")}}
+	t := view.NewTable(view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"), view.Left("BY"), view.Left("CONFIG"))
 	for _, e := range events {
 		t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action), strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, oneLine(e.Config))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
@@ -67,14 +68,12 @@ bytes need another version.`,
 			&cli.StringFlag{Name: "signature", Usage: "`FILE` that minisign made of it; default: FILE.wasm.minisig if there is one"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, 1),
 		Action: pluginInstall,
 	}
 }
 
 func pluginInstall(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	module, err := readModule(c.Args().First())
 	if err != nil {
 		return err
@@ -83,26 +82,23 @@ func pluginInstall(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		bar := view.NewProgress(c.App.ErrWriter, len(module))
+		plugin, duplicate, err := client.InstallPlugin(c.Context, module, c.String("sha256"), signature, bar.Update)
+		bar.Finish()
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate})
+		}
+		verb := "Installed"
+		if duplicate {
+			verb = "Already installed:"
+		}
+		_, err = fmt.Fprintf(c.App.Writer, "%s %s %s (sha256 %s)\n", verb, plugin.Kind, plugin.Ref(), plugin.SHA256)
 		return err
-	}
-	defer client.Close()
-	bar := view.NewProgress(c.App.ErrWriter, len(module))
-	plugin, duplicate, err := client.InstallPlugin(c.Context, module, c.String("sha256"), signature, bar.Update)
-	bar.Finish()
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate})
-	}
-	verb := "Installed"
-	if duplicate {
-		verb = "Already installed:"
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "%s %s %s (sha256 %s)\n", verb, plugin.Kind, plugin.Ref(), plugin.SHA256)
-	return err
+	})
 }
 
 // readModule reads a plugin file of at most core.MaxPluginBytes.
@@ -140,28 +136,19 @@ func pluginRemoveCommand() *cli.Command {
 		ArgsUsage: "NAME@VERSION",
 		Description: command.Manual("Removes one version of a plugin from every controller, and from what can be rolled back to. One that is active is not removed.",
 			"rowel plugin remove strict@1.0.0", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
 			ref, err := pluginRef(c)
 			if err != nil {
 				return err
 			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
-			if err := client.RemovePlugin(c.Context, ref); err != nil {
-				return err
-			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, pluginRemoveOutput{Name: ref.Name, Version: ref.Version})
-			}
-			_, err = fmt.Fprintf(c.App.Writer, "Removed %s\n", ref)
-			return err
+			return remote.Do(c, func(client *api.Client) error {
+				if err := client.RemovePlugin(c.Context, ref); err != nil {
+					return err
+				}
+				return command.Printf(c, pluginRemoveOutput{Name: ref.Name, Version: ref.Version}, "Removed %s\n", ref)
+			})
 		},
 	}
 }

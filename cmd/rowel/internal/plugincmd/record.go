@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/recording"
 	"github.com/rowelhq/rowel/core/wire"
@@ -43,14 +44,12 @@ repeats what was recorded. FILE tells the names of users and what their jobs ask
 			&cli.StringFlag{Name: "size", Value: "256MiB", Usage: "`SIZE` that ends the recording"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, 1),
 		Action: pluginRecord,
 	}
 }
 
 func pluginRecord(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	maximum, err := config.ParseSize(c.String("size"))
 	if err != nil {
 		return command.UsageErrorf("%s: --size: %w", command.Name(c), err)
@@ -65,26 +64,23 @@ func pluginRecord(c *cli.Context) error {
 		ctx, cancel = context.WithTimeout(ctx, d)
 		defer cancel()
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		r := &recorder{path: c.Args().First(), maxBytes: int64(maximum), stderr: c.App.ErrWriter}
+		err = client.RecordCycles(ctx, r.begin, r.add)
+		out, err := r.end(ctx, err)
+		if err != nil {
+			return err
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, out)
+		}
+		missed := ""
+		if out.Missed > 0 {
+			missed = fmt.Sprintf("; %d came too fast and are missing", out.Missed)
+		}
+		_, err = fmt.Fprintf(c.App.Writer, "Recorded %d calls in %s, %s%s\n", out.Calls, out.File, fileSize(out.Bytes), missed)
 		return err
-	}
-	defer client.Close()
-	r := &recorder{path: c.Args().First(), maxBytes: int64(maximum), stderr: c.App.ErrWriter}
-	err = client.RecordCycles(ctx, r.begin, r.add)
-	out, err := r.end(ctx, err)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, out)
-	}
-	missed := ""
-	if out.Missed > 0 {
-		missed = fmt.Sprintf("; %d came too fast and are missing", out.Missed)
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "Recorded %d calls in %s, %s%s\n", out.Calls, out.File, fileSize(out.Bytes), missed)
-	return err
+	})
 }
 
 // recorder writes recorded policy calls to a file.

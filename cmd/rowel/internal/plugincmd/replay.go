@@ -78,14 +78,12 @@ another version, or another policy, it tells what would have been decided otherw
 			&cli.StringFlag{Name: "config", Usage: "`FILE.json` the policy's configuration; default: as recorded"},
 			command.JSONFlag(),
 		},
+		Before: command.Args(2, 2),
 		Action: pluginReplay,
 	}
 }
 
 func pluginReplay(c *cli.Context) error {
-	if err := command.WantArgs(c, 2, 2); err != nil {
-		return err
-	}
 	module, err := readModule(c.Args().First())
 	if err != nil {
 		return err
@@ -162,7 +160,7 @@ func equalText(equal, of int) string {
 }
 
 func writeDifferences(w io.Writer, differences []trial.Difference) error {
-	rows := view.Table{Columns: []view.Column{view.Right("CYCLE"), view.Left("TIME"), view.Right("JOB"), view.Left("THEN"), view.Left("NOW")}}
+	rows := view.NewTable(view.Right("CYCLE"), view.Left("TIME"), view.Right("JOB"), view.Left("THEN"), view.Left("NOW"))
 	left := 0
 	add := func(d trial.Difference, job, then, now string) {
 		if len(rows.Rows) == shownDifferences {

@@ -1,13 +1,11 @@
 package plugincmd
 
 import (
-	"fmt"
 	"path/filepath"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scaffold"
 )
@@ -35,14 +33,12 @@ passes with the Go toolchain alone: the SDK is copied into the module, below ven
 			&cli.StringFlag{Name: "sdk", Usage: "`DIR` a checkout of Rowel to build on"},
 			command.JSONFlag(),
 		},
+		Before: command.Args(2, 2),
 		Action: pluginNew,
 	}
 }
 
 func pluginNew(c *cli.Context) error {
-	if err := command.WantArgs(c, 2, 2); err != nil {
-		return err
-	}
 	m := scaffold.Module{Kind: core.PluginKind(c.Args().Get(0)), Name: c.Args().Get(1), SDK: c.String("sdk")}
 	dir := c.String("dir")
 	if dir == "" {
@@ -51,11 +47,7 @@ func pluginNew(c *cli.Context) error {
 	if err := scaffold.New(dir, m); err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir})
-	}
-	_, err := fmt.Fprintf(c.App.Writer, "Wrote %s %s to %s: go test . there, then rowel plugin build\n", m.Kind, m.Name, dir)
-	return err
+	return command.Printf(c, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir}, "Wrote %s %s to %s: go test . there, then rowel plugin build\n", m.Kind, m.Name, dir)
 }
 
 // pluginBuildOutput is the JSON output of plugin build.
@@ -80,14 +72,12 @@ stripped, and without paths in it, so that equal sources give equal bytes.`,
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FILE` to write, instead of the directory's name and .wasm"},
 			command.JSONFlag(),
 		},
+		Before: command.Args(0, 1),
 		Action: pluginBuild,
 	}
 }
 
 func pluginBuild(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 1); err != nil {
-		return err
-	}
 	dir, file := c.Args().First(), c.String("output")
 	if dir == "" {
 		dir = "."
@@ -103,9 +93,5 @@ func pluginBuild(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, pluginBuildOutput(built))
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "Built %s with %s: %s (sha256 %s)\n", file, built.Go, fileSize(built.Bytes), built.SHA256)
-	return err
+	return command.Printf(c, pluginBuildOutput(built), "Built %s with %s: %s (sha256 %s)\n", file, built.Go, fileSize(built.Bytes), built.SHA256)
 }

@@ -59,14 +59,12 @@ decides does not wait: cycles that come while the other is busy are skipped. It 
 			&cli.StringFlag{Name: "config", Usage: "`FILE` the policy's configuration, in JSON"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, 1),
 		Action: pluginShadow,
 	}
 }
 
 func pluginShadow(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	action := c.Args().First()
 	cmd := core.ActivatePlugin{Partition: core.ShadowSlot}
 	if action != "report" && action != "stop" {
@@ -80,26 +78,19 @@ func pluginShadow(c *cli.Context) error {
 			}
 		}
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	switch action {
-	case "report":
-		return shadowReport(c, client)
-	case "stop":
-		return shadowStop(c, client)
-	}
-	at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
-	if err != nil {
-		return err
-	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged})
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "Trying %s beside the policy that decides: rowel plugin shadow report\n", at.PluginRef)
-	return err
+	return remote.Do(c, func(client *api.Client) error {
+		switch action {
+		case "report":
+			return shadowReport(c, client)
+		case "stop":
+			return shadowStop(c, client)
+		}
+		at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+		if err != nil {
+			return err
+		}
+		return command.Printf(c, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged}, "Trying %s beside the policy that decides: rowel plugin shadow report\n", at.PluginRef)
+	})
 }
 
 // shadowStop deactivates the shadow policy.
@@ -115,11 +106,7 @@ func shadowStop(c *cli.Context, client *api.Client) error {
 		if err := client.DeactivatePlugin(c.Context, slot.Active.Name, core.ShadowSlot); err != nil {
 			return err
 		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, pluginResetOutput{Name: slot.Active.Name})
-		}
-		_, err := fmt.Fprintf(c.App.Writer, "Stopped trying %s\n", slot.Active.PluginRef)
-		return err
+		return command.Printf(c, pluginResetOutput{Name: slot.Active.Name}, "Stopped trying %s\n", slot.Active.PluginRef)
 	}
 	return errNoShadow
 }

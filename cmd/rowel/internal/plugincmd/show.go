@@ -136,16 +136,9 @@ active; open: it has failed too often and is not asked; starting; failed: it doe
 another one decides.`,
 			`rowel plugin list
 			rowel plugin list --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.NoHeaderFlag(), command.JSONFlag()),
-		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 0, 0); err != nil {
-				return err
-			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
+		Flags:  remote.Flags(command.NoHeaderFlag(), command.JSONFlag()),
+		Before: command.Args(0, 0),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			list, err := client.Plugins(c.Context)
 			if err != nil {
 				return err
@@ -154,12 +147,12 @@ another one decides.`,
 				return view.WriteJSON(c.App.Writer, toPluginListOutput(list))
 			}
 			return writePlugins(c.App.Writer, list, !c.Bool("noheader"))
-		},
+		}),
 	}
 }
 
 func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
-	t := view.Table{Columns: []view.Column{view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"), view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS")}}
+	t := view.NewTable(view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"), view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS"))
 	for _, p := range list.Plugins {
 		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), shortDigest(p.SHA256), notation.Time(p.InstalledAt), p.InstalledBy, stateOf(p.Ref(), list.Standings),
 			strings.Join(activeSlots(p.Ref(), list.Slots), ", "))
@@ -210,30 +203,25 @@ func pluginShowCommand() *cli.Command {
 		ArgsUsage: "NAME[@VERSION]",
 		Description: command.Manual("Prints how the installed versions of a plugin describe themselves, where they are active and with which configuration.",
 			"rowel plugin show strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
 			name, version, _ := strings.Cut(c.Args().First(), "@")
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
-			list, err := client.Plugin(c.Context, name, version)
-			if err != nil {
-				return err
-			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, toPluginListOutput(list))
-			}
-			for _, p := range list.Plugins {
-				if err := writePlugin(c.App.Writer, p, list); err != nil {
+			return remote.Do(c, func(client *api.Client) error {
+				list, err := client.Plugin(c.Context, name, version)
+				if err != nil {
 					return err
 				}
-			}
-			return nil
+				if c.Bool("json") {
+					return view.WriteJSON(c.App.Writer, toPluginListOutput(list))
+				}
+				for _, p := range list.Plugins {
+					if err := writePlugin(c.App.Writer, p, list); err != nil {
+						return err
+					}
+				}
+				return nil
+			})
 		},
 	}
 }

@@ -53,6 +53,7 @@ policy gets the same trace.`,
 			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` to draw use and queue over time in"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: simulate,
 	}
 }
@@ -61,9 +62,6 @@ policy gets the same trace.`,
 const embeddedName = "backfill"
 
 func simulate(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	s, err := openSimulation(c)
 	if err != nil {
 		return err
@@ -182,33 +180,30 @@ func (s *workload) read(path string) error {
 
 // fetch loads the cluster's job history. The nodes default to the cluster's.
 func (s *workload) fetch(c *cli.Context) error {
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	jobs, _, err := client.History(c.Context, api.HistoryFilter{Limit: 100_000})
-	if err != nil {
-		return err
-	}
-	s.trace, s.title = simulation.FromHistory(jobs), "the cluster's history"
-	if len(s.trace.Jobs) == 0 {
-		return core.Errorf(core.NotFound, "the cluster's history has no job that ran and is over")
-	}
-	if s.nodes != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		jobs, _, err := client.History(c.Context, api.HistoryFilter{Limit: 100_000})
+		if err != nil {
+			return err
+		}
+		s.trace, s.title = simulation.FromHistory(jobs), "the cluster's history"
+		if len(s.trace.Jobs) == 0 {
+			return core.Errorf(core.NotFound, "the cluster's history has no job that ran and is over")
+		}
+		if s.nodes != nil {
+			return nil
+		}
+		nodes, err := client.Nodes(c.Context, false)
+		if err != nil {
+			return err
+		}
+		for _, node := range nodes {
+			s.nodes = append(s.nodes, simulation.Nodes{Count: 1, Capacity: core.Resources{CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB}})
+		}
+		if len(s.nodes) == 0 {
+			return core.Errorf(core.NotFound, "the cluster has no nodes: give --nodes")
+		}
 		return nil
-	}
-	nodes, err := client.Nodes(c.Context, false)
-	if err != nil {
-		return err
-	}
-	for _, node := range nodes {
-		s.nodes = append(s.nodes, simulation.Nodes{Count: 1, Capacity: core.Resources{CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB}})
-	}
-	if len(s.nodes) == 0 {
-		return core.Errorf(core.NotFound, "the cluster has no nodes: give --nodes")
-	}
-	return nil
+	})
 }
 
 // generate creates a synthetic trace.
@@ -308,11 +303,15 @@ func findPolicy(ctx context.Context, c *cli.Context, name string) (module []byte
 		module, err = readModule(name)
 		return module, "", err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return nil, "", err
-	}
-	defer client.Close()
+	err = remote.Do(c, func(client *api.Client) error {
+		module, config, err = fetchPolicy(ctx, client, name)
+		return err
+	})
+	return module, config, err
+}
+
+// fetchPolicy downloads an installed policy, preferring the active version to the last one listed.
+func fetchPolicy(ctx context.Context, client *api.Client, name string) (module []byte, config string, err error) {
 	wanted, version, _ := strings.Cut(name, "@")
 	list, err := client.Plugin(ctx, wanted, version)
 	if err != nil {

@@ -79,7 +79,7 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 	if _, err := fmt.Fprintf(w, "%d jobs (%s) on %d nodes with %d CPUs\n\n", len(s.trace.Jobs), s.title, s.size(), results[0].CPUs); err != nil {
 		return err
 	}
-	figures := view.Table{Columns: []view.Column{view.Left("")}}
+	figures := view.NewTable(view.Left(""))
 	for _, r := range results {
 		figures.Columns = append(figures.Columns, view.Right(r.Policy))
 	}
@@ -118,7 +118,7 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 
 // writeUsers prints the wait time and slowdown of the heaviest users under each policy.
 func writeUsers(w io.Writer, results []*simulation.Result) error {
-	users := view.Table{Columns: []view.Column{view.Left("USER"), view.Right("JOBS"), view.Right("CPU-HOURS")}}
+	users := view.NewTable(view.Left("USER"), view.Right("JOBS"), view.Right("CPU-HOURS"))
 	served := make([]map[string]simulation.User, len(results))
 	for i, r := range results {
 		users.Columns = append(users.Columns, view.Right("WAIT"), view.Right("SLOWDOWN"))

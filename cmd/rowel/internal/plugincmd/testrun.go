@@ -28,14 +28,12 @@ module's tests. Whatever they ask through package sdktest, the compiled plugin a
 			`rowel plugin test
 			rowel plugin test patience`,
 			"0 they pass", command.ExitUsage, "65 the module does not build, or a test fails", "69 there is no Go"),
+		Before: command.Args(0, 1),
 		Action: pluginTest,
 	}
 }
 
 func pluginTest(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 1); err != nil {
-		return err
-	}
 	dir := c.Args().First()
 	if dir == "" {
 		dir = "."

@@ -209,7 +209,7 @@ func clusterText(i consensus.Inspection) string {
 }
 
 func writeConfigured(w io.Writer, servers []consensus.Server) error {
-	t := view.Table{Columns: []view.Column{view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("SERVER-ID")}}
+	t := view.NewTable(view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("SERVER-ID"))
 	for _, s := range servers {
 		t.Add(s.Name, roleOf(s), s.Address, s.ID)
 	}
@@ -231,7 +231,7 @@ func writeEntries(w io.Writer, entries []consensus.Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	t := view.Table{Columns: []view.Column{view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"), view.Left("HOLDS")}}
+	t := view.NewTable(view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"), view.Left("HOLDS"))
 	for _, e := range entries {
 		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At), strconv.Itoa(e.Bytes), entrySummary(e))
 	}

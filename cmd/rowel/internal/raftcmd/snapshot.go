@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/controller"
 )
 
@@ -51,19 +52,12 @@ when none leads.`,
 			&cli.BoolFlag{Name: "stale", Usage: "save what the controller has that answers, without asking the leader"},
 			command.JSONFlag(),
 		),
-		Action: snapshotSave,
+		Before: command.Args(1, 1),
+		Action: remote.Action(snapshotSave),
 	}
 }
 
-func snapshotSave(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+func snapshotSave(c *cli.Context, client *api.Client) error {
 	path := c.Args().First()
 	file, err := newSnapshotFile(path)
 	if err != nil {
@@ -87,12 +81,8 @@ func snapshotSave(c *cli.Context) error {
 		return err
 	}
 	out := toSnapshotOutput(path, size, contents)
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, out)
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins; %s has %d bytes\n",
+	return command.Printf(c, out, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins; %s has %d bytes\n",
 		contents.ClusterID, out.Index, contents.Jobs.Total(), out.Nodes, out.Plugins, path, size)
-	return err
 }
 
 func snapshotInspectCommand() *cli.Command {
@@ -105,14 +95,12 @@ controller's own snapshots, in raft/snapshots of its data_dir, is such a file to
 			`rowel snapshot inspect /backup/rowel-2026-12-01.snap`,
 			"0 the file is whole", command.ExitUsage, exitBadSnapshot),
 		Flags:  []cli.Flag{command.JSONFlag()},
+		Before: command.Args(1, 1),
 		Action: snapshotInspect,
 	}
 }
 
 func snapshotInspect(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	path := c.Args().First()
 	file, err := os.Open(path)
 	if err != nil {

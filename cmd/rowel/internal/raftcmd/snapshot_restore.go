@@ -35,6 +35,7 @@ assigned after the save. See docs/backup.md.`,
 			&cli.Uint64Flag{Name: "skip-jobs", Usage: "`N` leave this many job IDs unused after the last one in the snapshot"},
 			command.JSONFlag(),
 		),
+		Before: command.Args(1, 1),
 		Action: snapshotRestore,
 	}
 }
@@ -50,43 +51,37 @@ type snapshotRestoreOutput struct {
 }
 
 func snapshotRestore(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	path := c.Args().First()
 	snapshot, savedNext, err := readSnapshotFile(path)
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
+	return remote.Do(c, func(client *api.Client) error {
+		bar := view.NewProgress(c.App.ErrWriter, len(snapshot))
+		options := api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job"))}
+		if skip := c.Uint64("skip-jobs"); skip > 0 {
+			options.NextJob = max(options.NextJob, savedNext+core.JobID(min(skip, core.MaxNextJob)))
+		}
+		restored, err := client.RestoreSnapshot(c.Context, snapshot, options, bar.Update)
+		bar.Finish()
+		if core.KindOf(err) == core.Unknown {
+			return core.Errorf(core.Unknown, "the state may have been restored or not, look at the queue: %w", err)
+		}
+		if err != nil {
+			return err
+		}
+		command.WarnAll(c.App.ErrWriter, restoreNotes(options, restored))
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, snapshotRestoreOutput{
+				File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
+			})
+		}
+		_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next is %d\n", path, restored.Jobs, restored.NextJob)
+		if err == nil && (options.Foreign || restored.TokensDropped > 0) {
+			_, err = fmt.Fprintln(c.App.Writer, `The snapshot's tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"`)
+		}
 		return err
-	}
-	defer client.Close()
-	bar := view.NewProgress(c.App.ErrWriter, len(snapshot))
-	options := api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job"))}
-	if skip := c.Uint64("skip-jobs"); skip > 0 {
-		options.NextJob = max(options.NextJob, savedNext+core.JobID(min(skip, core.MaxNextJob)))
-	}
-	restored, err := client.RestoreSnapshot(c.Context, snapshot, options, bar.Update)
-	bar.Finish()
-	if core.KindOf(err) == core.Unknown {
-		return core.Errorf(core.Unknown, "the state may have been restored or not, look at the queue: %w", err)
-	}
-	if err != nil {
-		return err
-	}
-	command.WarnAll(c.App.ErrWriter, restoreNotes(options, restored))
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, snapshotRestoreOutput{
-			File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
-		})
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next is %d\n", path, restored.Jobs, restored.NextJob)
-	if err == nil && (options.Foreign || restored.TokensDropped > 0) {
-		_, err = fmt.Fprintln(c.App.Writer, `The snapshot's tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"`)
-	}
-	return err
+	})
 }
 
 // restoreNotes lists the side effects of a restore.

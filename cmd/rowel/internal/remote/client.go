@@ -40,6 +40,23 @@ func Flags(own ...cli.Flag) []cli.Flag {
 	return append(own, AddressFlag(), PatienceFlag())
 }
 
+// Do calls use with a client for the command's controllers and closes the client afterwards.
+func Do(c *cli.Context, use func(*api.Client) error) error {
+	client, err := NewClient(c)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(client)
+}
+
+// Action runs a whole command inside Do. A command that first validates local input calls Do itself.
+func Action(run func(*cli.Context, *api.Client) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		return Do(c, func(client *api.Client) error { return run(c, client) })
+	}
+}
+
 // NewClient returns a client with the saved login's credentials. The addresses come from --address, ROWEL_ADDR, the
 // login or the local socket, in that order. The caller must close it.
 func NewClient(c *cli.Context) (*api.Client, error) {

@@ -111,38 +111,35 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	command.WarnAll(c.App.ErrWriter, notes)
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	ctx, cancel := context.WithCancelCause(c.Context)
-	defer cancel(nil)
-	job, hold, err := awaitNodes(ctx, c, client, submission)
-	if err != nil {
-		return err
-	}
-	watching, unwatch := context.WithCancel(ctx)
-	defer unwatch()
-	go func() {
-		if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
-			command.Warn(c.App.ErrWriter, cmp.Or(endMessage(ended[0]), errJobFinished.Error()))
-			cancel(errJobFinished)
+	return remote.Do(c, func(client *api.Client) error {
+		ctx, cancel := context.WithCancelCause(c.Context)
+		defer cancel(nil)
+		job, hold, err := awaitNodes(ctx, c, client, submission)
+		if err != nil {
+			return err
 		}
-	}()
-	addresses, err := nodeAddresses(ctx, client, job)
-	if err != nil {
-		return errors.Join(err, cancelJob(client, job.ID))
-	}
-	code, err := use(ctx, submission, job, shim.Variables(job, addresses))
-	if context.Cause(ctx) == errJobFinished {
-		return command.ExitWith(max(code, core.ExitFailure))
-	}
-	unwatch()
-	if !hold.End(code, 5*time.Second) {
-		err = errors.Join(err, cancelJob(client, job.ID))
-	}
-	return errors.Join(command.ExitWith(code), err)
+		watching, unwatch := context.WithCancel(ctx)
+		defer unwatch()
+		go func() {
+			if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
+				command.Warn(c.App.ErrWriter, cmp.Or(endMessage(ended[0]), errJobFinished.Error()))
+				cancel(errJobFinished)
+			}
+		}()
+		addresses, err := nodeAddresses(ctx, client, job)
+		if err != nil {
+			return errors.Join(err, cancelJob(client, job.ID))
+		}
+		code, err := use(ctx, submission, job, shim.Variables(job, addresses))
+		if context.Cause(ctx) == errJobFinished {
+			return command.ExitWith(max(code, core.ExitFailure))
+		}
+		unwatch()
+		if !hold.End(code, 5*time.Second) {
+			err = errors.Join(err, cancelJob(client, job.ID))
+		}
+		return errors.Join(command.ExitWith(code), err)
+	})
 }
 
 func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -29,38 +30,33 @@ of leader. Interrupting (Ctrl-C) leaves the job to itself.`,
 			"1 there is no such job, or it ended otherwise (TIMEOUT, CANCELLED, ...), which is said on standard error",
 			command.ExitUsage, command.ExitUnavailable, "130 interrupted: the job was left to itself"),
 		Flags:  remote.Flags(),
+		Before: command.Args(1, 1),
 		Action: attachJob,
 	}
 }
 
 func attachJob(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	ref, err := jobflag.ParseRef(c.Args().First())
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM)
-	defer stop()
-	show := &Attachment{Stdout: c.App.Writer, Stderr: &lockedWriter{to: c.App.ErrWriter}}
-	streamErr := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, show.writeOutput)
-	if core.KindOf(streamErr) == core.Denied {
-		return streamErr
-	}
-	jobs, err := client.Wait(ctx, ref)
-	switch {
-	case ctx.Err() != nil:
-		return command.ExitWith(exitInterrupted)
-	case err != nil:
-		return errors.Join(err, streamErr)
-	case streamErr != nil && !neverRan(jobs):
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("the output of job %s is lost to us: %v", c.Args().First(), streamErr))
-	}
-	return exitWithJobs(jobs, c.App.ErrWriter)
+	return remote.Do(c, func(client *api.Client) error {
+		ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM)
+		defer stop()
+		show := &Attachment{Stdout: c.App.Writer, Stderr: &lockedWriter{to: c.App.ErrWriter}}
+		streamErr := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, show.writeOutput)
+		if core.KindOf(streamErr) == core.Denied {
+			return streamErr
+		}
+		jobs, err := client.Wait(ctx, ref)
+		switch {
+		case ctx.Err() != nil:
+			return command.ExitWith(exitInterrupted)
+		case err != nil:
+			return errors.Join(err, streamErr)
+		case streamErr != nil && !neverRan(jobs):
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("the output of job %s is lost to us: %v", c.Args().First(), streamErr))
+		}
+		return exitWithJobs(jobs, c.App.ErrWriter)
+	})
 }

@@ -18,10 +18,8 @@ func Contain() *cli.Command {
 		Usage:     "run a program in the image that the job asks for; agents start it",
 		ArgsUsage: "[--] COMMAND [arguments]",
 		Flags:     []cli.Flag{&cli.BoolFlag{Name: "script", Usage: "the command is a file of the node's"}},
+		Before:    command.Args(1, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, -1); err != nil {
-				return err
-			}
 			return core.Errorf(core.Invalid, "%w", container.Exec(c.Args().Slice(), os.Environ(), c.Bool("script")))
 		},
 	}

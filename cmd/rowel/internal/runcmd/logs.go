@@ -6,6 +6,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -24,14 +25,12 @@ job is over, also across a change of leader.`,
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until the job is over"},
 			&cli.StringFlag{Name: "stream", Usage: "`stdout|stderr` only this one"},
 		),
+		Before: command.Args(1, 1),
 		Action: logs,
 	}
 }
 
 func logs(c *cli.Context) error {
-	if err := command.WantArgs(c, 1, 1); err != nil {
-		return err
-	}
 	ref, err := jobflag.ParseRef(c.Args().First())
 	if err != nil {
 		return err
@@ -44,11 +43,8 @@ func logs(c *cli.Context) error {
 	if !ok {
 		return command.UsageErrorf("%s: --stream is stdout or stderr, not %.80q", command.Name(c), c.String("stream"))
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	show := &Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}
-	return client.Logs(c.Context, ref, stream, c.Bool("follow"), show.writeOutput)
+	return remote.Do(c, func(client *api.Client) error {
+		show := &Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}
+		return client.Logs(c.Context, ref, stream, c.Bool("follow"), show.writeOutput)
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // exitInterrupted is the exit code after SIGINT.
@@ -83,15 +84,12 @@ func runJob(c *cli.Context, now time.Time) error {
 		terms.Input = input.File
 		job.Spec.Terms = &terms
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	interrupts := make(chan os.Signal, 2)
-	signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
-	defer signal.Stop(interrupts)
-	return Follow(c.Context, client, job, &Attachment{
-		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
+	return remote.Do(c, func(client *api.Client) error {
+		interrupts := make(chan os.Signal, 2)
+		signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
+		defer signal.Stop(interrupts)
+		return Follow(c.Context, client, job, &Attachment{
+			Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
+		})
 	})
 }

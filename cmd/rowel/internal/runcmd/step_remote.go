@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // runRemoteStep runs the submission's command on the nodes of call, from a process outside the job.
@@ -46,37 +47,34 @@ func runInJob(c *cli.Context, now time.Time, argv []string, sender batch.Submitt
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	jobs, _, err := client.Job(c.Context, ref, false)
-	if err != nil {
-		return err
-	}
-	if len(jobs) != 1 || jobs[0].State != core.JobRunning {
-		return core.Errorf(core.Conflict, "job %s does not run: tasks can be started in one that does", c.String("jobid"))
-	}
-	addresses, err := nodeAddresses(c.Context, client, jobs[0])
-	if err != nil {
-		return err
-	}
-	sender.Environment = append(sender.Environment, shim.Variables(jobs[0], addresses)...)
-	r := batch.NewStep(now, sender.Environment)
-	if err := r.Apply(command.OptionSettings(c, batch.OnRun)); err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	input := r.TakeInput()
-	submission, notes, err := r.Submission(core.Payload{Argv: argv}, argv[0], sender)
-	if err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	command.WarnAll(c.App.ErrWriter, notes)
-	shares, err := allocationOf(jobs[0]).distributeStep(c, &submission.Spec)
-	if err != nil {
-		return err
-	}
-	code, err := runRemoteStep(c.Context, c, r, input, &step.Call{Job: jobs[0].ID, Attempt: jobs[0].Attempt, Nodes: shares}, submission)
-	return errors.Join(command.ExitWith(code), err)
+	return remote.Do(c, func(client *api.Client) error {
+		jobs, _, err := client.Job(c.Context, ref, false)
+		if err != nil {
+			return err
+		}
+		if len(jobs) != 1 || jobs[0].State != core.JobRunning {
+			return core.Errorf(core.Conflict, "job %s does not run: tasks can be started in one that does", c.String("jobid"))
+		}
+		addresses, err := nodeAddresses(c.Context, client, jobs[0])
+		if err != nil {
+			return err
+		}
+		sender.Environment = append(sender.Environment, shim.Variables(jobs[0], addresses)...)
+		r := batch.NewStep(now, sender.Environment)
+		if err := r.Apply(command.OptionSettings(c, batch.OnRun)); err != nil {
+			return command.UsageErrorf("%s: %w", command.Name(c), err)
+		}
+		input := r.TakeInput()
+		submission, notes, err := r.Submission(core.Payload{Argv: argv}, argv[0], sender)
+		if err != nil {
+			return command.UsageErrorf("%s: %w", command.Name(c), err)
+		}
+		command.WarnAll(c.App.ErrWriter, notes)
+		shares, err := allocationOf(jobs[0]).distributeStep(c, &submission.Spec)
+		if err != nil {
+			return err
+		}
+		code, err := runRemoteStep(c.Context, c, r, input, &step.Call{Job: jobs[0].ID, Attempt: jobs[0].Attempt, Nodes: shares}, submission)
+		return errors.Join(command.ExitWith(code), err)
+	})
 }

@@ -64,41 +64,38 @@ func submit(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	if r.ForOther && client.Remote() {
-		return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone", command.Name(c))
-	}
-	if r.TestOnly {
-		forecast, notes, err := client.TestSubmission(c.Context, job)
+	return remote.Do(c, func(client *api.Client) error {
+		if r.ForOther && client.Remote() {
+			return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone", command.Name(c))
+		}
+		if r.TestOnly {
+			forecast, notes, err := client.TestSubmission(c.Context, job)
+			if err != nil {
+				return err
+			}
+			command.WarnAll(c.App.ErrWriter, notes)
+			return writeForecast(c, &forecast)
+		}
+		submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{*job})
 		if err != nil {
 			return err
 		}
-		command.WarnAll(c.App.ErrWriter, notes)
-		return writeForecast(c, &forecast)
-	}
-	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{*job})
-	if err != nil {
-		return err
-	}
-	id := submitted.Jobs[0]
-	command.WarnAll(c.App.ErrWriter, submitted.Notes)
-	switch {
-	case c.Bool("json"):
-		err = view.WriteJSON(c.App.Writer, submitOutput{JobID: id, Duplicate: submitted.Duplicate, Notes: append([]string{}, submitted.Notes...)})
-	case r.Parsable:
-		_, err = fmt.Fprintln(c.App.Writer, id)
-	case r.Quiet:
-	default:
-		_, err = fmt.Fprintf(c.App.Writer, "Submitted batch job %d\n", id)
-	}
-	if err != nil || !r.Wait {
-		return err
-	}
-	return waitFor(c.Context, client, core.JobRef{ID: id}, c.App.ErrWriter)
+		id := submitted.Jobs[0]
+		command.WarnAll(c.App.ErrWriter, submitted.Notes)
+		switch {
+		case c.Bool("json"):
+			err = view.WriteJSON(c.App.Writer, submitOutput{JobID: id, Duplicate: submitted.Duplicate, Notes: append([]string{}, submitted.Notes...)})
+		case r.Parsable:
+			_, err = fmt.Fprintln(c.App.Writer, id)
+		case r.Quiet:
+		default:
+			_, err = fmt.Fprintf(c.App.Writer, "Submitted batch job %d\n", id)
+		}
+		if err != nil || !r.Wait {
+			return err
+		}
+		return waitFor(c.Context, client, core.JobRef{ID: id}, c.App.ErrWriter)
+	})
 }
 
 // batchSubmission builds a submission from the script, environment and flags, and prints any warnings.

@@ -18,10 +18,8 @@ func Task() *cli.Command {
 		Hidden:    true,
 		Usage:     "run the node's task prolog and become the task; rowel run starts it",
 		ArgsUsage: "[--] PROGRAM COMMAND [arguments]",
+		Before:    command.Args(2, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 2, -1); err != nil {
-				return err
-			}
 			environment, err := hook.Here().Before(os.Environ(), "", c.App.Writer)
 			if err != nil {
 				return core.Errorf(core.Invalid, "%w", err)

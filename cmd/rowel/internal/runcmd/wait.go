@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // Wait returns the command "rowel wait".
@@ -21,30 +22,25 @@ func Wait(now command.Clock) *cli.Command {
 			"0 every job is COMPLETED", "N the highest exit code of the jobs; 128+signal if a signal ended one",
 			"1 there is no such job, or one ended otherwise (TIMEOUT, CANCELLED, ...), which is said on standard error",
 			command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(command.JSONFlag()),
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, -1); err != nil {
-				return err
-			}
 			refs, err := jobflag.ParseRefs(c.Args().Slice())
 			if err != nil {
 				return err
 			}
-			client, err := remote.NewClient(c)
-			if err != nil {
-				return err
-			}
-			defer client.Close()
-			jobs, err := waitAll(c.Context, client, refs)
-			if err != nil {
-				return err
-			}
-			if c.Bool("json") {
-				if err := view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now())}); err != nil {
+			return remote.Do(c, func(client *api.Client) error {
+				jobs, err := waitAll(c.Context, client, refs)
+				if err != nil {
 					return err
 				}
-			}
-			return exitWithJobs(jobs, c.App.ErrWriter)
+				if c.Bool("json") {
+					if err := view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now())}); err != nil {
+						return err
+					}
+				}
+				return exitWithJobs(jobs, c.App.ErrWriter)
+			})
 		},
 	}
 }

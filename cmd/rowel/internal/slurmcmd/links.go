@@ -41,10 +41,8 @@ func SlurmLinks() *cli.Command {
 that command. A directory that is missing is made; what is in it already is left alone, and an error if it is
 something else.`, strings.Join(slurmNames, ", ")),
 			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be made", command.ExitUsage),
+		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, 1); err != nil {
-				return err
-			}
 			program, err := os.Executable()
 			if err != nil {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}

@@ -43,14 +43,12 @@ those that -j names. A job is one line: what its steps used is in it. docs/slurm
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 			&cli.BoolFlag{Name: "helpformat", Aliases: []string{"e"}, Usage: "print what --format knows"},
 		)...),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return sacct(c, now()) },
 	}
 }
 
 func sacct(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	if c.Bool("helpformat") {
 		for _, field := range view.AccountingFields(now) {
 			fmt.Fprintln(c.App.Writer, field.Name)
@@ -73,23 +71,20 @@ func sacct(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	jobs, truncated, err := client.History(c.Context, filter)
-	if err != nil {
-		return err
-	}
-	if truncated {
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d jobs: narrow the list with --starttime", maxSacct))
-	}
-	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
-		return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })
+	return remote.Do(c, func(client *api.Client) error {
+		jobs, truncated, err := client.History(c.Context, filter)
+		if err != nil {
+			return err
+		}
+		if truncated {
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d jobs: narrow the list with --starttime", maxSacct))
+		}
+		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
+			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })
+		})
+		slices.Reverse(jobs)
+		return jobflag.WriteRecords(c, layout, jobs)
 	})
-	slices.Reverse(jobs)
-	return jobflag.WriteRecords(c, layout, jobs)
 }
 
 // sacctFilter builds the history filter. The default is today's jobs of the caller, or of all users for root.

@@ -26,11 +26,9 @@ func Scontrol() *cli.Command {
 			rowel scontrol update JobId=7 TimeLimit=2:00:00
 			rowel scontrol update NodeName=n1 State=DRAIN Reason="new fan"
 			rowel scontrol update PartitionName=gpu State=DOWN`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(),
+		Flags:  remote.Flags(),
+		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
-			if err := command.WantArgs(c, 1, -1); err != nil {
-				return err
-			}
 			args := c.Args().Slice()
 			if len(args) > 1 && strings.EqualFold(args[0], "show") && strings.HasPrefix(strings.ToLower(args[1]), "host") {
 				return showHosts(c, args[1], strings.Join(args[2:], ","))

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -54,63 +55,58 @@ func Sinfo() *cli.Command {
 			&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "more columns"},
 			command.NoHeaderFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: sinfo,
 	}
 }
 
 func sinfo(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	listed, err := core.ExpandHosts(c.String("nodes"))
 	if c.IsSet("nodes") && err != nil {
 		return command.UsageErrorf("%s: --nodes: %w", command.Name(c), err)
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	spec, _, err := client.Spec(c.Context)
-	if err != nil {
-		return err
-	}
-	nodes, err := client.Nodes(c.Context, false)
-	if err != nil {
-		return err
-	}
-	spec.Normalize()
-	rules := cluster.New(spec)
-	fields := nodeFields(rules)
-	layout, err := columns.ParseLetters(fields, sinfoLayout(c, nodes))
-	if c.IsSet("Format") {
-		layout, err = columns.ParseNames(fields, c.String("Format"), ":")
-	}
-	if err != nil {
-		return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
-	}
-	var lines []nodeGroup
-	for i := range spec.Partitions {
-		p, err := rules.Partition(spec.Partitions[i].Name)
+	return remote.Do(c, func(client *api.Client) error {
+		spec, _, err := client.Spec(c.Context)
 		if err != nil {
 			return err
 		}
-		if names := c.StringSlice("partition"); len(names) > 0 && !slices.Contains(names, p.Name) {
-			continue
+		nodes, err := client.Nodes(c.Context, false)
+		if err != nil {
+			return err
 		}
-		for _, n := range nodes {
-			states := c.StringSlice("states")
-			inState := len(states) == 0 || slices.ContainsFunc(states, func(s string) bool { return isNodeState(s, n.State()) })
-			if !inState || !rules.Has(p, n) || c.IsSet("nodes") && !slices.Contains(listed, n.Name) || c.Bool("list-reasons") && n.Why() == "" {
+		spec.Normalize()
+		rules := cluster.New(spec)
+		fields := nodeFields(rules)
+		layout, err := columns.ParseLetters(fields, sinfoLayout(c, nodes))
+		if c.IsSet("Format") {
+			layout, err = columns.ParseNames(fields, c.String("Format"), ":")
+		}
+		if err != nil {
+			return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
+		}
+		var lines []nodeGroup
+		for i := range spec.Partitions {
+			p, err := rules.Partition(spec.Partitions[i].Name)
+			if err != nil {
+				return err
+			}
+			if names := c.StringSlice("partition"); len(names) > 0 && !slices.Contains(names, p.Name) {
 				continue
 			}
-			lines = append(lines, nodeGroup{p, []*core.Node{n}})
+			for _, n := range nodes {
+				states := c.StringSlice("states")
+				inState := len(states) == 0 || slices.ContainsFunc(states, func(s string) bool { return isNodeState(s, n.State()) })
+				if !inState || !rules.Has(p, n) || c.IsSet("nodes") && !slices.Contains(listed, n.Name) || c.Bool("list-reasons") && n.Why() == "" {
+					continue
+				}
+				lines = append(lines, nodeGroup{p, []*core.Node{n}})
+			}
 		}
-	}
-	if !c.Bool("Node") {
-		lines = groupNodes(lines, layout.Fields())
-	}
-	return layout.Write(c.App.Writer, lines, !c.Bool("noheader"))
+		if !c.Bool("Node") {
+			lines = groupNodes(lines, layout.Fields())
+		}
+		return layout.Write(c.App.Writer, lines, !c.Bool("noheader"))
+	})
 }
 
 func sinfoLayout(c *cli.Context, nodes []*core.Node) string {

@@ -38,14 +38,12 @@ jobs have, or what an operator gave one. docs/slurm.md has the letters.`,
 			&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`FORMAT` columns by letters: \"%.15i %.10Y\""},
 			command.NoHeaderFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: sprio,
 	}
 }
 
 func sprio(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	jobs, weights, err := jobflag.FetchPriorities(c, c.StringSlice("jobs"))
 	if err != nil {
 		return err

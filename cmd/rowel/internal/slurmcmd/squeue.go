@@ -58,14 +58,12 @@ func Squeue(now command.Clock) *cli.Command {
 			&cli.StringFlag{Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns by names: jobid:8,state"},
 			command.NoHeaderFlag(),
 		),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return iterate(c, now, squeue) },
 	}
 }
 
 func squeue(c *cli.Context, now time.Time) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	starts := map[core.JobID]core.ExpectedStart{}
 	fields := jobFields(now, starts)
 	layout, err := squeueLayout(c, fields)
@@ -95,35 +93,32 @@ func squeue(c *cli.Context, now time.Time) error {
 	if c.Bool("me") {
 		filter.Users = append(filter.Users, jobflag.UserName())
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	jobs, err := client.Jobs(c.Context, filter)
-	if err != nil {
-		return err
-	}
-	if c.Bool("long") && !c.Bool("noheader") {
-		fmt.Fprintln(c.App.Writer, now.Local().Format(time.ANSIC))
-	}
-	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !wanted(j) })
-	if c.Bool("start") || slices.ContainsFunc(layout.Fields(), func(f *columns.Field[*core.Job]) bool { return f.Letter == "S" || f.Letter == "Y" }) {
-		expected, err := client.Expected(c.Context)
+	return remote.Do(c, func(client *api.Client) error {
+		jobs, err := client.Jobs(c.Context, filter)
 		if err != nil {
 			return err
 		}
-		waiting, known := view.ExpectedStarts(slices.Clone(jobs), expected)
-		maps.Copy(starts, known)
-		if c.Bool("start") {
-			jobs = waiting
+		if c.Bool("long") && !c.Bool("noheader") {
+			fmt.Fprintln(c.App.Writer, now.Local().Format(time.ANSIC))
 		}
-	}
-	if c.Bool("array") {
-		jobs = expandArrays(jobs)
-	}
-	slices.SortStableFunc(jobs, order)
-	return layout.Write(c.App.Writer, jobs, !c.Bool("noheader"))
+		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !wanted(j) })
+		if c.Bool("start") || slices.ContainsFunc(layout.Fields(), func(f *columns.Field[*core.Job]) bool { return f.Letter == "S" || f.Letter == "Y" }) {
+			expected, err := client.Expected(c.Context)
+			if err != nil {
+				return err
+			}
+			waiting, known := view.ExpectedStarts(slices.Clone(jobs), expected)
+			maps.Copy(starts, known)
+			if c.Bool("start") {
+				jobs = waiting
+			}
+		}
+		if c.Bool("array") {
+			jobs = expandArrays(jobs)
+		}
+		slices.SortStableFunc(jobs, order)
+		return layout.Write(c.App.Writer, jobs, !c.Bool("noheader"))
+	})
 }
 
 // iterate calls list once, or repeatedly at the --iterate interval.

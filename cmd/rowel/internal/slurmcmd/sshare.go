@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -42,14 +43,12 @@ func Sshare() *cli.Command {
 			&cli.BoolFlag{Name: "parsable2", Aliases: []string{"P"}, Usage: "separate with |"},
 			command.NoHeaderFlag("n"),
 		),
+		Before: command.Args(0, 0),
 		Action: sshare,
 	}
 }
 
 func sshare(c *cli.Context) error {
-	if err := command.WantArgs(c, 0, 0); err != nil {
-		return err
-	}
 	format := sshareFormat
 	if c.Bool("long") {
 		format = sshareLongFormat
@@ -58,32 +57,29 @@ func sshare(c *cli.Context) error {
 	if err != nil {
 		return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
 	}
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	all, err := client.Shares(c.Context, false)
-	if err != nil {
-		return err
-	}
-	users, accounts := c.StringSlice("users"), c.StringSlice("accounts")
-	if len(users) == 0 && !c.Bool("all") {
-		users = []string{jobflag.UserName()}
-	}
-	all = slices.DeleteFunc(all, func(s cluster.FairShare) bool {
-		switch {
-		case len(accounts) > 0 && !slices.Contains(accounts, s.Account):
-			return true
-		case s.User == "":
-			return c.Bool("Users")
+	return remote.Do(c, func(client *api.Client) error {
+		all, err := client.Shares(c.Context, false)
+		if err != nil {
+			return err
 		}
-		return !c.Bool("all") && !slices.Contains(users, s.User)
+		users, accounts := c.StringSlice("users"), c.StringSlice("accounts")
+		if len(users) == 0 && !c.Bool("all") {
+			users = []string{jobflag.UserName()}
+		}
+		all = slices.DeleteFunc(all, func(s cluster.FairShare) bool {
+			switch {
+			case len(accounts) > 0 && !slices.Contains(accounts, s.Account):
+				return true
+			case s.User == "":
+				return c.Bool("Users")
+			}
+			return !c.Bool("all") && !slices.Contains(users, s.User)
+		})
+		if c.Bool("parsable") || c.Bool("parsable2") {
+			return layout.WriteSeparated(c.App.Writer, all, !c.Bool("noheader"), "|", c.Bool("parsable"))
+		}
+		return layout.WriteRuled(c.App.Writer, all, !c.Bool("noheader"))
 	})
-	if c.Bool("parsable") || c.Bool("parsable2") {
-		return layout.WriteSeparated(c.App.Writer, all, !c.Bool("noheader"), "|", c.Bool("parsable"))
-	}
-	return layout.WriteRuled(c.App.Writer, all, !c.Bool("noheader"))
 }
 
 // shareFields returns the output fields of sshare.

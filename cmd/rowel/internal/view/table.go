@@ -12,6 +12,9 @@ type Table struct {
 	Rows    [][]string
 }
 
+// NewTable returns an empty table with the given columns.
+func NewTable(columns ...Column) *Table { return &Table{Columns: columns} }
+
 // Column is a table column's title and alignment.
 type Column struct {
 	title string
