@@ -90,7 +90,10 @@ func writeAuditJSON(w io.Writer, events []core.AuditEvent) error {
 }
 
 func writeAudit(w io.Writer, events []core.AuditEvent) error {
-	t := view.NewTable(view.Left("TIME"), view.Left("USER"), view.Left("FROM"), view.Left("CALL"), view.Left("TARGET"), view.Left("OUTCOME"))
+	t := view.NewTable(
+		view.Left("TIME"), view.Left("USER"), view.Left("FROM"), view.Left("CALL"), view.Left("TARGET"),
+		view.Left("OUTCOME"),
+	)
 	for _, e := range events {
 		outcome := cmp.Or(e.Refused, "done")
 		if e.Times > 1 {

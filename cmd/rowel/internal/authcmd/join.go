@@ -36,7 +36,8 @@ func Join() *cli.Command {
 certificate. The key stays here. Prints what belongs into the configuration.`,
 			`rowel join ctl-1.example.org:6817 --dir /etc/rowel/tls
 			ssh ctl-1 rowel join-token agent n129 | rowel join ctl-1.example.org:6817`,
-			command.ExitDone, "1 the token does not count, or not any more", command.ExitUsage, command.ExitUnavailable, "73 a file cannot be written"),
+			command.ExitDone, "1 the token does not count, or not any more", command.ExitUsage,
+			command.ExitUnavailable, "73 a file cannot be written"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Value: "/etc/rowel/tls", Usage: "`DIR` where to keep certificate and key"},
 			remote.PatienceFlag(), command.JSONFlag(),
@@ -70,7 +71,8 @@ func runJoin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := api.NewClient(command.SplitList(c.Args().First()), c.Duration("patience"), api.WithTLS((&pki.Trust{Pin: pin}).Client(nil)))
+	client, err := api.NewClient(command.SplitList(c.Args().First()), c.Duration("patience"),
+		api.WithTLS((&pki.Trust{Pin: pin}).Client(nil)))
 	if err != nil {
 		return command.UsageErrorf("join: %w", err)
 	}
@@ -81,7 +83,8 @@ func runJoin(c *cli.Context) error {
 	}
 	out := joinOutput{
 		Role: enrolled.GetRole(), Name: enrolled.GetName(), Cluster: enrolled.GetCluster(),
-		CA: filepath.Join(dir, caFile), Cert: filepath.Join(dir, enrolled.GetName()+".pem"), Key: filepath.Join(dir, enrolled.GetName()+".key"),
+		CA: filepath.Join(dir, caFile), Cert: filepath.Join(dir, enrolled.GetName()+".pem"),
+		Key: filepath.Join(dir, enrolled.GetName()+".key"),
 	}
 	for _, file := range []struct {
 		path     string
@@ -92,6 +95,7 @@ func runJoin(c *cli.Context) error {
 			return err
 		}
 	}
-	return command.Printf(c, out, "# %s %s of cluster %s\nname    = %q\ncluster = %q\ntls {\n  ca   = %q\n  cert = %q\n  key  = %q\n}\n",
+	return command.Printf(c, out,
+		"# %s %s of cluster %s\nname    = %q\ncluster = %q\ntls {\n  ca   = %q\n  cert = %q\n  key  = %q\n}\n",
 		out.Role, out.Name, out.Cluster, out.Name, out.Cluster, out.CA, out.Cert, out.Key)
 }

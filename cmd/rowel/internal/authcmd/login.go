@@ -29,7 +29,8 @@ token of your site's OpenID provider. On a controller's own machine nobody need 
 			`rowel login ctl-1.example.org:6817
 			rowel login ctl-1.example.org:6817 --ca ca.pem < id-token
 			rowel login ctl-1.example.org:6817 --ca ca.pem --cert ann.pem --key ann.key`,
-			command.ExitDone, "1 the cluster does not take the token or certificate", command.ExitUsage, "65 a file cannot be read", command.ExitUnavailable),
+			command.ExitDone, "1 the cluster does not take the token or certificate", command.ExitUsage,
+			"65 a file cannot be read", command.ExitUnavailable),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "ca", Usage: "`FILE` the certificate of the cluster's authority"},
 			&cli.StringFlag{Name: "cert", Usage: "`FILE` your certificate"},
@@ -80,7 +81,8 @@ func runLogin(c *cli.Context) error {
 	if err := l.Save(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.App.Writer, "Logged in to cluster %s as %s, whose role is %s\n", l.Cluster, status.GetUser(), status.GetUserRole())
+	_, err = fmt.Fprintf(c.App.Writer, "Logged in to cluster %s as %s, whose role is %s\n", l.Cluster,
+		status.GetUser(), status.GetUserRole())
 	return err
 }
 

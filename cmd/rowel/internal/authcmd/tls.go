@@ -106,7 +106,8 @@ as a host list, or a user's name. Certificates hold for this role and name alone
 			`rowel tls issue controller 'ctl-[1-3]'
 			rowel tls issue agent 'n[001-128]'
 			rowel tls issue user ann --days 30`,
-			command.ExitDone, command.ExitUsage, "65 there is no such authority, or it has expired", "73 a file is there already, or cannot be written"),
+			command.ExitDone, command.ExitUsage, "65 there is no such authority, or it has expired",
+			"73 a file is there already, or cannot be written"),
 		Flags: []cli.Flag{
 			caDirFlag(), daysFlag(365),
 			&cli.StringFlag{Name: "host", Usage: "`LIST` names and addresses by commas, for programs such as curl that compare them"},
@@ -143,7 +144,10 @@ func tlsIssue(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		terms := pki.Terms{Holder: pki.Holder{Cluster: cluster, Role: role, Name: name}, Hosts: command.SplitList(c.String("host")), Life: lifetime}
+		terms := pki.Terms{
+			Holder: pki.Holder{Cluster: cluster, Role: role, Name: name},
+			Hosts:  command.SplitList(c.String("host")), Life: lifetime,
+		}
 		cert, err := ca.Issue(terms, signer.Public(), now)
 		if err != nil {
 			return err
@@ -165,7 +169,8 @@ func tlsRenewCommand(now command.Clock) *cli.Command {
 		Description: command.Manual(`Replaces each certificate by one that says the same, for the same key, which is not needed for it. Daemons read
 certificates again when they change, and at SIGHUP; no connection is dropped.`,
 			`rowel tls renew tls/ctl-1.pem tls/n*.pem`,
-			command.ExitDone, command.ExitUsage, "65 a file is no certificate, or there is no such authority", "73 a file cannot be written"),
+			command.ExitDone, command.ExitUsage, "65 a file is no certificate, or there is no such authority",
+			"73 a file cannot be written"),
 		Flags:  []cli.Flag{caDirFlag(), daysFlag(365), command.JSONFlag()},
 		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
@@ -211,7 +216,8 @@ func writeKeyPair(path string, cert, key []byte) ([]string, error) {
 	files := []string{path + ".pem", path + ".key"}
 	for _, file := range files {
 		if _, err := os.Lstat(file); !errors.Is(err, os.ErrNotExist) {
-			return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("%s is there already, and was left as it is: remove it, or give another --dir", file)}
+			return nil,
+				&command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("%s is there already, and was left as it is: remove it, or give another --dir", file)}
 		}
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

@@ -100,7 +100,10 @@ func writeCertificates(c *cli.Context, output certificatesOutput) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, output)
 	}
-	t := view.NewTable(view.Left("ROLE"), view.Left("NAME"), view.Left("CLUSTER"), view.Left("EXPIRES"), view.Left("HOSTS"), view.Left("FILE"))
+	t := view.NewTable(
+		view.Left("ROLE"), view.Left("NAME"), view.Left("CLUSTER"), view.Left("EXPIRES"), view.Left("HOSTS"),
+		view.Left("FILE"),
+	)
 	for _, cert := range output.Certificates {
 		expires := cert.NotAfter.Format(time.DateOnly)
 		if cert.Expired {

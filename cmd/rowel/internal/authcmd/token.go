@@ -70,7 +70,8 @@ Only admins make tokens of others.`,
 		),
 		Before: command.Args(0, 1),
 		Action: func(c *cli.Context) error {
-			return createToken(c, api.NewToken{Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for")})
+			return createToken(c,
+				api.NewToken{Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for")})
 		},
 	}
 }
@@ -87,7 +88,8 @@ admin, and controllers with tls.ca_key.`,
 			`rowel join-token agent n129
 			rowel join-token controller ctl-4 --for 24h`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags:  remote.Flags(&cli.DurationFlag{Name: "for", Usage: "`TIME` how long it can be used; default: 1h, at most 168h"}, command.JSONFlag()),
+		Flags: remote.Flags(&cli.DurationFlag{Name: "for", Usage: "`TIME` how long it can be used; default: 1h, at most 168h"},
+			command.JSONFlag()),
 		Before: command.Args(2, 2),
 		Action: func(c *cli.Context) error {
 			role := c.Args().First()
@@ -101,7 +103,8 @@ admin, and controllers with tls.ca_key.`,
 
 func createToken(c *cli.Context, wanted api.NewToken) error {
 	if c.IsSet("for") && wanted.Life < time.Second {
-		return command.UsageErrorf("%s: --for %s is no time for which a token could be good: give at least 1s", command.Name(c), wanted.Life)
+		return command.UsageErrorf("%s: --for %s is no time for which a token could be good: give at least 1s",
+			command.Name(c), wanted.Life)
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		token, secret, err := client.CreateToken(c.Context, wanted)
@@ -111,7 +114,8 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
 		}
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("token %s for %s %s, until %s. This is the only time that you see it:", token.ID, token.Role, token.Name, notation.Time(token.ExpiresAt)))
+		command.Warn(c.App.ErrWriter,
+			fmt.Sprintf("token %s for %s %s, until %s. This is the only time that you see it:", token.ID, token.Role, token.Name, notation.Time(token.ExpiresAt)))
 		_, err = fmt.Fprintln(c.App.Writer, secret)
 		return err
 	})
@@ -119,22 +123,27 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 
 func tokenListCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "list",
-		Usage:       "list your tokens, or everybody's as an admin",
-		Description: command.Manual("Lists tokens, never their secrets.", "rowel token list", command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags:       remote.Flags(command.JSONFlag()),
-		Before:      command.Args(0, 0),
+		Name:  "list",
+		Usage: "list your tokens, or everybody's as an admin",
+		Description: command.Manual("Lists tokens, never their secrets.", "rowel token list",
+			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags:  remote.Flags(command.JSONFlag()),
+		Before: command.Args(0, 0),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			tokens, err := client.Tokens(c.Context)
 			if err != nil {
 				return err
 			}
 			output := tokensOutput{Tokens: []tokenOutput{}}
-			t := view.NewTable(view.Left("TOKEN"), view.Left("FOR"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("MADE-BY"), view.Left("COMMENT"))
+			t := view.NewTable(
+				view.Left("TOKEN"), view.Left("FOR"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("MADE-BY"),
+				view.Left("COMMENT"),
+			)
 			for _, token := range tokens {
 				out := toTokenOutput(token)
 				output.Tokens = append(output.Tokens, out)
-				t.Add(token.ID, token.Role+" "+token.Name, view.OrDash(out.Most), notation.Time(token.ExpiresAt), token.CreatedBy, token.Comment)
+				t.Add(token.ID, token.Role+" "+token.Name, view.OrDash(out.Most), notation.Time(token.ExpiresAt),
+					token.CreatedBy, token.Comment)
 			}
 			if c.Bool("json") {
 				return view.WriteJSON(c.App.Writer, output)
@@ -146,12 +155,14 @@ func tokenListCommand() *cli.Command {
 
 func tokenRevokeCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "revoke",
-		Usage:       "make a token worth nothing",
-		ArgsUsage:   "TOKEN",
-		Description: command.Manual("TOKEN is what rowel token list shows. It takes effect at once on every controller that is caught up.", "rowel token revoke k3v9qz7a2m", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags:       remote.Flags(),
-		Before:      command.Args(1, 1),
+		Name:      "revoke",
+		Usage:     "make a token worth nothing",
+		ArgsUsage: "TOKEN",
+		Description: command.Manual("TOKEN is what rowel token list shows. It takes effect at once on every controller that is caught up.",
+			"rowel token revoke k3v9qz7a2m",
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags:  remote.Flags(),
+		Before: command.Args(1, 1),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			return client.RevokeToken(c.Context, c.Args().First())
 		}),

@@ -43,7 +43,8 @@ elsewhere --yes is needed. All of it changes at once, or nothing. If somebody el
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
 			rowel apply spec.hcl --yes`,
-			"0 done, or nothing to change", "1 refused: it has changed meanwhile, or jobs need what the file leaves out", command.ExitUsage,
+			"0 done, or nothing to change",
+			"1 refused: it has changed meanwhile, or jobs need what the file leaves out", command.ExitUsage,
 			"65 the file cannot be read, or is wrong: each problem is printed with its line", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"},
@@ -58,7 +59,8 @@ elsewhere --yes is needed. All of it changes at once, or nothing. If somebody el
 func apply(c *cli.Context) error {
 	ask := !c.Bool("yes") && !c.Bool("dry-run")
 	if ask && (c.Bool("json") || !view.IsTerminal(c.App.Reader) || !view.IsTerminal(c.App.Writer)) {
-		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change", command.Name(c))
+		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change",
+			command.Name(c))
 	}
 	spec, err := readSpec(c)
 	if err != nil {
@@ -123,14 +125,16 @@ func writePlan(c *cli.Context, diff *config.SpecDiff) error {
 		_, err := fmt.Fprintln(c.App.Writer, "Nothing to change")
 		return err
 	}
-	_, err := fmt.Fprintf(c.App.Writer, "%s\n%d to add, %d to change, %d to remove\n", diff.Text, diff.Added, diff.Changed, diff.Removed)
+	_, err := fmt.Fprintf(c.App.Writer, "%s\n%d to add, %d to change, %d to remove\n", diff.Text, diff.Added,
+		diff.Changed, diff.Removed)
 	return err
 }
 
 // writeApplied prints the result of apply.
 func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecReplaced) error {
 	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index})
+		return view.WriteJSON(c.App.Writer,
+			applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index})
 	}
 	if replaced.Unchanged {
 		return nil

@@ -73,7 +73,8 @@ func writeEvent(w io.Writer, e *wire.Event) error {
 	if e.GetUser() != "" {
 		owner = e.GetUser() + "@" + e.GetPartition() + " "
 	}
-	_, err := fmt.Fprintf(w, "%s %-10s %-12s %-11s %s\n", notation.Time(e.GetAt().AsTime()), e.GetKind(), view.Printable(e.GetName()), e.GetState(), view.Printable(owner+e.GetText()))
+	_, err := fmt.Fprintf(w, "%s %-10s %-12s %-11s %s\n", notation.Time(e.GetAt().AsTime()), e.GetKind(),
+		view.Printable(e.GetName()), e.GetState(), view.Printable(owner+e.GetText()))
 	return err
 }
 

@@ -63,14 +63,18 @@ func limits(c *cli.Context, client *api.Client) error {
 	output := limitsOutput{Limits: []limitOutput{}}
 	for _, l := range all {
 		output.Limits = append(output.Limits, limitOutput{
-			Of: string(l.Scope), Name: l.Name, User: view.OrNull(l.User), Measure: string(l.Measure), Gres: view.OrNull(l.Gres), Used: l.Used, Most: l.Most,
+			Of: string(l.Scope), Name: l.Name, User: view.OrNull(l.User), Measure: string(l.Measure),
+			Gres: view.OrNull(l.Gres), Used: l.Used, Most: l.Most,
 		})
 	}
 	return view.WriteJSON(c.App.Writer, output)
 }
 
 func writeLimits(w io.Writer, list []api.LimitUsage, header bool) error {
-	t := view.NewTable(view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"), view.Right("MOST"))
+	t := view.NewTable(
+		view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"),
+		view.Right("MOST"),
+	)
 	for _, l := range list {
 		amount := func(n uint64) string {
 			if l.Measure == cluster.MemoryMiB {

@@ -66,7 +66,8 @@ func memberAddCommand() *cli.Command {
 		Description: command.Manual(`Makes a running controller with an empty data directory, or one that was removed from this cluster, a
 member without a vote; it gets one once it is caught up and has answered for raft.stabilization_time. A controller whose
 raft.peers name a member needs no command: it joins by itself.`,
-			"rowel member add ctl-4.example.org:6821", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			"rowel member add ctl-4.example.org:6821",
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
 		Action: memberAdd,
@@ -83,7 +84,8 @@ func memberAdd(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return command.Printf(c, memberAddOutput{Member: toMemberOutput(member)}, "Added %s at %s as a %s\n", member.GetServerId(), member.GetRaftAddress(), member.GetRole())
+		return command.Printf(c, memberAddOutput{Member: toMemberOutput(member)},
+			"Added %s at %s as a %s\n", member.GetServerId(), member.GetRaftAddress(), member.GetRole())
 	})
 }
 

@@ -82,7 +82,8 @@ caught up and stable; a standby was demoted and stays without. Without a leader,
 
 func writeMembers(w io.Writer, members []*wire.MemberStatus, at time.Time, header bool) error {
 	t := view.NewTable(
-		view.Left("NAME"), view.Left("ROLE"), view.Left("HEALTH"), view.Right("CONTACT"), view.Right("MATCH"), view.Right("LAG"),
+		view.Left("NAME"), view.Left("ROLE"), view.Left("HEALTH"), view.Right("CONTACT"), view.Right("MATCH"),
+		view.Right("LAG"),
 		view.Left("VERSION"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID"),
 	)
 	for _, m := range members {

@@ -39,7 +39,8 @@ func toChecksOutput(reports []core.CheckReport) []checkOutput {
 	out := []checkOutput{}
 	for _, r := range reports {
 		out = append(out, checkOutput{
-			Check: r.Check, Verdict: view.OrNull(string(r.Verdict)), Reason: view.OrNull(r.Reason), Fault: view.OrNull(r.Fault), InARow: r.InARow,
+			Check: r.Check, Verdict: view.OrNull(string(r.Verdict)), Reason: view.OrNull(r.Reason),
+			Fault: view.OrNull(r.Fault), InARow: r.InARow,
 			Age: int64(checkAge(r).Seconds()), Duration: r.Took.Seconds(),
 		})
 	}
@@ -51,7 +52,8 @@ func checkAge(r core.CheckReport) time.Duration { return time.Since(r.At).Trunca
 
 // checkText formats a health check result for rowel node show.
 func checkText(r core.CheckReport) string {
-	text := fmt.Sprintf("Check=%s Verdict=%s InARow=%d Age=%s Took=%s", r.Check, cmp.Or(string(r.Verdict), "none"), r.InARow, checkAge(r), view.Seconds(r.Took.Seconds()))
+	text := fmt.Sprintf("Check=%s Verdict=%s InARow=%d Age=%s Took=%s", r.Check, cmp.Or(string(r.Verdict), "none"),
+		r.InARow, checkAge(r), view.Seconds(r.Took.Seconds()))
 	if r.Reason != "" {
 		text += " Reason=" + r.Reason
 	}

@@ -52,7 +52,8 @@ func nodes(c *cli.Context, client *api.Client) error {
 
 func writeNodes(w io.Writer, list []*core.Node, header bool) error {
 	t := view.NewTable(
-		view.Left("NODELIST"), view.Left("STATE"), view.Right("CPUS(A/I/T)"), view.Right("MEMORY(A/T)"), view.Right("JOBS"), view.Left("REASON"),
+		view.Left("NODELIST"), view.Left("STATE"), view.Right("CPUS(A/I/T)"), view.Right("MEMORY(A/T)"),
+		view.Right("JOBS"), view.Left("REASON"),
 	)
 	for _, n := range list {
 		t.Add(n.Name, string(n.State()),

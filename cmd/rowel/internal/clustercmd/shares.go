@@ -62,7 +62,8 @@ func shares(c *cli.Context, client *api.Client) error {
 	output := sharesOutput{Shares: []shareOutput{}}
 	for _, s := range all {
 		out := shareOutput{
-			Account: view.OrNull(s.Account), User: view.OrNull(s.User), Shares: s.Shares, Part: s.Part, Used: s.Cost / 1000, PartUsed: s.PartUsed,
+			Account: view.OrNull(s.Account), User: view.OrNull(s.User), Shares: s.Shares, Part: s.Part,
+			Used: s.Cost / 1000, PartUsed: s.PartUsed,
 		}
 		if s.User != "" {
 			out.Factor = &s.Factor
@@ -74,14 +75,16 @@ func shares(c *cli.Context, client *api.Client) error {
 
 func writeShares(w io.Writer, list []cluster.FairShare, header bool) error {
 	t := view.NewTable(
-		view.Left("ACCOUNT"), view.Left("USER"), view.Right("SHARES"), view.Right("PART"), view.Right("HOURS"), view.Right("PART USED"), view.Right("FACTOR"),
+		view.Left("ACCOUNT"), view.Left("USER"), view.Right("SHARES"), view.Right("PART"), view.Right("HOURS"),
+		view.Right("PART USED"), view.Right("FACTOR"),
 	)
 	for _, s := range list {
 		factor := ""
 		if s.User != "" {
 			factor = view.Fraction(s.Factor)
 		}
-		t.Add(view.IndentedAccount(s), s.User, view.Decimal(s.Shares), view.Fraction(s.Part), strconv.FormatFloat(float64(s.Cost)/3.6e6, 'f', 1, 64), view.Fraction(s.PartUsed), factor)
+		t.Add(view.IndentedAccount(s), s.User, view.Decimal(s.Shares), view.Fraction(s.Part),
+			strconv.FormatFloat(float64(s.Cost)/3.6e6, 'f', 1, 64), view.Fraction(s.PartUsed), factor)
 	}
 	return t.Write(w, header)
 }

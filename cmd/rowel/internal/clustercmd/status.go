@@ -89,12 +89,14 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 	out := statusOutput{
 		Cluster: s.GetCluster(), ClusterID: s.GetClusterId(),
 		Controller: controllerOutput{
-			Name: s.GetName(), Version: s.GetVersion(), Live: s.GetLive(), Ready: s.GetReady(), Role: s.GetRole(), Term: s.GetTerm(),
+			Name: s.GetName(), Version: s.GetVersion(), Live: s.GetLive(), Ready: s.GetReady(), Role: s.GetRole(),
+			Term:      s.GetTerm(),
 			LastIndex: s.GetLastIndex(), CommitIndex: s.GetCommitIndex(), AppliedIndex: s.GetAppliedIndex(),
 			SnapshotIndex: s.GetSnapshotIndex(), StartedAt: view.ProtoTime(s.GetStartedAt()),
 		},
 		Leader: view.OrNull(s.GetLeader()), Members: []memberOutput{}, Warnings: append([]string{}, s.GetWarnings()...),
-		Jobs: map[string]uint32{}, Nodes: map[string]uint32{}, User: view.OrNull(s.GetUser()), UserRole: view.OrNull(s.GetUserRole()),
+		Jobs: map[string]uint32{}, Nodes: map[string]uint32{}, User: view.OrNull(s.GetUser()),
+		UserRole: view.OrNull(s.GetUserRole()),
 	}
 	for state, n := range s.GetJobs() {
 		out.Jobs[state] = n
@@ -107,8 +109,9 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 	}
 	if p := s.GetPolicy(); p != nil {
 		out.Policy = &policyOutput{
-			Name: p.GetName(), Version: p.GetVersion(), SHA256: p.GetSha256(), Cycles: p.GetCycles(), Fallbacks: p.GetFallbacks(),
-			Strikes: p.GetStrikes(), CircuitOpen: p.GetCircuitOpen(), LastFault: view.OrNull(p.GetLastFault()),
+			Name: p.GetName(), Version: p.GetVersion(), SHA256: p.GetSha256(), Cycles: p.GetCycles(),
+			Fallbacks: p.GetFallbacks(),
+			Strikes:   p.GetStrikes(), CircuitOpen: p.GetCircuitOpen(), LastFault: view.OrNull(p.GetLastFault()),
 			LastCycleSeconds: p.GetLastCycleSeconds(),
 		}
 	}
@@ -124,7 +127,8 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	}
 	fmt.Fprintf(&b, "Cluster     %s (%s)\n", s.Cluster, cmp.Or(s.ClusterID, "not formed yet"))
 	fmt.Fprintf(&b, "Controller  %s, version %s: live %s, ready %s\n", c.Name, c.Version, c.Live, c.Ready)
-	fmt.Fprintf(&b, "Raft        %s, term %d, applied %d of %d, snapshot at %d\n", c.Role, c.Term, c.AppliedIndex, c.LastIndex, c.SnapshotIndex)
+	fmt.Fprintf(&b, "Raft        %s, term %d, applied %d of %d, snapshot at %d\n", c.Role, c.Term, c.AppliedIndex,
+		c.LastIndex, c.SnapshotIndex)
 	fmt.Fprintf(&b, "Leader      %s\n", leader)
 	if s.Policy != nil {
 		fmt.Fprintf(&b, "Policy      %s\n", policyText(s.Policy))

@@ -96,15 +96,18 @@ func fetchOverview(ctx context.Context, client *api.Client) (s overview, err err
 // write prints one frame, shortening the job list to fit the given number of rows.
 func (s overview) write(w io.Writer, now time.Time, rows int) error {
 	var page strings.Builder
-	fmt.Fprintf(&page, "%s  cluster %s  leader %s\n", now.Local().Format("2006-01-02 15:04:05"), s.status.GetCluster(), cmp.Or(s.status.GetLeader(), "none"))
-	fmt.Fprintf(&page, "nodes: %s\njobs:  %s\n", view.StateCounts(s.status.GetNodes(), nodeStateNames()), view.StateCounts(s.status.GetJobs(), view.JobStateNames()))
+	fmt.Fprintf(&page, "%s  cluster %s  leader %s\n", now.Local().Format("2006-01-02 15:04:05"), s.status.GetCluster(),
+		cmp.Or(s.status.GetLeader(), "none"))
+	fmt.Fprintf(&page, "nodes: %s\njobs:  %s\n", view.StateCounts(s.status.GetNodes(), nodeStateNames()),
+		view.StateCounts(s.status.GetJobs(), view.JobStateNames()))
 	var all, used core.Resources
 	for _, node := range s.nodes {
 		if !node.Down {
 			all, used = all.Plus(node.Capacity), used.Plus(node.Allocated)
 		}
 	}
-	fmt.Fprintf(&page, "cpus   %s\nmemory %s\n", bar(uint64(used.CPUs), uint64(all.CPUs), ""), bar(used.MemoryMiB>>10, all.MemoryMiB>>10, " GiB"))
+	fmt.Fprintf(&page, "cpus   %s\nmemory %s\n", bar(uint64(used.CPUs), uint64(all.CPUs), ""),
+		bar(used.MemoryMiB>>10, all.MemoryMiB>>10, " GiB"))
 	for _, warning := range s.status.GetWarnings() {
 		fmt.Fprintf(&page, "! %s\n", view.Printable(warning))
 	}
@@ -156,7 +159,9 @@ func (s overview) partitions() *view.Table {
 		q.running++
 		q.cpus += view.CPUCount(job)
 	}
-	t := view.NewTable(view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("WAITING"), view.Left("FOR"))
+	t := view.NewTable(
+		view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("WAITING"), view.Left("FOR"),
+	)
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		q := queues[name]
 		reasons := slices.Sorted(maps.Keys(q.reasons))
@@ -174,9 +179,13 @@ func (s overview) partitions() *view.Table {
 func (s overview) largest(now time.Time, rows int) *view.Table {
 	running := slices.DeleteFunc(slices.Clone(s.jobs), func(j *core.Job) bool { return !j.State.Allocated() })
 	slices.SortStableFunc(running, func(a, b *core.Job) int { return cmp.Compare(view.CPUCount(b), view.CPUCount(a)) })
-	t := view.NewTable(view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Left("ST"), view.Right("TIME"), view.Right("CPUS"), view.Left("NODELIST"))
+	t := view.NewTable(
+		view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Left("ST"),
+		view.Right("TIME"), view.Right("CPUS"), view.Left("NODELIST"),
+	)
 	for _, j := range running[:min(len(running), rows)] {
-		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)), view.Decimal(view.CPUCount(j)), core.FoldHosts(view.PlacementNodes(j)))
+		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)),
+			view.Decimal(view.CPUCount(j)), core.FoldHosts(view.PlacementNodes(j)))
 	}
 	return t
 }

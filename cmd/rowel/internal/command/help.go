@@ -69,7 +69,11 @@ func writeHelp(w io.Writer, app *cli.App, path []*cli.Command) error {
 func writeProgramHelp(b *strings.Builder, app *cli.App) {
 	fmt.Fprintf(b, "rowel - %s\n\nUSAGE\n  rowel COMMAND [options] [arguments]\n", app.Usage)
 	titles := []struct{ category, title string }{
-		{CategoryJobs, "JOBS"}, {CategoryCluster, "CLUSTER"}, {CategoryDaemons, "DAEMONS"}, {CategorySlurm, "AS SLURM HAS THEM"}, {"", "MORE"},
+		{CategoryJobs, "JOBS"},
+		{CategoryCluster, "CLUSTER"},
+		{CategoryDaemons, "DAEMONS"},
+		{CategorySlurm, "AS SLURM HAS THEM"},
+		{"", "MORE"},
 	}
 	for _, t := range titles {
 		var commands []*cli.Command

@@ -176,7 +176,8 @@ func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 	found := batch.Complete(name, names)
 	for _, i := range found {
 		if owners[i] != owners[found[0]] {
-			return nil, UsageErrorf("%s\"--%.80s\" may mean --%s or --%s: write it out", l.errorPrefix(), name, names[found[0]], names[i])
+			return nil,
+				UsageErrorf("%s\"--%.80s\" may mean --%s or --%s: write it out", l.errorPrefix(), name, names[found[0]], names[i])
 		}
 	}
 	if len(found) == 0 {

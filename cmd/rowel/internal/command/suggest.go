@@ -11,7 +11,8 @@ func unknownCommand(l *Line, commands []*cli.Command, word string) error {
 	if near := nearest(word, commandNames(commands)); near != "" {
 		hint = "; did you mean \"" + near + "\"?"
 	}
-	return UsageErrorf("%sno command %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), word, endSentence(hint), l.name())
+	return UsageErrorf("%sno command %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), word,
+		endSentence(hint), l.name())
 }
 
 func unknownOption(l *Line, flags []cli.Flag, word string) error {
@@ -28,7 +29,8 @@ func unknownOption(l *Line, flags []cli.Flag, word string) error {
 	if near := nearest(strings.TrimLeft(name, "-"), names); near != "" {
 		hint = "; did you mean --" + near + "?"
 	}
-	return UsageErrorf("%sno option %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), name, endSentence(hint), l.name())
+	return UsageErrorf("%sno option %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), name,
+		endSentence(hint), l.name())
 }
 
 func endSentence(hint string) string {

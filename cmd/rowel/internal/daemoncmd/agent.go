@@ -62,7 +62,8 @@ func runAgent(c *cli.Context) error {
 	var options []api.Option
 	if loaded.TLS.Enabled() {
 		// A controller certificate is accepted too, so both daemons on a machine can share one.
-		credentials, err := pki.Open(pki.Files{CA: loaded.TLS.CA, Cert: loaded.TLS.Cert, Key: loaded.TLS.Key}, loaded.Cluster, loaded.Name, pki.Agent, pki.Controller)
+		credentials, err := pki.Open(pki.Files{CA: loaded.TLS.CA, Cert: loaded.TLS.Cert, Key: loaded.TLS.Key},
+			loaded.Cluster, loaded.Name, pki.Agent, pki.Controller)
 		if err != nil {
 			return badConfig(err)
 		}
@@ -84,7 +85,8 @@ func resetAgent(c *cli.Context, loaded *config.Config) error {
 	if err != nil {
 		return agentError(err)
 	}
-	_, err = fmt.Fprintf(c.App.Writer, "Node %s was reset and joins the first cluster that its agent reaches.\nOld job records and output are in %s\n",
+	_, err = fmt.Fprintf(c.App.Writer,
+		"Node %s was reset and joins the first cluster that its agent reaches.\nOld job records and output are in %s\n",
 		loaded.Name, archive)
 	return err
 }

@@ -26,8 +26,10 @@ func Controller() *cli.Command {
 foreground and logs to standard error. SIGTERM makes it unready, hands leadership over and stops it; so does its
 removal from the cluster, unless raft.on_removed says otherwise.`,
 			`rowel controller --config /etc/rowel/config.hcl`,
-			"0 it was asked to stop, or is no longer a member of its cluster", command.ExitUsage, "69 a port is taken, or something else it needs is not there",
-			"70 its core died: restart it", "73 the data directory cannot be made or is locked", "78 the configuration is wrong"),
+			"0 it was asked to stop, or is no longer a member of its cluster", command.ExitUsage,
+			"69 a port is taken, or something else it needs is not there",
+			"70 its core died: restart it", "73 the data directory cannot be made or is locked",
+			"78 the configuration is wrong"),
 		Flags:  []cli.Flag{configFlag()},
 		Before: command.Args(0, 0),
 		Action: runController,

@@ -12,7 +12,10 @@ import (
 )
 
 func configFlag() cli.Flag {
-	return &cli.StringFlag{Name: "config", Aliases: []string{"f"}, Usage: "`FILE` the configuration; config.hcl.example has every key"}
+	return &cli.StringFlag{
+		Name: "config", Aliases: []string{"f"},
+		Usage: "`FILE` the configuration; config.hcl.example has every key",
+	}
 }
 
 // loadConfig loads the --config file, or the defaults, and validates it with check. Errors have exit code 78.

@@ -41,8 +41,10 @@ With a command it runs that as a job, shows its output and what decided about it
 Without one it stays up until it is interrupted.`,
 			`rowel dev
 			rowel dev --port 0 -- examples/hello.sh`,
-			"N the command's own exit code; 128+signal if a signal ended it", "0 without a command: it was interrupted", command.ExitUsage,
-			"69 a port is taken", "70 the core died", "73 the data directory cannot be made or is locked", "78 the configuration is wrong"),
+			"N the command's own exit code; 128+signal if a signal ended it",
+			"0 without a command: it was interrupted", command.ExitUsage,
+			"69 a port is taken", "70 the core died", "73 the data directory cannot be made or is locked",
+			"78 the configuration is wrong"),
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.StringFlag{Name: "data", Usage: "`DIR` keep the data here; default: a temporary directory, removed at the end"},

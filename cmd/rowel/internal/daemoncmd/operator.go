@@ -49,7 +49,8 @@ func findOperator() (string, error) {
 	}
 	program, err := exec.LookPath(operatorProgram)
 	if err != nil {
-		return "", core.Errorf(core.Unavailable, "%s is neither beside rowel nor on PATH: the container image has it, and `make operator` builds it", operatorProgram)
+		return "",
+			core.Errorf(core.Unavailable, "%s is neither beside rowel nor on PATH: the container image has it, and `make operator` builds it", operatorProgram)
 	}
 	return program, nil
 }

@@ -68,7 +68,8 @@ func parseSignal(c *cli.Context) (signal unix.Signal, scope wire.SignalScope, er
 		number = uint64(unix.SignalNum("SIG" + strings.TrimPrefix(text, "SIG")))
 	}
 	if number == 0 || number > 64 {
-		return 0, 0, command.UsageErrorf("%s: --signal: %.80q is no signal: write a name or number, such as USR1 or 10", command.Name(c), text)
+		return 0, 0,
+			command.UsageErrorf("%s: --signal: %.80q is no signal: write a name or number, such as USR1 or 10", command.Name(c), text)
 	}
 	switch signal = unix.Signal(number); {
 	case c.Bool("full"), signal == unix.SIGKILL && !c.Bool("batch"):

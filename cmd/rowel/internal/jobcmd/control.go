@@ -81,7 +81,8 @@ func selection(c *cli.Context) (core.JobSelection, error) {
 		return core.JobSelection{}, err
 	}
 	if len(refs) == 0 && jobs.Filter.Empty() {
-		return core.JobSelection{}, command.UsageErrorf("%s: name jobs by number, or pick them with a filter such as --user, --me, --state or --partition", command.Name(c))
+		return core.JobSelection{},
+			command.UsageErrorf("%s: name jobs by number, or pick them with a filter such as --user, --me, --state or --partition", command.Name(c))
 	}
 	return jobs, nil
 }

@@ -79,7 +79,8 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 	}
 	expected := "when it starts nobody can say yet"
 	if !e.Expected.At.IsZero() {
-		expected = fmt.Sprintf("it is expected to start at %s on %s if every job runs to its time limit", notation.Time(e.Expected.At), core.FoldHosts(e.Expected.Nodes))
+		expected = fmt.Sprintf("it is expected to start at %s on %s if every job runs to its time limit",
+			notation.Time(e.Expected.At), core.FoldHosts(e.Expected.Nodes))
 		if e.Expected.At.Before(now) {
 			expected = "it is expected to start any moment on " + core.FoldHosts(e.Expected.Nodes)
 		}

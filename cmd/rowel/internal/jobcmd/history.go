@@ -34,7 +34,8 @@ func History(now command.Clock) *cli.Command {
 --format takes the columns of sacct (docs/slurm.md). Times are 2006-01-02, 2006-01-02T15:04:05, 15:04, today or now-2hours.`,
 			`rowel history -S today -u alice
 			rowel history -s FAILED,TIMEOUT -n 20 --json
-			rowel history -A physics --format jobid,elapsed,totalcpu,maxrss -P`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel history -A physics --format jobid,elapsed,totalcpu,maxrss -P`,
+			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
 			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these jobs"},
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
@@ -81,7 +82,8 @@ func history(c *cli.Context, now time.Time) error {
 			return err
 		}
 		if truncated {
-			command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d: narrow the list, or raise --limit", filter.Limit))
+			command.Warn(c.App.ErrWriter,
+				fmt.Sprintf("there are more than %d: narrow the list, or raise --limit", filter.Limit))
 		}
 		return nil
 	})
@@ -107,7 +109,8 @@ func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
 
 func writeHistory(w io.Writer, jobs []*core.Job, now time.Time, header bool) error {
 	t := view.NewTable(
-		view.Left("JobID"), view.Left("JobName"), view.Left("User"), view.Left("Partition"), view.Left("State"), view.Right("ExitCode"),
+		view.Left("JobID"), view.Left("JobName"), view.Left("User"), view.Left("Partition"), view.Left("State"),
+		view.Right("ExitCode"),
 		view.Right("Elapsed"), view.Left("Start"), view.Left("End"), view.Left("NodeList"),
 	)
 	for _, j := range jobs {

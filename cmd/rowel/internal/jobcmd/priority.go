@@ -61,7 +61,8 @@ func priority(c *cli.Context) error {
 	for _, j := range jobs {
 		s := j.Job.Spec
 		output.Jobs = append(output.Jobs, priorityOutput{
-			ID: j.Job.DisplayID(), User: s.User, Account: s.Account, Partition: s.Partition, QOS: s.QOS, Priority: j.Job.Priority, Factors: j.Factors,
+			ID: j.Job.DisplayID(), User: s.User, Account: s.Account, Partition: s.Partition, QOS: s.QOS,
+			Priority: j.Job.Priority, Factors: j.Factors,
 		})
 	}
 	return view.WriteJSON(c.App.Writer, output)
@@ -69,7 +70,8 @@ func priority(c *cli.Context) error {
 
 func writePriorities(w io.Writer, jobs []api.JobPriority, header bool) error {
 	t := view.NewTable(
-		view.Right("JOBID"), view.Left("USER"), view.Left("PARTITION"), view.Right("PRIORITY"), view.Right("BASE"), view.Right("AGE"), view.Right("FAIRSHARE"),
+		view.Right("JOBID"), view.Left("USER"), view.Left("PARTITION"), view.Right("PRIORITY"), view.Right("BASE"),
+		view.Right("AGE"), view.Right("FAIRSHARE"),
 		view.Right("SIZE"), view.Right("PARTITION"), view.Right("QOS"), view.Right("NICE"),
 	)
 	for _, j := range jobs {

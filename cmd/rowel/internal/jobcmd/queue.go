@@ -79,7 +79,8 @@ func queue(c *cli.Context, now time.Time) error {
 
 func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool) error {
 	t := view.NewTable(
-		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Right("TIME"), view.Right("NODES"), view.Left("NODELIST(REASON)"),
+		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"),
+		view.Right("TIME"), view.Right("NODES"), view.Left("NODELIST(REASON)"),
 	)
 	more := []view.Column{view.Left("ACCOUNT"), view.Left("QOS"), view.Right("PRIORITY"), view.Right("TIME_LIMIT")}
 	const at = 4 // index of the extra columns
@@ -92,7 +93,8 @@ func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool)
 			notation.Elapsed(j.Ran(now)), strconv.FormatUint(uint64(j.Spec.Nodes), 10), view.NodesOrReason(j),
 		}
 		if long {
-			cells = slices.Insert(cells, at, j.Spec.Account, j.Spec.QOS, view.Decimal(j.Priority), view.TimeLimit(j.Spec.TimeLimit))
+			cells = slices.Insert(cells, at, j.Spec.Account, j.Spec.QOS, view.Decimal(j.Priority),
+				view.TimeLimit(j.Spec.TimeLimit))
 		}
 		t.Add(cells...)
 	}

@@ -24,14 +24,16 @@ type startOutput struct {
 
 func writeStarts(w io.Writer, waiting []*core.Job, known map[core.JobID]core.ExpectedStart, header bool) error {
 	t := view.NewTable(
-		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"), view.Left("START_TIME"), view.Right("NODES"), view.Left("SCHEDNODES"), view.Left("NODELIST(REASON)"),
+		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"),
+		view.Left("START_TIME"), view.Right("NODES"), view.Left("SCHEDNODES"), view.Left("NODELIST(REASON)"),
 	)
 	for _, j := range waiting {
 		at, nodes := "N/A", "(null)"
 		if s := known[j.ID]; !s.At.IsZero() {
 			at, nodes = notation.Time(s.At), core.FoldHosts(s.Nodes)
 		}
-		t.Add(j.DisplayID(), j.Spec.Partition, j.Spec.Name, j.Spec.User, j.State.Code(), at, strconv.FormatUint(uint64(j.Spec.Nodes), 10), nodes, view.NodesOrReason(j))
+		t.Add(j.DisplayID(), j.Spec.Partition, j.Spec.Name, j.Spec.User, j.State.Code(), at,
+			strconv.FormatUint(uint64(j.Spec.Nodes), 10), nodes, view.NodesOrReason(j))
 	}
 	return t.Write(w, header)
 }
@@ -40,7 +42,8 @@ func toStartsOutput(waiting []*core.Job, known map[core.JobID]core.ExpectedStart
 	out := startsOutput{Starts: []startOutput{}}
 	for _, j := range waiting {
 		s := known[j.ID]
-		out.Starts = append(out.Starts, startOutput{j.DisplayID(), view.TimeOrNull(s.At), append([]string{}, s.Nodes...), j.Reason.String()})
+		out.Starts = append(out.Starts,
+			startOutput{j.DisplayID(), view.TimeOrNull(s.At), append([]string{}, s.Nodes...), j.Reason.String()})
 	}
 	return out
 }

@@ -53,7 +53,8 @@ func Report(now command.Clock) *cli.Command {
 		Description: command.Manual(`Says how much of the cluster jobs had in a span of time, by user, account and partition, how long they waited, and
 which waited longest. Utilisation is of the CPUs that there are now. Who does not see others' jobs gets the sums of their own.`,
 			`rowel report -S now-30days
-			rowel report -S 2026-01-01 -E 2026-02-01 -A physics --plot january.svg`, command.ExitDone, command.ExitUsage, command.ExitUnavailable, "73 the plot cannot be written"),
+			rowel report -S 2026-01-01 -E 2026-02-01 -A physics --plot january.svg`,
+			command.ExitDone, command.ExitUsage, command.ExitUnavailable, "73 the plot cannot be written"),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` where the span begins; default: a week ago"},
 			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` where it ends; default: now"},
@@ -76,7 +77,8 @@ func runReport(c *cli.Context, now time.Time) error {
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		r, err := client.Report(c.Context, &wire.ReportRequest{
-			Since: wire.FromTime(since), Until: wire.FromTime(until), Users: c.StringSlice("user"), Accounts: c.StringSlice("accounts"),
+			Since: wire.FromTime(since), Until: wire.FromTime(until), Users: c.StringSlice("user"),
+			Accounts:   c.StringSlice("accounts"),
 			Partitions: c.StringSlice("partition"), Stale: c.Bool("stale"), Archive: c.Bool("archive"),
 		})
 		if err != nil {
@@ -84,7 +86,10 @@ func runReport(c *cli.Context, now time.Time) error {
 		}
 		if path := c.String("plot"); path != "" {
 			if err := os.WriteFile(path, plotReport(r), 0o644); err != nil {
-				return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the plot: %w", command.TrimPathError(err))}
+				return &command.ExitError{
+					Code: core.ExitCannotOpen,
+					Err:  fmt.Errorf("write the plot: %w", command.TrimPathError(err)),
+				}
 			}
 		}
 		out, err := toReportOutput(r, now)
@@ -100,8 +105,10 @@ func runReport(c *cli.Context, now time.Time) error {
 
 func toReportOutput(r *wire.ReportResponse, now time.Time) (reportOutput, error) {
 	out := reportOutput{
-		Since: view.ProtoTime(r.GetSince()), Until: view.ProtoTime(r.GetUntil()), CPUs: r.GetCpus(), All: toReportSum(r.GetAll()),
-		Users: toReportSums(r.GetUsers()), Accounts: toReportSums(r.GetAccounts()), Partitions: toReportSums(r.GetPartitions()), Waits: []view.Job{},
+		Since: view.ProtoTime(r.GetSince()), Until: view.ProtoTime(r.GetUntil()), CPUs: r.GetCpus(),
+		All:   toReportSum(r.GetAll()),
+		Users: toReportSums(r.GetUsers()), Accounts: toReportSums(r.GetAccounts()),
+		Partitions: toReportSums(r.GetPartitions()), Waits: []view.Job{},
 	}
 	if whole := float64(r.GetCpus()) * r.GetUntil().AsTime().Sub(r.GetSince().AsTime()).Seconds(); whole > 0 {
 		part := r.GetAll().GetCpuSeconds() / whole
@@ -127,8 +134,10 @@ func toReportSums(sums []*wire.ReportSum) []reportSumOutput {
 
 func toReportSum(s *wire.ReportSum) reportSumOutput {
 	return reportSumOutput{
-		Name: s.GetName(), Jobs: s.GetJobs(), Failed: s.GetFailed(), CPUSeconds: s.GetCpuSeconds(), GPUSeconds: s.GetGpuSeconds(),
-		UsedCPUSeconds: s.GetUsedCpuSeconds(), WaitMeanSeconds: s.GetWaitSeconds() / float64(max(s.GetJobs(), 1)), WaitLongestSeconds: s.GetLongestWaitSeconds(),
+		Name: s.GetName(), Jobs: s.GetJobs(), Failed: s.GetFailed(), CPUSeconds: s.GetCpuSeconds(),
+		GPUSeconds:     s.GetGpuSeconds(),
+		UsedCPUSeconds: s.GetUsedCpuSeconds(), WaitMeanSeconds: s.GetWaitSeconds() / float64(max(s.GetJobs(), 1)),
+		WaitLongestSeconds: s.GetLongestWaitSeconds(),
 	}
 }
 
@@ -148,14 +157,18 @@ func writeReport(w io.Writer, r reportOutput) error {
 		title string
 		sums  []reportSumOutput
 	}{{"ACCOUNT", r.Accounts}, {"USER", r.Users}, {"PARTITION", r.Partitions}} {
-		t := view.NewTable(view.Left(group.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"), view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST"))
+		t := view.NewTable(
+			view.Left(group.title), view.Right("JOBS"), view.Right("FAILED"), view.Right("CPU-HOURS"),
+			view.Right("USED"), view.Right("GPU-HOURS"), view.Right("WAIT"), view.Right("LONGEST"),
+		)
 		all := r.All
 		all.Name = "all"
 		for _, s := range append(slices.Clone(group.sums[:min(len(group.sums), reportRows)]), all) {
 			if s.Name == "" {
 				s.Name = "none"
 			}
-			t.Add(s.Name, strconv.FormatUint(s.Jobs, 10), strconv.FormatUint(s.Failed, 10), hours(s.CPUSeconds), hours(s.UsedCPUSeconds), hours(s.GPUSeconds),
+			t.Add(s.Name, strconv.FormatUint(s.Jobs, 10), strconv.FormatUint(s.Failed, 10), hours(s.CPUSeconds),
+				hours(s.UsedCPUSeconds), hours(s.GPUSeconds),
 				view.Duration(seconds(s.WaitMeanSeconds)), view.Duration(seconds(s.WaitLongestSeconds)))
 		}
 		if err := t.Write(w, true); err != nil {
@@ -163,9 +176,13 @@ func writeReport(w io.Writer, r reportOutput) error {
 		}
 		fmt.Fprintln(w)
 	}
-	t := view.NewTable(view.Right("WAITED"), view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"), view.Right("CPUS"))
+	t := view.NewTable(
+		view.Right("WAITED"), view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"),
+		view.Right("CPUS"),
+	)
 	for _, j := range r.Waits {
-		t.Add(view.Duration(j.StartedAt.Sub(*j.SubmittedAt)), j.ID, j.Name, j.User, j.Partition, strconv.FormatUint(uint64(j.Tasks*j.CPUsPerTask), 10))
+		t.Add(view.Duration(j.StartedAt.Sub(*j.SubmittedAt)), j.ID, j.Name, j.User, j.Partition,
+			strconv.FormatUint(uint64(j.Tasks*j.CPUsPerTask), 10))
 	}
 	return t.Write(w, true)
 }
@@ -180,8 +197,14 @@ func plotReport(r *wire.ReportResponse) []byte {
 		Names: []string{"Rowel"}, Duration: r.GetUntil().AsTime().Sub(since),
 		TimeLabel: func(d time.Duration) string { return since.Add(d).Local().Format("2006-01-02 15:04") },
 		Panels: []view.Panel{
-			{Title: "CPUs in use", Max: maximum(r.GetBusy(), float64(r.GetCpus())), Curves: []view.Curve{{Step: step, Values: r.GetBusy()}}},
-			{Title: "jobs that wait", Max: maximum(r.GetWaiting(), 1), Curves: []view.Curve{{Step: step, Values: r.GetWaiting()}}},
+			{
+				Title: "CPUs in use", Max: maximum(r.GetBusy(), float64(r.GetCpus())),
+				Curves: []view.Curve{{Step: step, Values: r.GetBusy()}},
+			},
+			{
+				Title: "jobs that wait", Max: maximum(r.GetWaiting(), 1),
+				Curves: []view.Curve{{Step: step, Values: r.GetWaiting()}},
+			},
 		},
 	}
 	return p.SVG()

@@ -87,7 +87,8 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 	for _, j := range waiting {
 		key := cluster.KeyOf(j.Job.Spec)
 		if named(j) && of != nil && *of != key {
-			return 0, core.Errorf(core.Invalid, "the jobs have several owners, partitions, accounts or QOS: put them first one by one")
+			return 0,
+				core.Errorf(core.Invalid, "the jobs have several owners, partitions, accounts or QOS: put them first one by one")
 		} else if named(j) {
 			of = &key
 		}
@@ -107,7 +108,8 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 	var changes core.JobChanges
 	for name, field := range map[string]**string{
 		"job-name": &changes.Name, "partition": &changes.Partition, "comment": &changes.Comment,
-		"account": &changes.Account, "qos": &changes.QOS, "constraint": &changes.Constraint, "nodelist": &changes.NodeList, "exclude": &changes.Exclude,
+		"account": &changes.Account, "qos": &changes.QOS, "constraint": &changes.Constraint,
+		"nodelist": &changes.NodeList, "exclude": &changes.Exclude,
 	} {
 		if c.IsSet(name) {
 			text := c.String(name)
@@ -122,7 +124,8 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 		}
 		n, err := strconv.ParseUint(c.String(name), 10, 32)
 		if err != nil {
-			return core.JobChanges{}, command.UsageErrorf("%s: --%s: %.80q is not a number from 0 on", command.Name(c), name, c.String(name))
+			return core.JobChanges{},
+				command.UsageErrorf("%s: --%s: %.80q is not a number from 0 on", command.Name(c), name, c.String(name))
 		}
 		value := uint32(n)
 		*field = &value

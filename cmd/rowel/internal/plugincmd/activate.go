@@ -33,7 +33,8 @@ seconds.`,
 			`rowel plugin activate strict@1.0.0
 			rowel plugin activate disk@0.1.0 --interval 30s --fail-after 2
 			rowel plugin activate backfill@1.1.0 --config backfill.json --partition default`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 there is no such configuration file, or the plugin does not take it", command.ExitUnavailable),
+			command.ExitDone, command.ExitRefused, command.ExitUsage,
+			"65 there is no such configuration file, or the plugin does not take it", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "config", Usage: "`FILE` the plugin's configuration, in JSON"},
 			partitionOfPolicyFlag(),
@@ -61,9 +62,11 @@ func pluginActivate(c *cli.Context) error {
 		return command.UsageErrorf("%s: --position must be 1 or more", command.Name(c))
 	}
 	cmd := core.ActivatePlugin{
-		Plugin: ref, Partition: c.String("partition"), Grants: c.StringSlice("grant"), Position: uint32(c.Int("position")), Routine: core.Routine{
-			Interval: core.Duration(c.Duration("interval")), FailAfter: uint32(c.Uint("fail-after")), RecoverAfter: uint32(c.Uint("recover-after")),
-			When: c.String("when"), On: c.String("on"), MaxUnavailable: uint32(c.Uint("max-unavailable")),
+		Plugin: ref, Partition: c.String("partition"), Grants: c.StringSlice("grant"),
+		Position: uint32(c.Int("position")), Routine: core.Routine{
+			Interval: core.Duration(c.Duration("interval")), FailAfter: uint32(c.Uint("fail-after")),
+			RecoverAfter: uint32(c.Uint("recover-after")),
+			When:         c.String("when"), On: c.String("on"), MaxUnavailable: uint32(c.Uint("max-unavailable")),
 		},
 	}
 	if err := cmd.Routine.Validate(); err != nil {
@@ -118,7 +121,8 @@ func pluginDeactivateCommand() *cli.Command {
 		Description: command.Manual(`A policy leaves its place to the next one: that of the cluster behind a partition's, then plugins.policy of the
 configuration, then the embedded one. The plugin stays installed; rowel plugin rollback puts it back.`,
 			`rowel plugin deactivate strict
-			rowel plugin deactivate strict --partition default`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			rowel plugin deactivate strict --partition default`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
 		Before: command.Args(1, 1),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
@@ -126,13 +130,17 @@ configuration, then the embedded one. The plugin stays installed; rowel plugin r
 			if err := client.DeactivatePlugin(c.Context, name, partition); err != nil {
 				return err
 			}
-			return command.Printf(c, pluginDeactivateOutput{Name: name, Partition: view.OrNull(partition)}, "Deactivated %s\n", name)
+			return command.Printf(c, pluginDeactivateOutput{Name: name, Partition: view.OrNull(partition)},
+				"Deactivated %s\n", name)
 		}),
 	}
 }
 
 func partitionOfPolicyFlag() cli.Flag {
-	return &cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAME` of a policy: in this partition instead of the whole cluster"}
+	return &cli.StringFlag{
+		Name: "partition", Aliases: []string{"p"},
+		Usage: "`NAME` of a policy: in this partition instead of the whole cluster",
+	}
 }
 
 // pluginRollbackOutput is the JSON output of plugin rollback.

@@ -61,7 +61,8 @@ func pluginBench(c *cli.Context) error {
 		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(setup, compared))
 	}
 	rows := view.NewTable(
-		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Right("STARTS"), view.Right("CPUS"),
+		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"),
+		view.Right("STARTS"), view.Right("CPUS"),
 	)
 	for _, at := range compared {
 		addBenchResult(rows, at.Cluster, at.Mine)

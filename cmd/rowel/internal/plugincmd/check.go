@@ -90,7 +90,8 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	}
 	for _, name := range []string{"nodes", "jobs"} {
 		if n := c.Int(name); n < 1 || n > maxSyntheticRows {
-			return nil, setup, command.UsageErrorf("%s: --%s is from 1 to %d, not %d", command.Name(c), name, maxSyntheticRows, n)
+			return nil, setup,
+				command.UsageErrorf("%s: --%s is from 1 to %d, not %d", command.Name(c), name, maxSyntheticRows, n)
 		}
 	}
 	memory, err := config.ParseSize(c.String("memory"))
@@ -178,9 +179,12 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 	if _, err := fmt.Fprintln(w); err != nil {
 		return err
 	}
-	calls := view.NewTable(view.Left("ASKED ABOUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"))
+	calls := view.NewTable(
+		view.Left("ASKED ABOUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"),
+	)
 	for _, call := range r.Calls {
-		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)), megafuel(call.Fuel), call.Answer)
+		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)),
+			megafuel(call.Fuel), call.Answer)
 	}
 	return calls.Write(w, true)
 }
@@ -209,8 +213,9 @@ func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
 	out := pluginCheckOutput{
 		Name: m.Name, Version: m.Version, Kind: m.Kind, Description: m.Description,
 		ConfigSchema: view.OrNull(m.ConfigSchema), Grants: append([]string{}, m.Grants...), OnFailure: view.OrNull(m.OnFailure),
-		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(), MemoryBytes: r.MemoryBytes,
-		Calls: []pluginCallOutput{}, Problems: []pluginProblemOutput{},
+		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(),
+		MemoryBytes: r.MemoryBytes,
+		Calls:       []pluginCallOutput{}, Problems: []pluginProblemOutput{},
 	}
 	for _, call := range r.Calls {
 		out.Calls = append(out.Calls, pluginCallOutput{

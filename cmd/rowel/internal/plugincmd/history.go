@@ -69,7 +69,8 @@ func pluginHistory(c *cli.Context) error {
 		for _, e := range events {
 			output.Events = append(output.Events, pluginEventOutput{
 				Number: e.Number, Action: e.Action, Name: e.Name, Version: e.Version, SHA256: e.SHA256,
-				Partition: view.OrNull(e.Partition), Config: view.OrNull(e.Config), Grants: append([]string{}, e.Grants...), By: e.By, At: view.TimeOrNull(e.At),
+				Partition: view.OrNull(e.Partition), Config: view.OrNull(e.Config),
+				Grants: append([]string{}, e.Grants...), By: e.By, At: view.TimeOrNull(e.At),
 			})
 		}
 		return view.WriteJSON(c.App.Writer, output)
@@ -77,9 +78,13 @@ func pluginHistory(c *cli.Context) error {
 }
 
 func writePluginEvents(w io.Writer, events []*core.PluginEvent, header bool) error {
-	t := view.NewTable(view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"), view.Left("BY"), view.Left("CONFIG"))
+	t := view.NewTable(
+		view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"),
+		view.Left("BY"), view.Left("CONFIG"),
+	)
 	for _, e := range events {
-		t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action), strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, oneLine(e.Config))
+		t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action),
+			strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, oneLine(e.Config))
 	}
 	return t.Write(w, header)
 }

@@ -135,7 +135,8 @@ func pluginRemoveCommand() *cli.Command {
 		Usage:     "forget an installed plugin",
 		ArgsUsage: "NAME@VERSION",
 		Description: command.Manual("Removes one version of a plugin from every controller, and from what can be rolled back to. One that is active is not removed.",
-			"rowel plugin remove strict@1.0.0", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			"rowel plugin remove strict@1.0.0",
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {

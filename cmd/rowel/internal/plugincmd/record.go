@@ -151,7 +151,8 @@ func (r *recorder) end(ctx context.Context, err error) (pluginRecordOutput, erro
 	}
 	switch {
 	case r.err != nil:
-		return r.out, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.err))}
+		return r.out,
+			&command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.err))}
 	case err == nil && r.file == nil:
 		return r.out, core.Errorf(core.Unavailable, "no leader had any cycles to tell: nothing was recorded")
 	}

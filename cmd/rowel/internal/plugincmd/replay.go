@@ -73,7 +73,8 @@ recording has calls of the very same file, only those are repeated, and plans an
 another version, or another policy, it tells what would have been decided otherwise. No cluster is asked.`,
 			`rowel plugin replay strict.wasm cycles.bin
 			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
-			"0 everything is equal", "1 something differs", command.ExitUsage, "65 a file is not what it should be, or the policy does not take its configuration"),
+			"0 everything is equal", "1 something differs", command.ExitUsage,
+			"65 a file is not what it should be, or the policy does not take its configuration"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE.json` the policy's configuration; default: as recorded"},
 			command.JSONFlag(),
@@ -127,7 +128,8 @@ const shownDifferences = 20
 func writeReplay(w io.Writer, r *trial.Replay) error {
 	var recorded []string
 	for _, of := range r.Recorded {
-		recorded = append(recorded, fmt.Sprintf("%d calls of %s from %s to %s", of.Calls, of.Policy, notation.Time(of.First), notation.Time(of.Last)))
+		recorded = append(recorded,
+			fmt.Sprintf("%d calls of %s from %s to %s", of.Calls, of.Policy, notation.Time(of.First), notation.Time(of.Last)))
 	}
 	if r.Missed > 0 {
 		recorded = append(recorded, fmt.Sprintf("%d are missing", r.Missed))
@@ -140,7 +142,10 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 		{"recorded", strings.Join(recorded, "; ")},
 		{"replayed", fmt.Sprintf("%d calls with %s", r.Calls, policy)},
 		{"plans", equalText(r.EqualPlans, r.Calls)},
-		{"fuel", fmt.Sprintf("%s; %s million units then, %s now", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel))},
+		{
+			"fuel",
+			fmt.Sprintf("%s; %s million units then, %s now", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel)),
+		},
 		{"time", fmt.Sprintf("median %v then, %v now; slowest %v then, %v now",
 			roundTime(r.Then.Median), roundTime(r.Now.Median), roundTime(r.Then.Slowest), roundTime(r.Now.Slowest))},
 	}
@@ -210,12 +215,14 @@ func orNothing(decision string) string {
 func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
 	took := func(t trial.Took) timingOutput { return timingOutput{t.Median.Seconds(), t.Slowest.Seconds(), t.Fuel} }
 	out := pluginReplayOutput{
-		Plugin: r.Policy.String(), SHA256: r.SHA256, Recorded: []recordedPolicyOutput{}, Missed: r.Missed, CutShort: r.CutShort != nil,
+		Plugin: r.Policy.String(), SHA256: r.SHA256, Recorded: []recordedPolicyOutput{}, Missed: r.Missed,
+		CutShort:   r.CutShort != nil,
 		SamePlugin: r.Same, Calls: r.Calls, EqualPlans: r.EqualPlans, EqualFuel: r.EqualFuel,
 		Then: took(r.Then), Now: took(r.Now), Differences: []cycleDifferenceOutput{},
 	}
 	for _, of := range r.Recorded {
-		out.Recorded = append(out.Recorded, recordedPolicyOutput{of.Policy.String(), of.SHA256, of.Calls, view.TimeOrNull(of.First), view.TimeOrNull(of.Last)})
+		out.Recorded = append(out.Recorded,
+			recordedPolicyOutput{of.Policy.String(), of.SHA256, of.Calls, view.TimeOrNull(of.First), view.TimeOrNull(of.Last)})
 	}
 	for _, d := range r.Differences {
 		item := cycleDifferenceOutput{

@@ -47,7 +47,8 @@ func pluginNew(c *cli.Context) error {
 	if err := scaffold.New(dir, m); err != nil {
 		return err
 	}
-	return command.Printf(c, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir}, "Wrote %s %s to %s: go test . there, then rowel plugin build\n", m.Kind, m.Name, dir)
+	return command.Printf(c, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir},
+		"Wrote %s %s to %s: go test . there, then rowel plugin build\n", m.Kind, m.Name, dir)
 }
 
 // pluginBuildOutput is the JSON output of plugin build.
@@ -93,5 +94,6 @@ func pluginBuild(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return command.Printf(c, pluginBuildOutput(built), "Built %s with %s: %s (sha256 %s)\n", file, built.Go, fileSize(built.Bytes), built.SHA256)
+	return command.Printf(c, pluginBuildOutput(built),
+		"Built %s with %s: %s (sha256 %s)\n", file, built.Go, fileSize(built.Bytes), built.SHA256)
 }

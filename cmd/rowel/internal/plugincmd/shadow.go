@@ -54,7 +54,8 @@ decides does not wait: cycles that come while the other is busy are skipped. It 
 			`rowel plugin shadow strict@2.0.0 --config strict.json
 			rowel plugin shadow report
 			rowel plugin shadow stop`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 there is no such configuration file, or the policy does not take it", command.ExitUnavailable),
+			command.ExitDone, command.ExitRefused, command.ExitUsage,
+			"65 there is no such configuration file, or the policy does not take it", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "config", Usage: "`FILE` the policy's configuration, in JSON"},
 			command.JSONFlag(),
@@ -89,7 +90,8 @@ func pluginShadow(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return command.Printf(c, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged}, "Trying %s beside the policy that decides: rowel plugin shadow report\n", at.PluginRef)
+		return command.Printf(c, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged},
+			"Trying %s beside the policy that decides: rowel plugin shadow report\n", at.PluginRef)
 	})
 }
 
@@ -186,9 +188,11 @@ func toPluginShadowOutput(r shadow.Report) pluginShadowOutput {
 		return shadowSideOutput{s.Busy, s.Took.Seconds(), s.Fuel, s.Waited.Seconds()}
 	}
 	out := pluginShadowOutput{
-		Since: view.TimeOrNull(r.Since), Cycles: r.Cycles, Skipped: r.Skipped, Faults: r.Faults, LastFault: view.OrNull(r.LastFault),
-		SameJobs: r.SameJobs, SameNodes: r.SameNodes, StartedSame: r.Same, StartedEarlier: r.Earlier, EarlierSeconds: r.EarlierBy.Seconds(),
-		StartedLater: r.Later, StartedUnjudged: r.Unjudged, Ahead: r.Ahead, Deciding: side(r.Deciding), Shadow: side(r.Shadow),
+		Since: view.TimeOrNull(r.Since), Cycles: r.Cycles, Skipped: r.Skipped, Faults: r.Faults,
+		LastFault: view.OrNull(r.LastFault),
+		SameJobs:  r.SameJobs, SameNodes: r.SameNodes, StartedSame: r.Same, StartedEarlier: r.Earlier,
+		EarlierSeconds: r.EarlierBy.Seconds(),
+		StartedLater:   r.Later, StartedUnjudged: r.Unjudged, Ahead: r.Ahead, Deciding: side(r.Deciding), Shadow: side(r.Shadow),
 	}
 	if r.Policy.Name != "" {
 		policy := r.Policy.String()

@@ -115,14 +115,16 @@ func toPluginListOutput(list *api.PluginList) pluginListOutput {
 func toPluginOutput(p *core.Plugin) pluginOutput {
 	return pluginOutput{
 		Name: p.Name, Version: p.Version, Kind: p.Kind, Description: p.Description, ConfigSchema: view.OrNull(p.ConfigSchema),
-		Grants: append([]string{}, p.Grants...), OnFailure: view.OrNull(p.OnFailure), SHA256: p.SHA256, Size: p.Size, Signed: p.Signature != "",
+		Grants: append([]string{}, p.Grants...), OnFailure: view.OrNull(p.OnFailure), SHA256: p.SHA256, Size: p.Size,
+		Signed:      p.Signature != "",
 		InstalledBy: p.InstalledBy, InstalledAt: view.TimeOrNull(p.InstalledAt),
 	}
 }
 
 func toActivationOutput(a *core.Activation) activationOutput {
 	return activationOutput{
-		Name: a.Name, Version: a.Version, SHA256: a.SHA256, Config: view.OrNull(a.Config), Grants: append([]string{}, a.Grants...),
+		Name: a.Name, Version: a.Version, SHA256: a.SHA256, Config: view.OrNull(a.Config),
+		Grants:  append([]string{}, a.Grants...),
 		Routine: view.OrNull(a.Routine), By: a.By, At: view.TimeOrNull(a.At), Index: a.Index,
 	}
 }
@@ -152,9 +154,13 @@ another one decides.`,
 }
 
 func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
-	t := view.NewTable(view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"), view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS"))
+	t := view.NewTable(
+		view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"),
+		view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS"),
+	)
 	for _, p := range list.Plugins {
-		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), shortDigest(p.SHA256), notation.Time(p.InstalledAt), p.InstalledBy, stateOf(p.Ref(), list.Standings),
+		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), shortDigest(p.SHA256), notation.Time(p.InstalledAt),
+			p.InstalledBy, stateOf(p.Ref(), list.Standings),
 			strings.Join(activeSlots(p.Ref(), list.Slots), ", "))
 	}
 	return t.Write(w, header)
@@ -259,7 +265,8 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 	}
 	for _, s := range list.Standings {
 		if s.Index != 0 && s.PluginRef == p.Ref() {
-			lines = append(lines, fmt.Sprintf("State=%s Calls=%d LastCall=%s LastFuel=%d Strikes=%d", s.State, s.Calls, view.Seconds(s.Last.Seconds()), s.Fuel, s.Strikes))
+			lines = append(lines,
+				fmt.Sprintf("State=%s Calls=%d LastCall=%s LastFuel=%d Strikes=%d", s.State, s.Calls, view.Seconds(s.Last.Seconds()), s.Fuel, s.Strikes))
 			if s.Fault != "" {
 				lines = append(lines, fmt.Sprintf("LastFault=%s %s", notation.Time(s.FaultAt), oneLine(s.Fault)))
 			}
@@ -277,7 +284,8 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 // scheduleText formats a health check's schedule for rowel plugin show.
 func scheduleText(r core.Routine) string {
 	r = r.WithDefaults()
-	text := fmt.Sprintf("Interval=%s FailAfter=%d RecoverAfter=%d On=%s", r.Interval, r.FailAfter, r.RecoverAfter, cmp.Or(r.On, "nodes"))
+	text := fmt.Sprintf("Interval=%s FailAfter=%d RecoverAfter=%d On=%s", r.Interval, r.FailAfter, r.RecoverAfter,
+		cmp.Or(r.On, "nodes"))
 	if r.When != "" {
 		text += fmt.Sprintf(" When=%s MaxUnavailable=%d", r.When, r.MaxUnavailable)
 	}

@@ -38,7 +38,9 @@ Workloads Archive, --from-history takes the jobs and nodes of a cluster; without
 policy gets the same trace.`,
 			`rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
 			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
-			command.ExitDone, command.ExitUsage, "65 a file is not what it should be, or a policy does not take its configuration", command.ExitUnavailable, command.ExitCannotCreate),
+			command.ExitDone, command.ExitUsage,
+			"65 a file is not what it should be, or a policy does not take its configuration",
+			command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "policy", Value: embeddedName, Usage: "`POLICY` a file; the name of one that is installed, also NAME@VERSION; or backfill, the embedded one"},
 			&cli.StringFlag{Name: "config", Usage: "`FILE.json` its configuration; default: by which it is active, if it is"},
@@ -76,7 +78,10 @@ func simulate(c *cli.Context) error {
 	}
 	if path := c.String("plot"); path != "" {
 		if err := os.WriteFile(path, plotSimulations(results), 0o644); err != nil {
-			return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the plot: %w", command.TrimPathError(err))}
+			return &command.ExitError{
+				Code: core.ExitCannotOpen,
+				Err:  fmt.Errorf("write the plot: %w", command.TrimPathError(err)),
+			}
 		}
 	}
 	if c.Bool("json") {
@@ -133,7 +138,8 @@ func parseNodes(text string) ([]simulation.Nodes, error) {
 				return nil, err
 			}
 		}
-		nodes = append(nodes, simulation.Nodes{Count: int(count), Capacity: core.Resources{CPUs: uint32(cpus), MemoryMiB: memory}})
+		nodes = append(nodes,
+			simulation.Nodes{Count: int(count), Capacity: core.Resources{CPUs: uint32(cpus), MemoryMiB: memory}})
 	}
 	return nodes, nil
 }
@@ -172,9 +178,13 @@ func (s *workload) read(path string) error {
 		nodes = cpus
 	}
 	if nodes > maxTraceNodes {
-		return core.Errorf(core.Invalid, "%s: MaxNodes is %d, the limit is %d: correct it or give --nodes", path, nodes, maxTraceNodes)
+		return core.Errorf(core.Invalid, "%s: MaxNodes is %d, the limit is %d: correct it or give --nodes", path,
+			nodes, maxTraceNodes)
 	}
-	s.nodes = []simulation.Nodes{{Count: int(nodes), Capacity: core.Resources{CPUs: cpus / nodes, MemoryMiB: core.MaxMemoryMiB}}}
+	s.nodes = []simulation.Nodes{{
+		Count:    int(nodes),
+		Capacity: core.Resources{CPUs: cpus / nodes, MemoryMiB: core.MaxMemoryMiB},
+	}}
 	return nil
 }
 
@@ -197,7 +207,8 @@ func (s *workload) fetch(c *cli.Context) error {
 			return err
 		}
 		for _, node := range nodes {
-			s.nodes = append(s.nodes, simulation.Nodes{Count: 1, Capacity: core.Resources{CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB}})
+			s.nodes = append(s.nodes,
+				simulation.Nodes{Count: 1, Capacity: core.Resources{CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB}})
 		}
 		if len(s.nodes) == 0 {
 			return core.Errorf(core.NotFound, "the cluster has no nodes: give --nodes")

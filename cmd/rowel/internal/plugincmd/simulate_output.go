@@ -49,16 +49,24 @@ type simulatedUserOutput struct {
 }
 
 func (s *workload) output(results []*simulation.Result) simulateOutput {
-	out := simulateOutput{Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, CPUs: results[0].CPUs, Nodes: s.size()}
+	out := simulateOutput{
+		Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, CPUs: results[0].CPUs,
+		Nodes: s.size(),
+	}
 	for _, r := range results {
 		item := simulatedOutput{
-			Policy: r.Policy, Jobs: r.Jobs, NeverStarted: r.Unfit, MakespanSeconds: r.Makespan.Seconds(), Utilisation: r.Utilisation(),
-			WaitMeanSeconds: r.Wait.Mean.Seconds(), WaitMedianSeconds: r.Wait.Median.Seconds(), WaitP95Seconds: r.Wait.P95.Seconds(),
-			WaitP99Seconds: r.Wait.P99.Seconds(), WaitLongestSeconds: r.Wait.Most.Seconds(), BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled,
-			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(), Fuel: r.Fuel, Users: []simulatedUserOutput{},
+			Policy: r.Policy, Jobs: r.Jobs, NeverStarted: r.Unfit, MakespanSeconds: r.Makespan.Seconds(),
+			Utilisation:     r.Utilisation(),
+			WaitMeanSeconds: r.Wait.Mean.Seconds(), WaitMedianSeconds: r.Wait.Median.Seconds(),
+			WaitP95Seconds: r.Wait.P95.Seconds(),
+			WaitP99Seconds: r.Wait.P99.Seconds(), WaitLongestSeconds: r.Wait.Most.Seconds(),
+			BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled,
+			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(),
+			Fuel: r.Fuel, Users: []simulatedUserOutput{},
 		}
 		for _, user := range r.Users {
-			item.Users = append(item.Users, simulatedUserOutput{user.Name, user.Jobs, user.CPUSeconds, user.Wait.Seconds(), user.Slowdown})
+			item.Users = append(item.Users,
+				simulatedUserOutput{user.Name, user.Jobs, user.CPUSeconds, user.Wait.Seconds(), user.Slowdown})
 		}
 		out.Policies = append(out.Policies, item)
 	}

@@ -10,7 +10,10 @@ import (
 
 // plotSimulations plots CPU utilisation and pending jobs over time.
 func plotSimulations(results []*simulation.Result) []byte {
-	p := &view.Plot{TimeLabel: view.Duration, Panels: []view.Panel{{Title: "CPUs in use, %", Max: 100}, {Title: "jobs that wait", Max: 1}}}
+	p := &view.Plot{
+		TimeLabel: view.Duration,
+		Panels:    []view.Panel{{Title: "CPUs in use, %", Max: 100}, {Title: "jobs that wait", Max: 1}},
+	}
 	busy, waiting := &p.Panels[0], &p.Panels[1]
 	for _, r := range results {
 		p.Names = append(p.Names, r.Policy)

@@ -118,9 +118,12 @@ type raftEntryOutput struct {
 
 func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {
 	out := raftInspectOutput{
-		Dir: i.Dir, StoreBytes: i.StoreBytes, ServerID: view.OrNull(i.ServerID), Name: view.OrNull(i.Name), ClusterID: view.OrNull(i.ClusterID),
-		Quarantine: view.OrNull(i.Quarantine), PendingCluster: view.OrNull(i.PendingCluster), InvitedAt: view.OrNull(i.InvitedAt),
-		Term: i.Term, VoteTerm: view.OrNull(i.VoteTerm), Vote: view.OrNull(i.Vote), FirstIndex: i.FirstIndex, LastIndex: i.LastIndex,
+		Dir: i.Dir, StoreBytes: i.StoreBytes, ServerID: view.OrNull(i.ServerID), Name: view.OrNull(i.Name),
+		ClusterID:  view.OrNull(i.ClusterID),
+		Quarantine: view.OrNull(i.Quarantine), PendingCluster: view.OrNull(i.PendingCluster),
+		InvitedAt: view.OrNull(i.InvitedAt),
+		Term:      i.Term, VoteTerm: view.OrNull(i.VoteTerm), Vote: view.OrNull(i.Vote), FirstIndex: i.FirstIndex,
+		LastIndex: i.LastIndex,
 		Snapshots: []raftSnapshotOutput{}, Unfinished: append([]string{}, i.Unfinished...), Entries: []raftEntryOutput{},
 		Damage: toDamageOutputs(i.Damage),
 	}
@@ -130,13 +133,15 @@ func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {
 	}
 	for _, s := range i.Snapshots {
 		out.Snapshots = append(out.Snapshots, raftSnapshotOutput{
-			ID: s.ID, Index: s.Index, Term: s.Term, Bytes: s.Bytes, WrittenAt: view.TimeOrNull(s.WrittenAt), StateAt: view.TimeOrNull(s.StateAt),
+			ID: s.ID, Index: s.Index, Term: s.Term, Bytes: s.Bytes, WrittenAt: view.TimeOrNull(s.WrittenAt),
+			StateAt:   view.TimeOrNull(s.StateAt),
 			ClusterID: view.OrNull(s.ClusterID), Configuration: toConfigurationOutput(s.Configuration),
 		})
 	}
 	for _, e := range i.Entries {
 		out.Entries = append(out.Entries, raftEntryOutput{
-			Index: e.Index, Term: e.Term, Type: e.Type, At: view.TimeOrNull(e.At), File: e.File, Bytes: e.Bytes, Offset: e.Offset,
+			Index: e.Index, Term: e.Term, Type: e.Type, At: view.TimeOrNull(e.At), File: e.File, Bytes: e.Bytes,
+			Offset:   e.Offset,
 			Commands: append([]string{}, e.Commands...), Servers: toConfiguredServers(e.Servers),
 		})
 	}
@@ -150,7 +155,8 @@ func toConfigurationOutput(c consensus.Configuration) configurationOutput {
 func toConfiguredServers(servers []consensus.Server) []configuredServerOutput {
 	out := []configuredServerOutput{}
 	for _, s := range servers {
-		out = append(out, configuredServerOutput{ServerID: s.ID, Name: s.Name, RaftAddress: s.Address, Voter: s.Voter, Standby: s.Standby})
+		out = append(out,
+			configuredServerOutput{ServerID: s.ID, Name: s.Name, RaftAddress: s.Address, Voter: s.Voter, Standby: s.Standby})
 	}
 	return out
 }
@@ -231,9 +237,13 @@ func writeEntries(w io.Writer, entries []consensus.Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	t := view.NewTable(view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"), view.Left("HOLDS"))
+	t := view.NewTable(
+		view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"),
+		view.Left("HOLDS"),
+	)
 	for _, e := range entries {
-		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At), strconv.Itoa(e.Bytes), entrySummary(e))
+		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At),
+			strconv.Itoa(e.Bytes), entrySummary(e))
 	}
 	fmt.Fprintln(w)
 	return t.Write(w, true)

@@ -57,7 +57,8 @@ type damageOutput struct {
 func toDamageOutputs(list []consensus.Damage) []damageOutput {
 	out := []damageOutput{}
 	for _, d := range list {
-		out = append(out, damageOutput{File: d.File, Offset: offsetOrNull(d.Offset), Index: view.OrNull(d.Index), Problem: d.Problem})
+		out = append(out,
+			damageOutput{File: d.File, Offset: offsetOrNull(d.Offset), Index: view.OrNull(d.Index), Problem: d.Problem})
 	}
 	return out
 }
@@ -75,7 +76,8 @@ func corruptionError(dir string, list []consensus.Damage) error {
 	if len(list) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("%s is damaged in %s; nothing was changed. docs/recovery.md says what can be done", dir, countPlaces(len(list)))}
+	lines := []string{fmt.Sprintf("%s is damaged in %s; nothing was changed. docs/recovery.md says what can be done",
+		dir, countPlaces(len(list)))}
 	for _, d := range list {
 		lines = append(lines, view.Printable(d.String()))
 	}

@@ -27,7 +27,8 @@ comes back with its old directory is refused. Refused while any other member ans
 is kept beside the new one. DIR is the controller's data_dir. Read docs/recovery.md first.`,
 			`rowel raft recover /var/lib/rowel --dry-run
 			rowel raft recover /var/lib/rowel --accept-data-loss`,
-			"0 done, or it could be done (--dry-run)", "1 refused, and why", command.ExitUsage, "65 what is needed for it cannot be read", exitLocked),
+			"0 done, or it could be done (--dry-run)", "1 refused, and why", command.ExitUsage,
+			"65 what is needed for it cannot be read", exitLocked),
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "dry-run", Usage: "tell what would be done, and change nothing"},
 			&cli.BoolFlag{Name: "accept-data-loss", Usage: "do it"},
@@ -100,7 +101,8 @@ func toRaftRecoverOutput(r consensus.Recovery, done bool) raftRecoverOutput {
 	return raftRecoverOutput{
 		Dir: r.Dir, Done: done, Name: r.Name, ServerID: r.OldServer, ClusterID: r.OldID,
 		NewServerID: view.OrNull(r.NewServer), NewClusterID: view.OrNull(r.NewID), Backup: view.OrNull(r.Backup),
-		LeftBehind: toConfiguredServers(r.LeftBehind), StateIndex: r.StateIndex, StateTerm: r.StateTerm, StateAt: view.TimeOrNull(r.StateAt),
+		LeftBehind: toConfiguredServers(r.LeftBehind), StateIndex: r.StateIndex, StateTerm: r.StateTerm,
+		StateAt:   view.TimeOrNull(r.StateAt),
 		LastIndex: r.LastIndex, UnconfirmedMax: r.Unconfirmed, Damage: toDamageOutputs(r.Damage),
 	}
 }
@@ -113,13 +115,15 @@ func writeRecovery(w io.Writer, r consensus.Recovery, done bool) error {
 	fact("Server", "%s of cluster %s", r.OldServer, r.OldID)
 	fact("Kept", "the state as of entry %d of term %d, last changed %s", r.StateIndex, r.StateTerm, notation.Time(r.StateAt))
 	if r.LastIndex > r.StateIndex {
-		fact("Unreadable", "entries %d to %d of its log are not kept, at least one of them is damaged", r.StateIndex+1, r.LastIndex)
+		fact("Unreadable", "entries %d to %d of its log are not kept, at least one of them is damaged", r.StateIndex+1,
+			r.LastIndex)
 	}
 	if r.Unconfirmed > 0 {
 		fact("Unconfirmed", "the last %d entries are kept, and may be newer than what was acknowledged", r.Unconfirmed)
 	}
 	for _, s := range r.LeftBehind {
-		fact("Left behind", "%s (%s) at %s: must join with an empty directory; entries that only it holds are lost", s.Name, roleOf(s), s.Address)
+		fact("Left behind", "%s (%s) at %s: must join with an empty directory; entries that only it holds are lost",
+			s.Name, roleOf(s), s.Address)
 	}
 	if done {
 		fact("New", "%s of cluster %s", r.NewServer, r.NewID)

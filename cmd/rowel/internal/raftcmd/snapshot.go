@@ -148,8 +148,10 @@ type snapshotOutput struct {
 
 func toSnapshotOutput(path string, size int64, s controller.SnapshotContents) snapshotOutput {
 	out := snapshotOutput{
-		File: path, Bytes: size, Whole: true, Format: s.Format, ClusterID: view.OrNull(s.ClusterID), Cluster: view.OrNull(s.Cluster),
-		Index: s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version), SHA256: view.OrNull(s.SHA256),
+		File: path, Bytes: size, Whole: true, Format: s.Format, ClusterID: view.OrNull(s.ClusterID),
+		Cluster: view.OrNull(s.Cluster),
+		Index:   s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version),
+		SHA256:  view.OrNull(s.SHA256),
 		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
 	}
 	for state := core.JobPending; state.Known(); state++ {

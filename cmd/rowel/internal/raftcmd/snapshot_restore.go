@@ -28,7 +28,8 @@ A snapshot of another cluster needs --foreign; add --skip-jobs or --next-job to 
 assigned after the save. See docs/backup.md.`,
 			`rowel snapshot save /backup/before.snap
 			rowel snapshot restore /backup/rowel-2026-12-01.snap`,
-			command.ExitDone, "1 refused: it is of another cluster, or the sender may not", command.ExitUsage, exitBadSnapshot, command.ExitUnavailable),
+			command.ExitDone, "1 refused: it is of another cluster, or the sender may not", command.ExitUsage,
+			exitBadSnapshot, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "foreign", Usage: "take a snapshot of another cluster too, as after the loss of all controllers"},
 			&cli.Uint64Flag{Name: "next-job", Usage: "`N` give the next job this number or a higher one, if you know that others were given out"},
@@ -73,12 +74,14 @@ func snapshotRestore(c *cli.Context) error {
 		command.WarnAll(c.App.ErrWriter, restoreNotes(options, restored))
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, snapshotRestoreOutput{
-				File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
+				File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped,
+				TokensDropped: restored.TokensDropped,
 			})
 		}
 		_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next is %d\n", path, restored.Jobs, restored.NextJob)
 		if err == nil && (options.Foreign || restored.TokensDropped > 0) {
-			_, err = fmt.Fprintln(c.App.Writer, `The snapshot's tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"`)
+			_, err = fmt.Fprintln(c.App.Writer,
+				`The snapshot's tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"`)
 		}
 		return err
 	})
@@ -88,7 +91,8 @@ func snapshotRestore(c *cli.Context) error {
 func restoreNotes(options api.RestoreOptions, restored core.Restored) []string {
 	var notes []string
 	if restored.Stopped > 0 {
-		notes = append(notes, fmt.Sprintf(`running jobs ended by the restore: %d; "rowel history --duplicates" lists them`, restored.Stopped))
+		notes = append(notes,
+			fmt.Sprintf(`running jobs ended by the restore: %d; "rowel history --duplicates" lists them`, restored.Stopped))
 	}
 	if options.Foreign && options.NextJob == 0 {
 		notes = append(notes, fmt.Sprintf("the other cluster may have assigned job IDs from %d on after the save: "+

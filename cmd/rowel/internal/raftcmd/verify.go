@@ -54,7 +54,8 @@ func raftVerify(c *cli.Context) error {
 	}
 	if c.Bool("json") {
 		err = view.WriteJSON(c.App.Writer, raftVerifyOutput{
-			Dir: v.Dir, Whole: len(v.Damage) == 0, StoreBytes: v.StoreBytes, Pages: v.Pages, FirstIndex: v.FirstIndex, LastIndex: v.LastIndex,
+			Dir: v.Dir, Whole: len(v.Damage) == 0, StoreBytes: v.StoreBytes, Pages: v.Pages, FirstIndex: v.FirstIndex,
+			LastIndex: v.LastIndex,
 			Snapshots: v.Snapshots, StateIndex: v.StateIndex,
 			Quarantine: view.OrNull(v.Quarantine), Diagnosis: view.OrNull(v.Diagnosis), Damage: toDamageOutputs(v.Damage),
 		})

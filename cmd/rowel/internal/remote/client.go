@@ -32,7 +32,10 @@ func PatienceFlag() cli.Flag {
 
 // StaleFlag returns the --stale flag, which allows reads from a non-leader.
 func StaleFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "stale", Usage: "take what the controller that answers has, even if it is behind or has no leader"}
+	return &cli.BoolFlag{
+		Name:  "stale",
+		Usage: "take what the controller that answers has, even if it is behind or has no leader",
+	}
 }
 
 // Flags returns a command's own flags followed by --address and --patience.

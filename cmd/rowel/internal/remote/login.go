@@ -86,7 +86,8 @@ func (l *Login) Options() ([]api.Option, error) {
 	}
 	own, err := inputfile.ReadKeyPair(l.Cert, l.Key)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read certificate %s and key %s: %s", l.Cert, l.Key, strings.TrimPrefix(err.Error(), "tls: "))
+		return nil,
+			core.Errorf(core.Invalid, "read certificate %s and key %s: %s", l.Cert, l.Key, strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	return []api.Option{api.WithTLS(trust.Client(func() *tls.Certificate { return &own }))}, nil
 }

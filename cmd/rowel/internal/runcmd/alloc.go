@@ -38,7 +38,8 @@ or the command: there "rowel run" starts tasks on the nodes. The job ends with t
 machine is lost.`,
 			`rowel alloc -N2 -n8 --time=1:00:00
 			rowel alloc -N4 -- rowel run hostname`,
-			"N the exit code of the shell or the command", "1 the job ended before it had nodes, which is said on standard error", command.ExitUsage,
+			"N the exit code of the shell or the command",
+			"1 the job ended before it had nodes, which is said on standard error", command.ExitUsage,
 			"65 the cluster cannot accept what the job asks for", command.ExitUnavailable),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnAlloc)...),
 		Action: func(c *cli.Context) error { return alloc(c, now()) },

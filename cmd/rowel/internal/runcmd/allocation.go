@@ -42,8 +42,9 @@ func allocationFromEnv() (*allocation, error) {
 		return nil, err
 	}
 	if a.cpus, err = expandCounts(os.Getenv("ROWEL_JOB_CPUS_PER_NODE")); err != nil || len(a.cpus) != len(a.nodes) || len(a.nodes) == 0 {
-		return nil, core.Errorf(core.Invalid, "the variables of job %d do not say what it has: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q",
-			id, os.Getenv("ROWEL_JOB_NODELIST"), os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
+		return nil,
+			core.Errorf(core.Invalid, "the variables of job %d do not say what it has: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q",
+				id, os.Getenv("ROWEL_JOB_NODELIST"), os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
 	}
 	if record := os.Getenv("ROWEL_JOB_RECORD"); record != "" {
 		a.spool = filepath.Dir(filepath.Dir(record))
@@ -99,10 +100,12 @@ func (a *allocation) distribute(spec *core.JobSpec, nodes uint32) ([]step.Share,
 		}
 		at := slices.Index(a.nodes, node)
 		if at < 0 {
-			return nil, core.Errorf(core.Conflict, "node %s is none of job %d's: it has %s", node, a.job, strings.Join(a.nodes, ","))
+			return nil,
+				core.Errorf(core.Conflict, "node %s is none of job %d's: it has %s", node, a.job, strings.Join(a.nodes, ","))
 		}
 		if need := uint64(tasks) * uint64(spec.CPUsPerTask); need > uint64(a.cpus[at]) {
-			return nil, core.Errorf(core.Conflict, "job %d has %d CPUs on node %s: %d tasks with %d each are too many", a.job, a.cpus[at], node, tasks, spec.CPUsPerTask)
+			return nil,
+				core.Errorf(core.Conflict, "job %d has %d CPUs on node %s: %d tasks with %d each are too many", a.job, a.cpus[at], node, tasks, spec.CPUsPerTask)
 		}
 		if tasks > 0 {
 			shares = append(shares, step.Share{Node: node, Tasks: tasks})

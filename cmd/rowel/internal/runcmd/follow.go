@@ -95,7 +95,8 @@ func (a *Attachment) watchInterrupts(ctx context.Context, detach context.CancelC
 		select {
 		case <-ctx.Done():
 		case <-a.Interrupts:
-			command.Warn(a.Stderr, fmt.Sprintf("leaving job %d to itself; \"rowel job show %d\" says what became of it", id, id))
+			command.Warn(a.Stderr,
+				fmt.Sprintf("leaving job %d to itself; \"rowel job show %d\" says what became of it", id, id))
 			detach(errDetached)
 		}
 	default:

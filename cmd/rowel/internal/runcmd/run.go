@@ -74,7 +74,8 @@ func runJob(c *cli.Context, now time.Time) error {
 	}
 	if job.Spec.Tasks > 1 || r.Label || r.Terminal || forwardsStdin(c, input, &job.Spec) {
 		if job.Spec.Output != "" || job.Spec.Error != "" {
-			return command.UsageErrorf("%s: the output of several tasks comes here: use > instead of --output and --error", command.Name(c))
+			return command.UsageErrorf("%s: the output of several tasks comes here: use > instead of --output and --error",
+				command.Name(c))
 		}
 		return runTasks(c, r, input, payload.Argv)
 	}

@@ -22,7 +22,8 @@ func runStep(c *cli.Context, r *batch.Request, input batch.Input, argv []string,
 	command.WarnAll(c.App.ErrWriter, notes)
 	spec := &job.Spec
 	if spec.Output != "" || spec.Error != "" {
-		return command.UsageErrorf("%s: inside a job output goes where it does: use > instead of --output and --error", command.Name(c))
+		return command.UsageErrorf("%s: inside a job output goes where it does: use > instead of --output and --error",
+			command.Name(c))
 	}
 	a, err := allocationFromEnv()
 	if err != nil {

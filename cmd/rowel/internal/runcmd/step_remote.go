@@ -25,7 +25,8 @@ func runRemoteStep(ctx context.Context, c *cli.Context, r *batch.Request, input 
 	}
 	defer stdin.Close()
 	call.Name, call.Label = step.NewName(), r.Label
-	call.Argv, call.Environment, call.Directory = submission.Payload.Argv, submission.Payload.Environment, submission.Spec.WorkDir
+	call.Argv, call.Environment, call.Directory = submission.Payload.Argv, submission.Payload.Environment,
+		submission.Spec.WorkDir
 	call.Stdin, call.Reader, call.Stdout, call.Stderr = stdin, input.Reader, c.App.Writer, c.App.ErrWriter
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -74,7 +75,8 @@ func runInJob(c *cli.Context, now time.Time, argv []string, sender batch.Submitt
 		if err != nil {
 			return err
 		}
-		code, err := runRemoteStep(c.Context, c, r, input, &step.Call{Job: jobs[0].ID, Attempt: jobs[0].Attempt, Nodes: shares}, submission)
+		code, err := runRemoteStep(c.Context, c, r, input,
+			&step.Call{Job: jobs[0].ID, Attempt: jobs[0].Attempt, Nodes: shares}, submission)
 		return errors.Join(command.ExitWith(code), err)
 	})
 }

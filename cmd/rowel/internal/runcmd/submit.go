@@ -51,7 +51,8 @@ What is not supported is refused, never ignored.`,
 			`rowel submit --time=10 --mem=2G train.sh fold-1
 			rowel submit -n4 -- make -j4
 			rowel submit --array=0-99%10 --wrap 'echo $SLURM_ARRAY_TASK_ID'`,
-			"0 the job is queued, whatever happens to this machine; with --wait: it succeeded", command.ExitRefused, command.ExitUsage,
+			"0 the job is queued, whatever happens to this machine; with --wait: it succeeded", command.ExitRefused,
+			command.ExitUsage,
 			"65 the script cannot be read or understood, or asks for what cannot be", command.ExitUnavailable,
 			"N with --wait: the job's own exit code, the highest of an array; 128+signal if a signal ended it"),
 		Flags:  remote.Flags(append(command.OptionFlags(batch.OnSubmit), command.JSONFlag())...),
@@ -66,7 +67,8 @@ func submit(c *cli.Context, now time.Time) error {
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		if r.ForOther && client.Remote() {
-			return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone", command.Name(c))
+			return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone",
+				command.Name(c))
 		}
 		if r.TestOnly {
 			forecast, notes, err := client.TestSubmission(c.Context, job)
@@ -84,7 +86,8 @@ func submit(c *cli.Context, now time.Time) error {
 		command.WarnAll(c.App.ErrWriter, submitted.Notes)
 		switch {
 		case c.Bool("json"):
-			err = view.WriteJSON(c.App.Writer, submitOutput{JobID: id, Duplicate: submitted.Duplicate, Notes: append([]string{}, submitted.Notes...)})
+			err = view.WriteJSON(c.App.Writer,
+				submitOutput{JobID: id, Duplicate: submitted.Duplicate, Notes: append([]string{}, submitted.Notes...)})
 		case r.Parsable:
 			_, err = fmt.Fprintln(c.App.Writer, id)
 		case r.Quiet:
@@ -160,9 +163,11 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 	args := c.Args().Slice()
 	switch {
 	case c.IsSet("wrap") && len(args) > 0:
-		return core.Payload{}, "", command.UsageErrorf("%s: --wrap takes the place of a script: give one of them", command.Name(c))
+		return core.Payload{}, "",
+			command.UsageErrorf("%s: --wrap takes the place of a script: give one of them", command.Name(c))
 	case c.IsSet("wrap"):
-		return core.Payload{Script: []byte("#!/bin/sh\n# made by rowel submit --wrap\n\n" + c.String("wrap") + "\n")}, "wrap", nil
+		return core.Payload{Script: []byte("#!/bin/sh\n# made by rowel submit --wrap\n\n" + c.String("wrap") + "\n")},
+			"wrap", nil
 	case len(args) > 0 && args[0] == "--":
 		payload, err := CommandPayload(c, args[1:])
 		if err != nil {
@@ -171,7 +176,8 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 		return payload, filepath.Base(payload.Argv[0]), nil
 	case len(args) == 0 || args[0] == "-":
 		if view.IsTerminal(c.App.Reader) {
-			return core.Payload{}, "", command.UsageErrorf("%s: give a script, -- and a command, --wrap, or a script on standard input", command.Name(c))
+			return core.Payload{}, "",
+				command.UsageErrorf("%s: give a script, -- and a command, --wrap, or a script on standard input", command.Name(c))
 		}
 		script, err := readScript(c.App.Reader, "standard input")
 		return core.Payload{Script: script, Argv: args[min(1, len(args)):]}, "sbatch", err
@@ -191,7 +197,8 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 // CommandPayload returns the payload that runs argv without a shell.
 func CommandPayload(c *cli.Context, argv []string) (core.Payload, error) {
 	if len(argv) == 0 || argv[0] == "" {
-		return core.Payload{}, command.UsageErrorf("%s: the command is missing. Type \"rowel %[1]s --help\" for an example", command.Name(c))
+		return core.Payload{},
+			command.UsageErrorf("%s: the command is missing. Type \"rowel %[1]s --help\" for an example", command.Name(c))
 	}
 	return core.Payload{Argv: argv}, checkUTF8(c, argv)
 }
@@ -214,7 +221,8 @@ func readScript(from io.Reader, name string) ([]byte, error) {
 	case len(script) == 0:
 		return nil, core.Errorf(core.Invalid, "%s: the script is empty", name)
 	case len(script) > maxScriptBytes:
-		return nil, core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in files of its own", name, maxScriptBytes>>20)
+		return nil,
+			core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in files of its own", name, maxScriptBytes>>20)
 	}
 	if problem := cmp.Or(inputfile.CheckEncoding(script), inputfile.CheckCharacter(script, 0)); problem != nil {
 		return nil, core.Errorf(core.Invalid, "%s: %w", name, problem)

@@ -129,8 +129,12 @@ func offeredOptions() string {
 		if o.Lacks != "" {
 			continue
 		}
-		where := map[batch.Place]string{batch.OnSubmit | batch.InScript: "; not for srun", batch.OnSubmit: "; on sbatch's command line alone"}[o.Where]
-		fmt.Fprintf(&b, "| %s | %s | %s%s |\n", optionTitle(&o), code(o.Variable), strings.ReplaceAll(o.Usage, "|", `\|`), where)
+		where := map[batch.Place]string{
+			batch.OnSubmit | batch.InScript: "; not for srun",
+			batch.OnSubmit:                  "; on sbatch's command line alone",
+		}[o.Where]
+		fmt.Fprintf(&b, "| %s | %s | %s%s |\n", optionTitle(&o), code(o.Variable),
+			strings.ReplaceAll(o.Usage, "|", `\|`), where)
 	}
 	return b.String()
 }

@@ -77,7 +77,8 @@ func sacct(c *cli.Context, now time.Time) error {
 			return err
 		}
 		if truncated {
-			command.Warn(c.App.ErrWriter, fmt.Sprintf("there are more than %d jobs: narrow the list with --starttime", maxSacct))
+			command.Warn(c.App.ErrWriter,
+				fmt.Sprintf("there are more than %d jobs: narrow the list with --starttime", maxSacct))
 		}
 		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
 			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })

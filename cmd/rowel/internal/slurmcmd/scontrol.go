@@ -25,7 +25,8 @@ func Scontrol() *cli.Command {
 			rowel scontrol show hostnames "$SLURM_JOB_NODELIST"
 			rowel scontrol update JobId=7 TimeLimit=2:00:00
 			rowel scontrol update NodeName=n1 State=DRAIN Reason="new fan"
-			rowel scontrol update PartitionName=gpu State=DOWN`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			rowel scontrol update PartitionName=gpu State=DOWN`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(),
 		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
@@ -85,7 +86,8 @@ func fromScontrol(args []string) ([]string, error) {
 	case "write":
 		return fromWrite(rest)
 	}
-	return nil, fmt.Errorf("%.80q is not supported: there are show, write batch_script, update, top, hold, uhold, release, requeue, requeuehold, suspend, resume and ping", args[0])
+	return nil,
+		fmt.Errorf("%.80q is not supported: there are show, write batch_script, update, top, hold, uhold, release, requeue, requeuehold, suspend, resume and ping", args[0])
 }
 
 func fromShow(args []string) ([]string, error) {
@@ -111,7 +113,8 @@ func fromShow(args []string) ([]string, error) {
 	case strings.HasPrefix(what, "res"):
 		return append([]string{"reservation", "show"}, command.SplitList(which)...), nil
 	}
-	return nil, fmt.Errorf("there are show job [NUMBER], node [NAMES], partition [NAME], reservation [NAME], config, hostnames LIST and hostlist NAMES")
+	return nil,
+		fmt.Errorf("there are show job [NUMBER], node [NAMES], partition [NAME], reservation [NAME], config, hostnames LIST and hostlist NAMES")
 }
 
 // fromWrite reads "write batch_script JOB [FILE]".
@@ -150,14 +153,16 @@ func fromUpdate(args []string) ([]string, error) {
 	for _, key := range []string{"jobid", "job"} {
 		if id := given[key]; id != "" {
 			if len(jobOptions) != len(args)-1 {
-				return nil, fmt.Errorf("of a job there are TimeLimit, JobName, Partition, Account, QOS, Comment, Nice, Priority, ArrayTaskThrottle, Features, ReqNodeList, ExcNodeList, StartTime, Deadline and Dependency to update")
+				return nil,
+					fmt.Errorf("of a job there are TimeLimit, JobName, Partition, Account, QOS, Comment, Nice, Priority, ArrayTaskThrottle, Features, ReqNodeList, ExcNodeList, StartTime, Deadline and Dependency to update")
 			}
 			return append([]string{"update", id}, jobOptions...), nil
 		}
 	}
 	if name := given["partitionname"]; name != "" {
 		if given["state"] == "" || len(args) != 2 {
-			return nil, fmt.Errorf("of a partition there is State=UP, DOWN, DRAIN or INACTIVE to update; rowel apply changes the rest")
+			return nil,
+				fmt.Errorf("of a partition there is State=UP, DOWN, DRAIN or INACTIVE to update; rowel apply changes the rest")
 		}
 		return []string{"partition", "state", strings.ToLower(given["state"]), name}, nil
 	}

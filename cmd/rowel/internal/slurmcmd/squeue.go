@@ -36,7 +36,8 @@ func Squeue(now command.Clock) *cli.Command {
 		Usage:    "list jobs as Slurm does",
 		Description: command.Manual("Lists jobs that wait or run, with squeue's options, columns and formats. docs/slurm.md has the letters and names.",
 			`rowel squeue -u alice -o "%i %T %R"
-			rowel squeue -h -t PENDING -O jobid:8,name:20`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			rowel squeue -h -t PENDING -O jobid:8,name:20`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
 			&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
@@ -181,7 +182,8 @@ func squeueFilter(c *cli.Context, refs []core.JobRef) (func(*core.Job) bool, err
 	}
 	return func(j *core.Job) bool {
 		s := j.Spec
-		return in("partition", s.Partition) && in("account", s.Account) && in("qos", s.QOS) && in("name", s.Name) && in("reservation", s.On().Reservation) &&
+		return in("partition", s.Partition) && in("account", s.Account) && in("qos", s.QOS) && in("name",
+			s.Name) && in("reservation", s.On().Reservation) &&
 			(len(refs) == 0 || slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })) &&
 			(nodes == nil || slices.ContainsFunc(j.Placements, func(p core.Placement) bool { return slices.Contains(nodes, p.Node) }))
 	}, nil

@@ -34,7 +34,8 @@ func ToExplanation(e *core.Explanation) Explanation {
 	out := Explanation{
 		Job: e.Job.DisplayID(), Reason: e.Reason.String(), Message: e.Message, Nodes: e.Nodes,
 		CPUs: e.Need.CPUs, MemoryMiB: e.Need.MemoryMiB, Gres: string(e.Need.Gres), TotalNodes: e.Total, FreeNodes: e.Free,
-		Rules: []ruleOutput{}, JobsAhead: e.Ahead, ExpectedStartAt: TimeOrNull(e.Expected.At), ExpectedNodes: append([]string{}, e.Expected.Nodes...),
+		Rules: []ruleOutput{}, JobsAhead: e.Ahead, ExpectedStartAt: TimeOrNull(e.Expected.At),
+		ExpectedNodes: append([]string{}, e.Expected.Nodes...),
 	}
 	for _, r := range e.Rules {
 		out.Rules = append(out.Rules, ruleOutput{r.Rule, r.Nodes, append([]string{}, r.Examples...)})

@@ -46,8 +46,10 @@ type termsOutput struct {
 func toTermsOutput(j *core.Job) termsOutput {
 	s, on := j.Spec, j.Spec.On()
 	out := termsOutput{
-		Account: s.Account, QOS: s.QOS, Partitions: s.Partitions(), MaxNodes: OrNull(s.MaxNodes), Gres: string(s.Gres), Exclusive: s.Exclusive,
-		Licenses: string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode, Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
+		Account: s.Account, QOS: s.QOS, Partitions: s.Partitions(), MaxNodes: OrNull(s.MaxNodes), Gres: string(s.Gres),
+		Exclusive: s.Exclusive,
+		Licenses:  string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode,
+		Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
 		TmpMiB: on.TmpMiB, Contiguous: on.Contiguous, SpreadJob: on.Spread, NoKill: on.NoKill, WCKey: OrNull(on.WCKey),
 		BeginAt: TimeOrNull(on.Begin), DeadlineAt: TimeOrNull(on.End), MinTimeSeconds: OrNull(int64(on.MinTime / time.Second)),
 		Dependencies: dependencyNames(on.Dependencies), AnyDependency: on.AnyOf, WaitsFor: []string{},
@@ -102,8 +104,19 @@ func ConstraintLines(s *core.JobSpec) []string {
 		{{"EligibleTime", at(on.Begin)}, {"Deadline", at(on.End)}, {"TimeMin", shortest}},
 		{{"Dependency", strings.Join(dependencyNames(on.Dependencies), separator)}},
 		{{"TresPerNode", string(s.Gres)}, {"Licenses", string(on.Licenses)}, {"OverSubscribe", exclusive}},
-		{{"Features", on.Constraint}, {"Prefer", on.Prefer}, {"ReqNodeList", on.NodeList}, {"ExcNodeList", on.Exclude}, {"Reservation", on.Reservation}},
-		{{"MinTmpDiskNode", tmp}, {"Contiguous", flag(on.Contiguous)}, {"SpreadJob", flag(on.Spread)}, {"NoKill", flag(on.NoKill)}},
+		{
+			{"Features", on.Constraint},
+			{"Prefer", on.Prefer},
+			{"ReqNodeList", on.NodeList},
+			{"ExcNodeList", on.Exclude},
+			{"Reservation", on.Reservation},
+		},
+		{
+			{"MinTmpDiskNode", tmp},
+			{"Contiguous", flag(on.Contiguous)},
+			{"SpreadJob", flag(on.Spread)},
+			{"NoKill", flag(on.NoKill)},
+		},
 		{{"MailUser", on.MailTo}, {"MailType", on.MailOn}},
 	} {
 		var set []string

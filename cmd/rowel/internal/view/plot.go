@@ -47,7 +47,8 @@ func (p *Plot) SVG() []byte {
 		plotLeft+plotWidth+30, plotTop+float64(len(p.Panels))*(plotHeight+plotGap)-10)
 	b.WriteString(`<rect width="100%" height="100%" fill="white"/>` + "\n")
 	for i, name := range p.Names {
-		fmt.Fprintf(&b, `<text x="%g" y="20" fill="%s">%s</text>`+"\n", plotLeft+float64(i)*300, plotColours[i], html.EscapeString(name))
+		fmt.Fprintf(&b, `<text x="%g" y="20" fill="%s">%s</text>`+"\n", plotLeft+float64(i)*300, plotColours[i],
+			html.EscapeString(name))
 	}
 	for i, shown := range p.Panels {
 		top := plotTop + float64(i)*(plotHeight+plotGap)
@@ -67,7 +68,8 @@ func (p *Plot) axes(b *strings.Builder, top float64, shown Panel) {
 		fmt.Fprintf(b, `<path d="M%g %.1fh%g" stroke="#ddd"/><text x="%g" y="%.1f" text-anchor="end">%.4g</text>`+"\n",
 			plotLeft, y, plotWidth, plotLeft-8, y+4, shown.Max*float64(part)/4)
 		x := plotLeft + plotWidth*float64(part)/4
-		fmt.Fprintf(b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`+"\n", x, top+plotHeight+18, p.TimeLabel(p.Duration*time.Duration(part)/4))
+		fmt.Fprintf(b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`+"\n", x, top+plotHeight+18,
+			p.TimeLabel(p.Duration*time.Duration(part)/4))
 	}
 }
 
