@@ -5,8 +5,16 @@ import (
 	"time"
 )
 
-// This file is the member as the stream's gate: who may speak Raft with it, and what it
-// tells those who only ask.
+// newStream returns the member's Raft port. The methods in this file decide who may connect to it.
+func (m *Member) newStream() *stream {
+	cfg := m.cfg
+	return newStream(streamConfig{
+		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
+		Logger: cfg.Logger.Named("transport"), Timeout: cfg.Timing.Transport,
+		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
+		Greet:           m.hello, Admit: m.admit, OnReply: m.met, OnFailure: m.failed,
+	})
+}
 
 // hello introduces this member to the server it dials for Raft.
 func (m *Member) hello(targetID, targetAddress string) (hello, error) {

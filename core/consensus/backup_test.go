@@ -25,7 +25,12 @@ func TestTakenSnapshotHoldsWhatWasAcknowledged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		header, state, err := readSnapshot(taken)
+		snapshot, err := OpenSnapshot(taken)
+		if err != nil {
+			t.Fatal(err)
+		}
+		header := snapshot.Header
+		state, err := io.ReadAll(snapshot)
 		if err != nil {
 			t.Fatal(err)
 		}

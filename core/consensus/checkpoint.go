@@ -8,25 +8,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// checkpoint is what one replica's state is right after an entry. Two of the same index
-// and format that differ are of replicas that differ.
-type checkpoint struct {
-	Index  uint64 `json:"index"`
-	Format uint32 `json:"format,omitempty"`
-	Sum    string `json:"sum,omitempty"` // in hex; "" asks for it
-}
-
 func newCheckpoint(index uint64, d core.Digest) checkpoint {
 	return checkpoint{Index: index, Format: d.Format, Sum: hex.EncodeToString(d.Sum[:])}
 }
-
-// differs reports whether the two are of replicas that differ.
-func (c checkpoint) differs(other checkpoint) bool {
-	return c.Index == other.Index && c.Format == other.Format && c.Sum != other.Sum
-}
-
-// short is the sum for a sentence.
-func (c checkpoint) short() string { return c.Sum[:min(len(c.Sum), 16)] }
 
 // maxCheckpoints is how many a replica remembers: it may have gone on by the time the
 // leader asks.

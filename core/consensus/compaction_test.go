@@ -93,22 +93,3 @@ func TestQuietLogIsCompactedOnce(t *testing.T) {
 		closeVirtual(t, nodes)
 	})
 }
-
-func TestEntriesThatFitAreCountedFromTheNewest(t *testing.T) {
-	s := newStore(t)
-	if err := s.StoreLogs(entries(1, 9)); err != nil { // each of 26 and 7 bytes
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		most  uint64
-		limit int64
-		want  uint64
-	}{{100, 1 << 20, 9}, {4, 1 << 20, 4}, {100, 3 * 33, 3}, {100, 3*33 - 1, 2}, {100, 0, 0}} {
-		if got, err := s.fitting(c.most, c.limit); err != nil || got != c.want {
-			t.Errorf("fitting(%d, %d) = %d, %v, want %d", c.most, c.limit, got, err, c.want)
-		}
-	}
-	if bytes, last, err := s.sizeFrom(7); err != nil || bytes != 3*33 || last != 9 {
-		t.Errorf("sizeFrom(7) = %d, %d, %v, want %d, 9", bytes, last, err, 3*33)
-	}
-}

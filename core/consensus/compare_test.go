@@ -235,7 +235,7 @@ func TestDiagnosisTellsWhatToSuspect(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var c checkpoints
 			c.note(test.replayed)
-			if got := q.diagnose(&c); !strings.Contains(got, test.says) {
+			if got := diagnose(q, &c); !strings.Contains(got, test.says) {
 				t.Errorf("got %q, want %q in it", got, test.says)
 			}
 		})

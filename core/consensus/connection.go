@@ -58,7 +58,7 @@ func (a answering) Read(p []byte) (int, error) {
 		_ = a.SetReadDeadline(time.Time{})
 		return a.Conn.Read(p)
 	}
-	_ = a.SetReadDeadline(time.Now().Add(a.stream.patience))
+	_ = a.SetReadDeadline(time.Now().Add(a.stream.cfg.SnapshotTimeout))
 	n, err := a.Conn.Read(p)
 	if os.IsTimeout(err) {
 		_ = a.Close() // raft would read what is left, to pass over it
@@ -68,6 +68,6 @@ func (a answering) Read(p []byte) (int, error) {
 
 // Write sends a part of an answer.
 func (a answering) Write(p []byte) (int, error) {
-	_ = a.SetWriteDeadline(time.Now().Add(a.stream.timeout))
+	_ = a.SetWriteDeadline(time.Now().Add(a.stream.cfg.Timeout))
 	return a.Conn.Write(p)
 }

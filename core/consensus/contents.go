@@ -41,14 +41,6 @@ const (
 	keyVote     = "LastVoteCand" // a Raft address
 )
 
-// record is an entry of the log as it stands in a file. The bytes are the reader's own.
-type record struct {
-	index  uint64
-	bytes  []byte
-	file   string // in the data directory
-	offset int64
-}
-
 // readStore reads a store's files without bbolt and shows each record of the log, in the
 // order of their indexes. It collects what is damaged, but does not look into records.
 // The error is one of opening a file.
@@ -147,3 +139,17 @@ func (c contents) number(key string, found *damages) uint64 {
 	}
 	return binary.BigEndian.Uint64(value)
 }
+
+// Terms returns the current term and the term of the last vote, each 0 if unset or malformed.
+func (c contents) Terms(found *damages) (current, voted uint64) {
+	return c.number(keyTerm, found), c.number(keyVoteTerm, found)
+}
+
+// HasTerm reports whether the current term was found.
+func (c contents) HasTerm() bool {
+	_, ok := c.stable[keyTerm]
+	return ok
+}
+
+// Vote returns the Raft address of the candidate that received the last vote.
+func (c contents) Vote() string { return string(c.stable[keyVote]) }

@@ -1,7 +1,9 @@
 package consensus
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 )
 
@@ -58,4 +60,18 @@ func (d damages) err() error {
 		return d[0].error()
 	}
 	return fmt.Errorf("%w, and %d more: rowel raft verify lists them", d[0].error(), len(d)-1)
+}
+
+// ErrCorrupt is in the chain of every error that says stored bytes are not what was
+// written. Nothing is repaired or removed: an operator decides.
+var ErrCorrupt = errors.New("corrupt")
+
+var errStoreGone = fmt.Errorf("%w: the file is gone", ErrCorrupt)
+
+// bare returns the cause of a file's error without the path, which stands before it.
+func bare(err error) error {
+	if path := (*fs.PathError)(nil); errors.As(err, &path) {
+		return path.Err
+	}
+	return err
 }

@@ -12,6 +12,12 @@ import (
 // A leader that is asked to remove or demote itself hands leadership over and asks its
 // successor to do it.
 
+// The errands of a leader that has to hand leadership over first.
+const (
+	errandRemove = "remove"
+	errandDemote = "demote"
+)
+
 // sendErrand has the new leader do to this server what the errand says.
 func (m *Member) sendErrand(ctx context.Context, errand string) error {
 	r := m.raft.Load()

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -272,5 +270,3 @@ func (m *Member) adopt(h hello) error {
 	m.logger.Info("joined cluster", "cluster_id", id.Cluster, "leader", h.SenderID)
 	return nil
 }
-
-var _ raft.StreamLayer = (*stream)(nil)

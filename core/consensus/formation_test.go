@@ -216,7 +216,7 @@ func TestGarbageOnThePortHarmsNothing(t *testing.T) {
 	for i := range garbage {
 		garbage[i] = byte(rand.IntN(256))
 	}
-	header := append([]byte(helloMagic), helloVersion, byte(purposeRaft), 0xff, 0xff, 0xff, 0xff)
+	header := []byte("RWLR\x01\x01\xff\xff\xff\xff") // a handshake that announces 4 GiB
 	for _, prefix := range [][]byte{nil, header, []byte("GET / HTTP/1.1\r\n\r\n")} {
 		conn, err := net.Dial("tcp", n.cfg.Advertise)
 		if err != nil {

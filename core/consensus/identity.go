@@ -3,22 +3,14 @@ package consensus
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// The versions of a store's layout. A store of a new server begins without a write-ahead log, as
-// those of versions that knew of none.
-const (
-	formatWithoutWAL = 1
-	identityFormat   = 2 // LogBolt
-	formatSegments   = 3 // LogRaftWAL
-)
+// MaxClusterIDBytes limits a cluster ID read from a peer or a file.
+const maxClusterIDBytes = 256
 
 // identity says whose store this is. It lives in the same file as the log: an identity
 // that survives outside a wiped log would vouch for an empty store.
@@ -52,10 +44,6 @@ type server struct {
 	Address string `json:"address"`
 }
 
-func newIdentity(name string) identity {
-	return identity{Format: formatWithoutWAL, Name: name, Incarnation: randomID(), Created: time.Now().UnixMilli()}
-}
-
 // serverID names a store, not a machine: a wiped disk is a new server.
 func (i identity) serverID() string { return i.Name + "#" + i.Incarnation }
 
@@ -77,32 +65,6 @@ func (p *proposed) configuration() raft.Configuration {
 		c.Servers = append(c.Servers, raft.Server{ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Address)})
 	}
 	return c
-}
-
-func (i identity) encode() ([]byte, error) {
-	b, err := json.Marshal(i)
-	if err != nil {
-		return nil, fmt.Errorf("encode identity: %w", err)
-	}
-	return seal(b), nil
-}
-
-func decodeIdentity(b []byte) (identity, error) {
-	var id identity
-	value, err := unseal("identity", b)
-	if err != nil {
-		return id, err
-	}
-	if err := json.Unmarshal(value, &id); err != nil {
-		return id, fmt.Errorf("identity: %w: %w", ErrCorrupt, err)
-	}
-	if id.Format < formatWithoutWAL || id.Format > formatSegments {
-		return id, fmt.Errorf("identity: store format %d, this rowel reads %d to %d", id.Format, formatWithoutWAL, formatSegments)
-	}
-	if id.Name == "" || id.Incarnation == "" {
-		return id, fmt.Errorf("identity: %w: no name or incarnation", ErrCorrupt)
-	}
-	return id, nil
 }
 
 // randomID returns 128 random bits in hex.

@@ -64,7 +64,7 @@ type Selection struct {
 func (o *Offline) Inspect(show Selection) (Inspection, error) {
 	i := Inspection{Dir: o.dir}
 	var found damages
-	finished, unfinished, err := o.snapshotNames()
+	finished, unfinished, err := snapshotNames(o.dir)
 	if err != nil {
 		return i, err
 	}
@@ -84,9 +84,9 @@ func (o *Offline) Inspect(show Selection) (Inspection, error) {
 func (o *Offline) inspectStore(i *Inspection, show Selection, found *damages) error {
 	shown := window{selection: show}
 	var newest record // configuration
-	c, err := o.readStore(found, func(r record) {
+	c, err := scanStore(o.dir, found, func(r record) {
 		shown.take(r)
-		if isConfiguration(r) {
+		if r.IsConfiguration() {
 			newest = r
 		}
 	})
@@ -99,8 +99,8 @@ func (o *Offline) inspectStore(i *Inspection, show Selection, found *damages) er
 	}
 	i.StoreBytes = c.bytes
 	i.FirstIndex, i.LastIndex = c.first, c.last
-	i.Term, i.VoteTerm = c.number(keyTerm, found), c.number(keyVoteTerm, found)
-	i.Vote = string(c.stable[keyVote])
+	i.Term, i.VoteTerm = c.Terms(found)
+	i.Vote = c.Vote()
 	i.tellIdentity(c.identity)
 	i.tellConfiguration(newest, found)
 	for _, r := range shown.records() {
@@ -113,8 +113,6 @@ func (o *Offline) inspectStore(i *Inspection, show Selection, found *damages) er
 	}
 	return nil
 }
-
-var errStoreGone = fmt.Errorf("%w: the file is gone", ErrCorrupt)
 
 func (i *Inspection) tellIdentity(id *identity) {
 	if id == nil {
@@ -136,7 +134,7 @@ func (i *Inspection) tellConfiguration(newest record, found *damages) {
 		return
 	}
 	var entry raft.Log
-	err := decodeRecord(newest.index, newest.bytes, &entry)
+	err := newest.Decode(&entry)
 	if err == nil {
 		var servers raft.Configuration
 		if servers, err = decodeConfiguration(entry.Data); err == nil {
@@ -145,10 +143,6 @@ func (i *Inspection) tellConfiguration(newest record, found *damages) {
 		}
 	}
 	found.at(newest.file, newest.offset, newest.index, err)
-}
-
-func isConfiguration(r record) bool {
-	return len(r.bytes) >= recordHeaderSize && raft.LogType(r.bytes[5]) == raft.LogConfiguration
 }
 
 // decodeConfiguration is raft.DecodeConfiguration, which panics.
@@ -187,7 +181,7 @@ func (w *window) records() []record {
 // read says what is in a record of the log.
 func (m Meaning) read(r record) (Entry, error) {
 	var entry raft.Log
-	if err := decodeRecord(r.index, r.bytes, &entry); err != nil {
+	if err := r.Decode(&entry); err != nil {
 		return Entry{}, err
 	}
 	e, err := m.entry(&entry)

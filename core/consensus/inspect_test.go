@@ -40,16 +40,6 @@ func stopped(t *testing.T) Config {
 	return n.cfg
 }
 
-// copied returns a copy of a data directory.
-func copied(t *testing.T, dir string) string {
-	t.Helper()
-	to := t.TempDir()
-	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
-		t.Fatal(err)
-	}
-	return to
-}
-
 // offline opens a directory that nobody uses until the test ends.
 func offline(t *testing.T, dir string) *Offline {
 	t.Helper()
@@ -70,25 +60,6 @@ func inspect(t *testing.T, dir string, show Selection) Inspection {
 		t.Fatal(err)
 	}
 	return i
-}
-
-// files returns every file below dir, to compare before and after.
-func files(t *testing.T, dir string) map[string]string {
-	t.Helper()
-	found := map[string]string{}
-	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			found[path] = ""
-			return err
-		}
-		b, err := os.ReadFile(path)
-		found[path] = string(b)
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
 }
 
 func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
@@ -198,56 +169,6 @@ func TestInspectTellsWhatItCannotReadAndShowsTheRest(t *testing.T) {
 				t.Errorf("what is whole is not shown: %+v", i)
 			}
 		})
-	}
-}
-
-// find returns the one file with the name below dir.
-func find(t *testing.T, dir, name string) string {
-	t.Helper()
-	for path := range files(t, dir) {
-		if filepath.Base(path) == name {
-			return path
-		}
-	}
-	t.Fatalf("no %s in %s", name, dir)
-	return ""
-}
-
-// flip changes a bit wherever the file has the text.
-func flip(file, text string) func(*testing.T, string) {
-	return rewritten(file, func(b []byte) []byte {
-		if !bytes.Contains(b, []byte(text)) {
-			panic(file + " has no " + text)
-		}
-		flipAll(b, text)
-		return b
-	})
-}
-
-func emptied(file string) func(*testing.T, string) {
-	return rewritten(file, func([]byte) []byte { return nil })
-}
-
-func rewritten(file string, change func([]byte) []byte) func(*testing.T, string) {
-	return func(t *testing.T, dir string) {
-		t.Helper()
-		path := find(t, dir, file)
-		b, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, change(b), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func removed(file string) func(*testing.T, string) {
-	return func(t *testing.T, dir string) {
-		t.Helper()
-		if err := os.Remove(find(t, dir, file)); err != nil {
-			t.Fatal(err)
-		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -246,19 +245,3 @@ func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 
 // Release has nothing to free.
 func (s *fsmSnapshot) Release() {}
-
-// writeSnapshot writes a whole snapshot.
-func writeSnapshot(w io.Writer, header SnapshotHeader, state Snapshot) error {
-	buffered := bufio.NewWriterSize(w, 1<<20)
-	snapshot, err := newSnapshotWriter(buffered, header)
-	if err != nil {
-		return err
-	}
-	if _, err := state.WriteTo(snapshot); err != nil {
-		return err
-	}
-	if err := snapshot.Close(); err != nil {
-		return err
-	}
-	return buffered.Flush()
-}

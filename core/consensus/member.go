@@ -107,7 +107,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		level:       m.level,
 	}
 	if cfg.inject.transport == nil {
-		m.stream = newStream(cfg, m)
+		m.stream = m.newStream()
 	}
 	m.proposer = newProposer(m, clock)
 	m.reads = newReads(m)
@@ -180,7 +180,7 @@ func (m *Member) startRaft() (err error) {
 	id := raft.ServerID(m.identity.get().serverID())
 	transport := m.cfg.inject.transport
 	if transport == nil {
-		transport = newNetworkTransport(m.cfg, m.stream)
+		transport = m.stream.NewRaftTransport()
 	}
 	guarded := guardTransport(transport, m)
 	r, err := m.newRaft(id, guarded)

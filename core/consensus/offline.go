@@ -6,9 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"unsafe"
-
-	bolt "go.etcd.io/bbolt"
 )
 
 // ErrNoStore is in the chain of OpenOffline's error when the directory is none of a
@@ -77,25 +74,4 @@ func locateStore(dir string) (string, error) {
 		}
 	}
 	return "", fmt.Errorf("%s %w, neither %s nor raft/%[3]s is there: name the data_dir of a controller", dir, ErrNoStore, storeFile)
-}
-
-// readStore is readStore for a store that keeps its log in either way.
-func (o *Offline) readStore(found *damages, show func(record)) (contents, error) {
-	c, err := readStore(o.storePath(), found, show)
-	if err == nil && c.identity != nil && c.identity.Format == formatSegments {
-		c.first, c.last, err = readSegments(o.dir, found, show)
-	}
-	return c, err
-}
-
-func (o *Offline) storePath() string { return filepath.Join(o.dir, storeFile) }
-
-// offset returns where in the file a value stands that the transaction returned, -1 for
-// unknown: bbolt copies a bucket that is small enough to stand inside another.
-func (s *store) offset(tx *bolt.Tx, value []byte) int64 {
-	at := int64(uintptr(unsafe.Pointer(unsafe.SliceData(value))) - s.db.Info().Data)
-	if len(value) == 0 || at < 0 || at >= tx.Size() {
-		return -1
-	}
-	return at
 }

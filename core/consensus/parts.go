@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -29,37 +28,13 @@ type identityStore interface {
 	bootstrap(id identity, entries []*raft.Log) error
 }
 
-// disk is a store, however it keeps its log.
-type disk interface {
-	raft.MonotonicLogStore
-	raft.LogStore
-	raft.StableStore
-	measuredLog
-	identityStore
-	empty() (bool, error)
-	replaced() error
-	close() error
-}
-
-// openDisk opens the store of a data directory. One that keeps its log in another way than the
-// configuration says is refused: nothing converts it.
-func openDisk(cfg Config) (disk, error) {
-	if cfg.LogStore == LogRaftWAL {
-		return openSegments(cfg.DataDir, cfg.Name, cfg.Logger.Named("log"))
-	}
-	return openStore(cfg.DataDir, cfg.Name)
-}
-
-// snapshotsKept is how many snapshots stay on disk: the newest, and one to look at.
-const snapshotsKept = 2
-
 // openParts opens the data directory.
 func openParts(cfg Config) (*parts, error) {
 	release, err := lockDir(cfg.DataDir)
 	if err != nil {
 		return nil, err
 	}
-	s, err := openDisk(cfg)
+	s, err := openDisk(cfg.DataDir, cfg.Name, cfg.LogStore, cfg.Logger.Named("log"))
 	if err != nil {
 		release()
 		return nil, err
@@ -71,17 +46,7 @@ func openParts(cfg Config) (*parts, error) {
 			return s.close()
 		},
 	}
-	if err := reapUnfinished(cfg.DataDir, cfg.Logger); err != nil {
-		return nil, errors.Join(err, p.close())
-	}
-	snapshots, err := openSnapshots(cfg.DataDir, cfg.Logger.Named("snapshot"))
-	if err != nil {
-		return nil, errors.Join(err, p.close())
-	}
-	if err := checkSnapshots(cfg.DataDir, cfg.Logger); err != nil {
-		return nil, errors.Join(err, p.close())
-	}
-	if p.keeper, err = keepSnapshots(snapshots, cfg.Logger); err != nil {
+	if p.keeper, err = openSnapshotStore(cfg.DataDir, cfg.Logger); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close
@@ -93,28 +58,6 @@ func openParts(cfg Config) (*parts, error) {
 		cfg.inject.wrap(p)
 	}
 	return p, nil
-}
-
-// checkSnapshots refuses a directory in which the newest snapshot's description or length
-// is not what was written: raft passes over the snapshots it cannot read, and would start
-// from an older state, or none, as if whole. An older one is only told.
-func checkSnapshots(dir string, logger hclog.Logger) error {
-	o := &Offline{dir: dir}
-	names, _, err := o.snapshotNames()
-	if err != nil {
-		return fmt.Errorf("list snapshots: %w", err)
-	}
-	for i, name := range names {
-		var found damages
-		o.snapshot(name, &found)
-		switch err := found.err(); {
-		case err != nil && i == 0:
-			return fmt.Errorf("open %s: %w", dir, err)
-		case err != nil:
-			logger.Warn("an old snapshot is damaged, nothing depends on it", "error", err)
-		}
-	}
-	return nil
 }
 
 // credentials is the member's identity in memory, kept equal to the one on disk.

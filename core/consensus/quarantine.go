@@ -3,7 +3,6 @@ package consensus
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -11,30 +10,11 @@ import (
 // its state differed from that of the other servers.
 var ErrQuarantined = errors.New("this store is quarantined")
 
-// quarantine is the mark in a store that was set aside. It is in the file with the log, so
-// that no copy of that is without it.
-type quarantine struct {
-	Mine    checkpoint `json:"mine"`
-	Theirs  checkpoint `json:"theirs"`
-	Holders []string   `json:"holders"` // server IDs of those whose state was Theirs
-	At      time.Time  `json:"at"`
-}
-
-// String says what was found.
-func (q quarantine) String() string {
-	var names []string
-	for _, id := range q.Holders {
-		names = append(names, nameOf(id))
-	}
-	return fmt.Sprintf("the state after log entry %d was %s here and %s on %s",
-		q.Mine.Index, q.Mine.short(), q.Theirs.short(), strings.Join(names, " and "))
-}
-
 // refuseQuarantined keeps a store that was set aside from taking part again.
 func refuseQuarantined(cfg Config, p *parts) error {
 	id, err := p.identity.identity()
 	if err == nil && id.Quarantine != nil {
-		err = id.Quarantine.refusal(cfg.DataDir)
+		err = quarantineError(*id.Quarantine, cfg.DataDir)
 	}
 	return err
 }
@@ -42,13 +22,13 @@ func refuseQuarantined(cfg Config, p *parts) error {
 // advice is what an operator can do.
 const advice = "nothing in it was deleted; to get this server back, move the directory away and start again: it joins with an empty store"
 
-// refusal is why the store in dir does not start.
-func (q quarantine) refusal(dir string) error {
+// quarantineError is why the store in dir does not start.
+func quarantineError(q quarantine, dir string) error {
 	return fmt.Errorf("%s: %w since %s: %s; %s", dir, ErrQuarantined, q.At.UTC().Format(time.RFC3339), q, advice)
 }
 
 // diagnose says what it means for the cause that the log, replayed now, gives what it does.
-func (q quarantine) diagnose(replayed *checkpoints) string {
+func diagnose(q quarantine, replayed *checkpoints) string {
 	now, found := replayed.at(q.Mine.Index)
 	switch {
 	case !found:

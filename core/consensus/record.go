@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"time"
@@ -28,10 +27,6 @@ const (
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// ErrCorrupt is in the chain of every error that says stored bytes are not what was
-// written. Nothing is repaired or removed: an operator decides.
-var ErrCorrupt = errors.New("corrupt")
 
 // encodeRecord returns entry as a record.
 func encodeRecord(entry *raft.Log) []byte {
@@ -95,4 +90,20 @@ func unseal(what string, b []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w: checksum does not match", what, ErrCorrupt)
 	}
 	return append([]byte{}, b[4:]...), nil
+}
+
+// record is an entry of the log as it stands in a file. The bytes are the reader's own.
+type record struct {
+	index  uint64
+	bytes  []byte
+	file   string // in the data directory
+	offset int64
+}
+
+// Decode verifies the record's checksum and fills entry. The error does not include the record's location.
+func (r record) Decode(entry *raft.Log) error { return decodeRecord(r.index, r.bytes, entry) }
+
+// IsConfiguration reports whether the record holds a Raft configuration. It does not verify the checksum.
+func (r record) IsConfiguration() bool {
+	return len(r.bytes) >= recordHeaderSize && raft.LogType(r.bytes[5]) == raft.LogConfiguration
 }

@@ -76,7 +76,7 @@ func FuzzDecodeRecord(f *testing.F) {
 func FuzzDecodeIdentity(f *testing.F) {
 	id := newIdentity("a")
 	id.Pending = &proposed{Cluster: "c", Proposer: "a#1", Servers: []server{{ID: "a#1", Address: "h:1"}}}
-	b, err := id.encode()
+	b, err := encodeIdentity(id)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -89,38 +89,4 @@ func FuzzDecodeIdentity(f *testing.F) {
 		}
 		_, _ = decodeIdentity(value)
 	})
-}
-
-func FuzzReadFrame(f *testing.F) {
-	var b bytes.Buffer
-	if err := writeFrame(&b, purposeRaft, hello{Cluster: "c", SenderID: "a#1"}); err != nil {
-		f.Fatal(err)
-	}
-	f.Add(b.Bytes())
-	f.Add([]byte("RWLR\x01\x01\xff\xff\xff\xff"))
-	f.Add([]byte("GET / HTTP/1.1\r\n"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		r := bytes.NewReader(data)
-		var h hello
-		if _, err := readFrame(r, &h); err == nil {
-			if taken := len(data) - r.Len(); taken > helloHeader+maxHello {
-				t.Errorf("took %d bytes", taken)
-			}
-		}
-	})
-}
-
-func TestFrameLeavesWhatFollowsForRaft(t *testing.T) {
-	var b bytes.Buffer
-	if err := writeFrame(&b, purposeRaft, hello{SenderID: "a#1"}); err != nil {
-		t.Fatal(err)
-	}
-	b.WriteString("raft")
-	var h hello
-	if p, err := readFrame(&b, &h); err != nil || p != purposeRaft || h.SenderID != "a#1" {
-		t.Fatalf("purpose %d, hello %+v: %v", p, h, err)
-	}
-	if b.String() != "raft" {
-		t.Errorf("left %q", b.String())
-	}
 }

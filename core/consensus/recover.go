@@ -3,7 +3,6 @@ package consensus
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -158,17 +157,6 @@ func (r *Recovery) ask(ctx context.Context, s Server) error {
 		"If it is not, stop the one that answers and recover whichever has the newest entries", nameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
 }
 
-// askWho does the handshake that asks who is there.
-func askWho(ctx context.Context, conn net.Conn, h hello) (a answer, err error) {
-	deadline, _ := ctx.Deadline()
-	_ = conn.SetDeadline(deadline)
-	if err := writeFrame(conn, purposeIdentity, h); err != nil {
-		return a, err
-	}
-	_, err = readFrame(conn, &a)
-	return a, err
-}
-
 // Recover makes the plan true, and returns it with the new IDs. It is done as a whole or
 // not at all, at whatever moment it ends.
 func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
@@ -208,20 +196,8 @@ func (r *Recovery) write(dir string, id identity) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	path := filepath.Join(dir, storeFile)
-	if err := createStore(dir, path, id); err != nil {
-		return err
-	}
-	s, err := openFile(path, false)
-	if err != nil {
-		return err
-	}
 	// Terms of the old cluster mean nothing in the new one, but they must not go back.
-	if err := s.SetUint64([]byte(keyTerm), r.StateTerm+1); err != nil {
-		_ = s.close()
-		return err
-	}
-	if err := s.close(); err != nil {
+	if err := createWithTerm(dir, id, r.StateTerm+1); err != nil {
 		return err
 	}
 	return r.writeSnapshot(dir, id)
@@ -232,14 +208,15 @@ func (r *Recovery) writeSnapshot(dir string, id identity) error {
 	if err != nil {
 		return err
 	}
-	snapshots, err := openSnapshots(dir, hclog.NewNullLogger())
+	snapshots, err := openSnapshotStore(dir, hclog.NewNullLogger())
 	if err != nil {
 		return err
 	}
+	defer snapshots.release() //nolint:errcheck // closing the sink has made the snapshot durable
 	address := raft.ServerAddress(r.Address)
 	servers := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(id.serverID()), Address: address}}}
-	_, transport := raft.NewInmemTransport(address) // encodes addresses, no more
-	sink, err := snapshots.Create(raft.SnapshotVersionMax, r.StateIndex, r.StateTerm, servers, r.StateIndex, transport)
+	_, encoder := raft.NewInmemTransport(address) // encodes addresses, no more
+	sink, err := snapshots.Create(raft.SnapshotVersionMax, r.StateIndex, r.StateTerm, servers, r.StateIndex, encoder)
 	if err != nil {
 		return err
 	}

@@ -193,9 +193,9 @@ func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 		want   string
 	}{
 		{"alone and whole", func(*testing.T, string) {}, "it needs nobody else"},
-		{"of no cluster", changed(func(s *store) error { return saveChanged(s, func(id *identity) { id.Cluster = "" }) }), "belongs to no cluster"},
-		{"quarantined", changed(func(s *store) error { return saveChanged(s, func(id *identity) { id.Quarantine = &quarantine{} }) }), "is quarantined"},
-		{"removed", changed(func(s *store) error { return saveChanged(s, func(id *identity) { id.Incarnation = "other" }) }), "was removed from its cluster"},
+		{"of no cluster", changed(func(s disk) error { return saveChanged(s, func(id *identity) { id.Cluster = "" }) }), "belongs to no cluster"},
+		{"quarantined", changed(func(s disk) error { return saveChanged(s, func(id *identity) { id.Quarantine = &quarantine{} }) }), "is quarantined"},
+		{"removed", changed(func(s disk) error { return saveChanged(s, func(id *identity) { id.Incarnation = "other" }) }), "was removed from its cluster"},
 		{"identity damaged", flip(storeFile, `"incarnation":"`), "cannot be read whose store"},
 		{"store gone", removed(storeFile), "cannot be read whose store"},
 	} {
@@ -210,7 +210,7 @@ func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 	}
 }
 
-func saveChanged(s *store, change func(*identity)) error {
+func saveChanged(s disk, change func(*identity)) error {
 	id, err := s.identity()
 	if err != nil {
 		return err

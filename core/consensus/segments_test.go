@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -17,20 +15,11 @@ import (
 // inSegments keeps a server's log in the files of raft-wal.
 func inSegments(cfg *Config) { cfg.LogStore = LogRaftWAL }
 
-func newSegments(t *testing.T, dir string) *segments {
-	t.Helper()
-	l, err := openSegments(dir, "a", hclog.NewNullLogger())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
-}
-
 // founded makes the store of a cluster with entries 1 to 20 and closes it.
 func founded(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	l := newSegments(t, dir)
+	l := openLog(t, dir, "a", LogRaftWAL)
 	id, err := l.identity()
 	id.Cluster = "c"
 	must(t, err, l.bootstrap(id, firstEntry()), l.StoreLogs(entries(2, 15)), l.StoreLogs(entries(16, 20)), l.close())
@@ -99,25 +88,6 @@ func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 	}
 }
 
-// TestEntriesOfAClusterThatWasNotFoundedAreCleared has a crash come between the first entries and the
-// identity that makes them count.
-func TestEntriesOfAClusterThatWasNotFoundedAreCleared(t *testing.T) {
-	dir := t.TempDir()
-	l := newSegments(t, dir)
-	must(t, l.StoreLogs(firstEntry()), l.close())
-	l = newSegments(t, dir)
-	if empty, err := l.empty(); !empty || err != nil {
-		t.Errorf("empty: %v, %v", empty, err)
-	}
-	id, err := l.identity()
-	id.Cluster = "c"
-	must(t, err, l.bootstrap(id, firstEntry()))
-	if err := l.bootstrap(id, firstEntry()); !errors.Is(err, raft.ErrCantBootstrap) {
-		t.Errorf("second bootstrap: %v", err)
-	}
-	must(t, l.close())
-}
-
 func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	cfg := config(t, "solo")
 	inSegments(&cfg)
@@ -145,19 +115,19 @@ func TestDamagedSegmentsAreRefused(t *testing.T) {
 		want   string
 	}{
 		"entry flipped": {func(t *testing.T, dir string) {
-			segment, err := filepath.Glob(filepath.Join(dir, segmentsDir, "*.wal"))
+			paths, err := filepath.Glob(filepath.Join(dir, "log", "*.wal"))
 			must(t, err)
-			b, err := os.ReadFile(segment[0])
+			b, err := os.ReadFile(paths[0])
 			must(t, err)
 			flipAll(b, "entry 10")
-			must(t, os.WriteFile(segment[0], b, 0o600))
+			must(t, os.WriteFile(paths[0], b, 0o600))
 		}, "corrupt"},
 		"end gone": {func(t *testing.T, dir string) {
-			segment, err := filepath.Glob(filepath.Join(dir, segmentsDir, "*.wal"))
-			must(t, err, os.Remove(segment[0]))
+			paths, err := filepath.Glob(filepath.Join(dir, "log", "*.wal"))
+			must(t, err, os.Remove(paths[0]))
 		}, "it ends at entry 0, it had come to entry 20"},
-		"index gone": {func(t *testing.T, dir string) { must(t, os.Remove(filepath.Join(dir, segmentsDir, segmentsIndex))) }, segmentsIndex + ": no such file"},
-		"log gone":   {func(t *testing.T, dir string) { must(t, os.RemoveAll(filepath.Join(dir, segmentsDir))) }, "log: no such file"},
+		"index gone": {func(t *testing.T, dir string) { must(t, os.Remove(filepath.Join(dir, "log", "wal-meta.db"))) }, "wal-meta.db: no such file"},
+		"log gone":   {func(t *testing.T, dir string) { must(t, os.RemoveAll(filepath.Join(dir, "log"))) }, "log: no such file"},
 		"store gone": {removed(storeFile), "a write-ahead log is there but raft.db is gone"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -176,35 +146,4 @@ func TestDamagedSegmentsAreRefused(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestFullSegmentIsFollowedByANewOneAfterACrash has the process end after the last write to a file, and before
-// the index of the files has the next one.
-func TestFullSegmentIsFollowedByANewOneAfterACrash(t *testing.T) {
-	defer func(size int) { segmentBytes = size }(segmentBytes)
-	segmentBytes = 16 << 10
-	dir := founded(t)
-	index := filepath.Join(segmentsDir, segmentsIndex)
-	segments := func() int {
-		found, err := filepath.Glob(filepath.Join(dir, segmentsDir, "*.wal"))
-		must(t, err)
-		return len(found)
-	}
-	l := newSegments(t, dir)
-	last, before := uint64(20), []byte(nil)
-	for segments() == 1 {
-		var err error
-		before, err = os.ReadFile(filepath.Join(dir, index))
-		must(t, err, l.StoreLogs(entries(last+1, last+10)))
-		last += 10
-		must(t, l.log.DeleteRange(last+1, last+1)) // waits for a new file, if it is time for one
-	}
-	crashed := copied(t, dir)
-	newest, err := filepath.Glob(filepath.Join(crashed, segmentsDir, "*.wal"))
-	must(t, err, os.Remove(newest[len(newest)-1]), os.WriteFile(filepath.Join(crashed, index), before, 0o600), l.close())
-	l = newSegments(t, crashed)
-	if end, err := l.LastIndex(); end != last || err != nil {
-		t.Errorf("the log ends at %d, want %d: %v", end, last, err)
-	}
-	must(t, l.StoreLogs(entries(last+1, last+10)), l.close())
 }

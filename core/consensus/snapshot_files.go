@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc64"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -25,35 +27,6 @@ const (
 	unfinishedSuffix  = ".tmp"
 )
 
-// StoredSnapshot is a snapshot on disk.
-type StoredSnapshot struct {
-	ID            string // its directory in snapshots
-	Index         uint64 // of the last entry in it
-	Term          uint64
-	Bytes         int64
-	WrittenAt     time.Time // as its directory says; zero if that says nothing
-	StateAt       time.Time // of the last command in it; zero for none
-	ClusterID     string
-	Configuration Configuration
-}
-
-// Configuration is who belongs to the cluster as of an index of the log.
-type Configuration struct {
-	Index   uint64
-	Servers []Server // ID, Name, Address, Voter and Standby alone
-}
-
-func toConfiguration(index uint64, c raft.Configuration) Configuration {
-	list := Configuration{Index: index}
-	for _, s := range c.Servers {
-		list.Servers = append(list.Servers, Server{
-			ID: string(s.ID), Name: nameOf(string(s.ID)), Address: addressOf(s),
-			Voter: s.Suffrage == raft.Voter, Standby: isOnStandby(s) && s.Suffrage != raft.Voter,
-		})
-	}
-	return list
-}
-
 // snapshotMeta is meta.json.
 type snapshotMeta struct {
 	raft.SnapshotMeta
@@ -63,8 +36,8 @@ type snapshotMeta struct {
 // snapshotNames returns the finished snapshots, the newest first, and what was half
 // written or half removed when a process ended. The snapshot store removes a snapshot's
 // files one by one, but only while newer ones are there.
-func (o *Offline) snapshotNames() (finished, unfinished []string, err error) {
-	found, err := os.ReadDir(filepath.Join(o.dir, snapshotsDir))
+func snapshotNames(dir string) (finished, unfinished []string, err error) {
+	found, err := os.ReadDir(filepath.Join(dir, snapshotsDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
 	}
@@ -79,7 +52,7 @@ func (o *Offline) snapshotNames() (finished, unfinished []string, err error) {
 	}
 	slices.SortFunc(finished, func(a, b string) int { return slices.Compare(nameNumbers(b), nameNumbers(a)) })
 	for i := len(finished) - 1; i >= snapshotsKept; i-- {
-		if o.isHalfRemoved(finished[i]) {
+		if isHalfRemoved(dir, finished[i]) {
 			unfinished = append(unfinished, finished[i])
 			finished = slices.Delete(finished, i, i+1)
 		}
@@ -88,9 +61,9 @@ func (o *Offline) snapshotNames() (finished, unfinished []string, err error) {
 	return finished, unfinished, err
 }
 
-func (o *Offline) isHalfRemoved(name string) bool {
+func isHalfRemoved(dir, name string) bool {
 	return slices.ContainsFunc([]string{snapshotMetaFile, snapshotStateFile}, func(file string) bool {
-		_, err := os.Stat(filepath.Join(o.dir, snapshotFile(name, file)))
+		_, err := os.Stat(filepath.Join(dir, snapshotFile(name, file)))
 		return errors.Is(err, fs.ErrNotExist)
 	})
 }
@@ -109,35 +82,66 @@ func nameNumbers(name string) []int64 {
 	return numbers
 }
 
-// snapshots looks at the beginning of every snapshot.
-func (o *Offline) snapshots(names []string, found *damages) []StoredSnapshot {
-	var list []StoredSnapshot
-	for _, name := range names {
-		if s, ok := o.snapshot(name, found); ok {
-			list = append(list, s)
-		}
-	}
-	return list
+// Info describes a snapshot on disk.
+type snapshotInfo struct {
+	raft.SnapshotMeta
+	Header    SnapshotHeader // zero if the state file is unreadable
+	WrittenAt time.Time      // from the snapshot's name; zero if that has no timestamp
 }
 
-func (o *Offline) snapshot(name string, found *damages) (s StoredSnapshot, ok bool) {
-	meta, err := o.readSnapshotMeta(name)
+// Stat reads a snapshot's metadata and header and checks its size, adding any damage to the report.
+// It returns false if the metadata is unreadable.
+func statSnapshot(dir, name string, found *damages) (snapshotInfo, bool) {
+	meta, err := readSnapshotMeta(dir, name)
 	if err != nil {
 		found.in(snapshotFile(name, snapshotMetaFile), err)
-		return s, false
+		return snapshotInfo{}, false
 	}
-	s = StoredSnapshot{
-		ID: name, Index: meta.Index, Term: meta.Term, Bytes: meta.Size, WrittenAt: writtenAt(name),
-		Configuration: toConfiguration(meta.ConfigurationIndex, meta.Configuration),
-	}
-	header, err := o.readSnapshotState(name, meta.Size)
-	s.StateAt, s.ClusterID = header.At, header.ClusterID
-	found.in(snapshotFile(name, snapshotStateFile), err)
-	return s, true
+	header, err := readSnapshotState(dir, name, meta.Size)
+	found.in(statePath(name), err)
+	return snapshotInfo{SnapshotMeta: meta.SnapshotMeta, Header: header, WrittenAt: writtenAt(name)}, true
 }
 
-func (o *Offline) readSnapshotMeta(name string) (meta snapshotMeta, err error) {
-	b, err := os.ReadFile(filepath.Join(o.dir, snapshotFile(name, snapshotMetaFile)))
+// Verify checks the size and checksum of a snapshot's state file and then passes the file to restore.
+// On any failure, including that of restore, it adds to the report and returns false.
+func verifySnapshotFiles(dir, name string, found *damages, restore func(io.Reader) error) (raft.SnapshotMeta, bool) {
+	meta, err := readSnapshotMeta(dir, name)
+	if err != nil {
+		found.in(snapshotFile(name, snapshotMetaFile), err)
+		return raft.SnapshotMeta{}, false
+	}
+	err = verifyState(filepath.Join(dir, statePath(name)), meta, restore)
+	found.in(statePath(name), err)
+	return meta.SnapshotMeta, err == nil
+}
+
+func verifyState(path string, meta snapshotMeta, restore func(io.Reader) error) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return bare(err)
+	}
+	defer file.Close() //nolint:errcheck // read only
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	size, err := io.Copy(sum, file)
+	switch {
+	case err != nil:
+		return bare(err)
+	case size != meta.Size:
+		return fmt.Errorf("%w: %d bytes, %d were written", ErrCorrupt, size, meta.Size)
+	case string(sum.Sum(nil)) != string(meta.CRC):
+		return fmt.Errorf("%w: checksum does not match that in %s", ErrCorrupt, snapshotMetaFile)
+	}
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return bare(err)
+	}
+	return restore(file)
+}
+
+// StatePath returns the path of a snapshot's state file, relative to the data directory.
+func statePath(name string) string { return snapshotFile(name, snapshotStateFile) }
+
+func readSnapshotMeta(dir, name string) (meta snapshotMeta, err error) {
+	b, err := os.ReadFile(filepath.Join(dir, snapshotFile(name, snapshotMetaFile)))
 	if err != nil {
 		return meta, bare(err)
 	}
@@ -155,8 +159,8 @@ func (o *Offline) readSnapshotMeta(name string) (meta snapshotMeta, err error) {
 
 // readSnapshotState reads how the state begins, and compares its length with what it
 // should be.
-func (o *Offline) readSnapshotState(name string, size int64) (header SnapshotHeader, err error) {
-	file, err := os.Open(filepath.Join(o.dir, snapshotFile(name, snapshotStateFile)))
+func readSnapshotState(dir, name string, size int64) (header SnapshotHeader, err error) {
+	file, err := os.Open(filepath.Join(dir, statePath(name)))
 	if err != nil {
 		return header, bare(err)
 	}
@@ -181,12 +185,4 @@ func writtenAt(name string) time.Time {
 		return time.Time{}
 	}
 	return time.UnixMilli(numbers[2])
-}
-
-// bare returns the cause of a file's error without the path, which stands before it.
-func bare(err error) error {
-	if path := (*fs.PathError)(nil); errors.As(err, &path) {
-		return path.Err
-	}
-	return err
 }

@@ -35,9 +35,10 @@ const (
 	snapshotMagic  = "RWLSNAP2"
 	snapshotMagic1 = "RWLSNAP1"
 
-	maxClusterIDBytes = 256
-	maxLabelBytes     = 4096
+	maxLabelBytes = 4096
 )
+
+var crcTable = crc32.MakeTable(crc32.Castagnoli)
 
 func (h SnapshotHeader) encode() ([]byte, error) {
 	label := &wire.SnapshotLabel{Index: h.Index, Term: h.Term, ClusterId: h.ClusterID, Cluster: h.Cluster, Version: h.Version}
@@ -54,7 +55,7 @@ func (h SnapshotHeader) encode() ([]byte, error) {
 	b := append([]byte{}, snapshotMagic...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(encoded)))
 	b = append(b, encoded...)
-	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), nil
+	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, crcTable)), nil
 }
 
 // readSnapshotHeader takes the header of either format from r, and nothing behind it.
@@ -86,8 +87,8 @@ func readLabel(r io.Reader) (SnapshotHeader, error) {
 		return SnapshotHeader{}, err
 	}
 	encoded, told := b[:size], binary.LittleEndian.Uint32(b[size:])
-	sum := crc32.Checksum([]byte(snapshotMagic), castagnoli)
-	sum = crc32.Update(crc32.Update(sum, castagnoli, length[:]), castagnoli, encoded)
+	sum := crc32.Checksum([]byte(snapshotMagic), crcTable)
+	sum = crc32.Update(crc32.Update(sum, crcTable, length[:]), crcTable, encoded)
 	if sum != told {
 		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: checksum does not match", ErrCorrupt)
 	}

@@ -79,10 +79,7 @@ func TestTruncatedSnapshotIsReplaced(t *testing.T) {
 // editLog changes the log of a closed node.
 func (n *node) editLog(edit func(log disk, first, last uint64) error) {
 	n.t.Helper()
-	log, err := openDisk(n.Member.cfg)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	log := openLog(n.t, n.cfg.DataDir, n.cfg.Name, LogBolt)
 	first, _ := log.FirstIndex()
 	last, _ := log.LastIndex()
 	if err := errors.Join(edit(log, first, last), log.close()); err != nil {

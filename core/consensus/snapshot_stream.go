@@ -136,3 +136,19 @@ func (s *sealedReader) Read(b []byte) (int, error) {
 	}
 	return 0, s.err
 }
+
+// writeSnapshot writes a whole snapshot.
+func writeSnapshot(w io.Writer, header SnapshotHeader, state io.WriterTo) error {
+	buffered := bufio.NewWriterSize(w, 1<<20)
+	snapshot, err := newSnapshotWriter(buffered, header)
+	if err != nil {
+		return err
+	}
+	if _, err := state.WriteTo(snapshot); err != nil {
+		return err
+	}
+	if err := snapshot.Close(); err != nil {
+		return err
+	}
+	return buffered.Flush()
+}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"strings"
 	"sync"
 
 	bolt "go.etcd.io/bbolt"
@@ -302,4 +303,24 @@ func bounds(c *bolt.Cursor) (first, last uint64) {
 		last = binary.BigEndian.Uint64(k)
 	}
 	return first, last
+}
+
+// hasRemains says what dir holds of a server, "" for nothing: finished snapshots or a
+// write-ahead log.
+func hasRemains(dir string) (string, error) {
+	for _, log := range []string{walFile, segmentsDir} {
+		if _, err := os.Stat(filepath.Join(dir, log)); err == nil {
+			return "a write-ahead log is", nil
+		}
+	}
+	entries, err := os.ReadDir(filepath.Join(dir, snapshotsDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	for _, e := range entries {
+		if e.IsDir() && !strings.HasSuffix(e.Name(), ".tmp") {
+			return "snapshots are", nil
+		}
+	}
+	return "", err
 }

@@ -1,13 +1,53 @@
 package consensus
 
 import (
+	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 )
 
 var identityKey = []byte("record")
+
+// The versions of a store's layout. A store of a new server begins without a write-ahead log, as
+// those of versions that knew of none.
+const (
+	formatWithoutWAL = 1
+	identityFormat   = 2 // LogBolt
+	formatSegments   = 3 // LogRaftWAL
+)
+
+func newIdentity(name string) identity {
+	return identity{Format: formatWithoutWAL, Name: name, Incarnation: randomID(), Created: time.Now().UnixMilli()}
+}
+
+func encodeIdentity(id identity) ([]byte, error) {
+	b, err := json.Marshal(id)
+	if err != nil {
+		return nil, fmt.Errorf("encode identity: %w", err)
+	}
+	return seal(b), nil
+}
+
+func decodeIdentity(b []byte) (identity, error) {
+	var id identity
+	value, err := unseal("identity", b)
+	if err != nil {
+		return id, err
+	}
+	if err := json.Unmarshal(value, &id); err != nil {
+		return id, fmt.Errorf("identity: %w: %w", ErrCorrupt, err)
+	}
+	if id.Format < formatWithoutWAL || id.Format > formatSegments {
+		return id, fmt.Errorf("identity: store format %d, this rowel reads %d to %d", id.Format, formatWithoutWAL, formatSegments)
+	}
+	if id.Name == "" || id.Incarnation == "" {
+		return id, fmt.Errorf("identity: %w: no name or incarnation", ErrCorrupt)
+	}
+	return id, nil
+}
 
 // identity reads whose store this is.
 func (s *store) identity() (id identity, err error) {
@@ -24,7 +64,7 @@ func (s *store) identity() (id identity, err error) {
 
 // saveIdentity replaces the identity and returns when it is on disk.
 func (s *store) saveIdentity(id identity) error {
-	record, err := id.encode()
+	record, err := encodeIdentity(id)
 	if err != nil {
 		return err
 	}
@@ -37,7 +77,7 @@ func (s *store) saveIdentity(id identity) error {
 // identity, term 1 and the first entries. It is raft.BootstrapCluster without the moment
 // in which a crash leaves a store that is neither empty nor a member.
 func (s *store) bootstrap(id identity, entries []*raft.Log) error {
-	record, err := id.encode()
+	record, err := encodeIdentity(id)
 	if err != nil {
 		return err
 	}

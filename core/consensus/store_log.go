@@ -3,6 +3,7 @@ package consensus
 import (
 	"encoding/binary"
 	"fmt"
+	"unsafe"
 
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
@@ -167,3 +168,13 @@ func (s *store) deleteChunk(from, to uint64, prefix bool) error {
 
 // logKey orders entries by index.
 func logKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
+
+// offset returns where in the file a value stands that the transaction returned, -1 for
+// unknown: bbolt copies a bucket that is small enough to stand inside another.
+func (s *store) offset(tx *bolt.Tx, value []byte) int64 {
+	at := int64(uintptr(unsafe.Pointer(unsafe.SliceData(value))) - s.db.Info().Data)
+	if len(value) == 0 || at < 0 || at >= tx.Size() {
+		return -1
+	}
+	return at
+}

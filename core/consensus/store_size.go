@@ -7,15 +7,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// measuredLog is a log store that knows how large its entries are.
-type measuredLog interface {
-	// sizeFrom returns the bytes of the entries from index to the end of the log, and
-	// the index of the last one.
-	sizeFrom(index uint64) (bytes int64, last uint64, err error)
-	// fitting returns how many of the newest entries, at most most, fit into limit bytes.
-	fitting(most uint64, limit int64) (uint64, error)
-}
-
 func (s *store) sizeFrom(index uint64) (bytes int64, last uint64, err error) {
 	settled, ahead := s.parted()
 	err = guard(func() error {

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/lobby"
@@ -20,17 +18,32 @@ import (
 // maxStrangers bounds the connections that have not introduced themselves.
 const maxStrangers = 256
 
+// Config configures a Stream. All fields are required, and the callbacks run concurrently.
+type streamConfig struct {
+	Listener  net.Listener // closed by the stream
+	Dial      func(ctx context.Context, address string) (net.Conn, error)
+	PeerName  func(net.Conn) string // the server name in the peer's certificate; "" without TLS
+	Advertise string                // host:port at which peers reach Listener
+	Logger    hclog.Logger
+
+	Timeout         time.Duration // for one handshake or RPC
+	SnapshotTimeout time.Duration // for one read while a snapshot is being received
+
+	// Greet returns the Hello for an outgoing Raft connection, or an error to prevent the connection.
+	Greet func(targetID, targetAddress string) (hello, error)
+	// Admit handles an incoming handshake. A reply with a Refusal closes the connection.
+	Admit func(purpose, hello) answer
+	// OnReply receives the reply to each outgoing handshake, including refusals.
+	OnReply func(address string, reply answer)
+	// OnFailure is called if the listener fails permanently.
+	OnFailure func(error)
+}
+
 // stream is the raft.StreamLayer: TCP, or whatever the listener and the dialler put on
 // it, with a handshake in front that keeps strangers and other clusters out.
 type stream struct {
 	listener *lobby.Listener
-	dial     func(ctx context.Context, address string) (net.Conn, error)
-	peerName func(net.Conn) string
-	address  string // advertised
-	timeout  time.Duration
-	patience time.Duration // with a leader that sends a snapshot, to be over before the main loop counts as stalled
-	logger   hclog.Logger
-	gate     gate
+	cfg      streamConfig
 
 	directory *directory
 
@@ -48,29 +61,11 @@ type stream struct {
 	refused map[string]string     // guarded by mu; sender -> last logged refusal
 }
 
-// gate decides who may connect. The member is it.
-type gate interface {
-	// hello returns what this member says to the target when it dials for Raft.
-	hello(targetID, targetAddress string) (hello, error)
-	// admit answers a hello. An answer with a Refusal ends the connection.
-	admit(p purpose, h hello) answer
-	// met is told who answers at an address that this member dialled.
-	met(address string, a answer)
-	// failed is told that the listener broke.
-	failed(err error)
-}
-
-func newStream(cfg Config, g gate) *stream {
+func newStream(cfg streamConfig) *stream {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &stream{
 		listener: lobby.New(cfg.Listener, maxStrangers),
-		dial:     cfg.Dial,
-		peerName: cfg.PeerName,
-		address:  cfg.Advertise,
-		timeout:  cfg.Timing.Transport,
-		patience: min(cfg.Timing.Transport, cfg.Timing.Stall/2),
-		logger:   cfg.Logger.Named("transport"),
-		gate:     g,
+		cfg:      cfg,
 
 		directory: newDirectory(),
 
@@ -95,11 +90,14 @@ func (s *stream) serve() {
 				return
 			}
 			if isTemporary(err) { // out of file descriptors, say
-				s.logger.Warn("cannot accept connections, retrying", "error", err)
-				pause(s.ctx, 100*time.Millisecond)
+				s.cfg.Logger.Warn("cannot accept connections, retrying", "error", err)
+				select {
+				case <-time.After(100 * time.Millisecond):
+				case <-s.ctx.Done():
+				}
 				continue
 			}
-			s.gate.failed(fmt.Errorf("accept on %s: %w", s.listener.Addr(), err))
+			s.cfg.OnFailure(fmt.Errorf("accept on %s: %w", s.listener.Addr(), err))
 			return
 		}
 		s.wg.Go(func() { s.welcome(conn.(*lobby.Guest)) })
@@ -124,11 +122,11 @@ func (s *stream) welcome(guest *lobby.Guest) {
 	if !ok {
 		return
 	}
-	_ = conn.SetDeadline(time.Now().Add(s.timeout))
+	_ = conn.SetDeadline(time.Now().Add(s.cfg.Timeout))
 	var h hello
 	p, err := readFrame(conn, &h)
 	if err != nil {
-		s.logger.Debug("closing connection that does not introduce itself", "addr", raw.RemoteAddr().String(), "error", err)
+		s.cfg.Logger.Debug("closing connection that does not introduce itself", "addr", raw.RemoteAddr().String(), "error", err)
 		_ = conn.Close()
 		return
 	}
@@ -136,7 +134,7 @@ func (s *stream) welcome(guest *lobby.Guest) {
 	if err := s.checkName(raw, h.SenderID); err != nil {
 		reply.Refusal = err.Error()
 	} else {
-		reply = s.gate.admit(p, h)
+		reply = s.cfg.Admit(p, h)
 	}
 	if reply.Refusal != "" {
 		s.logRefusal(raw, h, reply.Refusal)
@@ -147,7 +145,7 @@ func (s *stream) welcome(guest *lobby.Guest) {
 	}
 	guest.LetIn(nil)
 	_ = conn.SetDeadline(time.Time{})
-	timer := time.NewTimer(s.timeout)
+	timer := time.NewTimer(s.cfg.Timeout)
 	defer timer.Stop()
 	select {
 	case s.accepted <- answering{conn, s}:
@@ -161,7 +159,7 @@ func (s *stream) welcome(guest *lobby.Guest) {
 // checkName returns an error if a connection is proven to be with another server than the one
 // that speaks on it.
 func (s *stream) checkName(conn net.Conn, serverID string) error {
-	if name := s.peerName(conn); name != "" && name != nameOf(serverID) {
+	if name := s.cfg.PeerName(conn); name != "" && name != nameOf(serverID) {
 		return fmt.Errorf("server %s speaks with the certificate of %s", serverID, name)
 	}
 	return nil
@@ -177,116 +175,9 @@ func (s *stream) logRefusal(conn net.Conn, h hello, reason string) {
 	s.refused[h.SenderID] = reason
 	s.mu.Unlock()
 	if !known {
-		s.logger.Warn("refusing connection", "addr", conn.RemoteAddr().String(),
+		s.cfg.Logger.Warn("refusing connection", "addr", conn.RemoteAddr().String(),
 			"server", h.SenderID, "cluster_id", h.Cluster, "error", reason)
 	}
-}
-
-// Dial connects to a server for raft and introduces this member. The address is what
-// qualify made: the ID of the server that is meant, and where it is. A server that was
-// found elsewhere is tried there as well: the log can be behind the world, and only who
-// reaches a quorum can change it.
-func (s *stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	id, address := unqualify(target)
-	elsewhere := s.directory.elsewhere(id)
-	if elsewhere == "" || elsewhere == address {
-		return s.dialServer(id, address, timeout)
-	}
-	return s.dialEither(id, address, elsewhere, timeout)
-}
-
-// dialEither connects to the server at the first of two addresses that is its.
-func (s *stream) dialEither(id, home, elsewhere string, timeout time.Duration) (net.Conn, error) {
-	type dialled struct {
-		address string
-		conn    net.Conn
-		err     error
-	}
-	results := make(chan dialled, 2)
-	for _, address := range []string{home, elsewhere} {
-		go func() { // ends with the stream at the latest
-			conn, err := s.dialServer(id, address, timeout)
-			results <- dialled{address, conn, err}
-		}()
-	}
-	first := <-results
-	if first.err != nil {
-		first = <-results
-		return first.conn, first.err
-	}
-	if first.address == home {
-		s.directory.settle(id)
-	}
-	go func() {
-		if late := <-results; late.conn != nil {
-			_ = late.conn.Close()
-		}
-	}()
-	return first.conn, nil
-}
-
-// dialServer connects to the server with the ID at one address.
-func (s *stream) dialServer(id, address string, timeout time.Duration) (net.Conn, error) {
-	h, err := s.gate.hello(id, address)
-	if err != nil {
-		return nil, err
-	}
-	conn, reply, err := s.introduce(address, purposeRaft, h, timeout)
-	if err != nil {
-		return nil, err
-	}
-	if reply.Cluster != h.Cluster || reply.ServerID != id {
-		_ = conn.Close()
-		return nil, fmt.Errorf("%s is server %s of cluster %q, not %s of cluster %q",
-			address, reply.ServerID, reply.Cluster, id, h.Cluster)
-	}
-	return conn, nil
-}
-
-// ask does a handshake that is not for raft and closes the connection. A refusal is an
-// error; the answer then still says who refused.
-func (s *stream) ask(address string, p purpose, h hello) (answer, error) {
-	conn, reply, err := s.introduce(address, p, h, s.timeout)
-	if err != nil {
-		return reply, err
-	}
-	_ = conn.Close()
-	return reply, nil
-}
-
-func (s *stream) introduce(address string, p purpose, h hello, timeout time.Duration) (net.Conn, answer, error) {
-	var reply answer
-	ctx, cancel := context.WithTimeout(s.ctx, timeout)
-	defer cancel()
-	raw, err := s.dial(ctx, address)
-	if err != nil {
-		return nil, reply, fmt.Errorf("connect to %s: %w", address, err)
-	}
-	conn, ok := s.track(raw)
-	if !ok {
-		return nil, reply, net.ErrClosed
-	}
-	_ = conn.SetDeadline(time.Now().Add(timeout))
-	err = writeFrame(conn, p, h)
-	if err == nil {
-		_, err = readFrame(conn, &reply)
-	}
-	if err == nil && reply.ServerID != "" {
-		err = s.checkName(raw, reply.ServerID)
-	}
-	if err == nil {
-		s.directory.answered(reply)
-		s.gate.met(address, reply)
-	}
-	if err == nil && reply.Refusal != "" {
-		err = errors.New(reply.Refusal)
-	}
-	if err != nil {
-		_ = conn.Close()
-		return nil, reply, fmt.Errorf("introduce to %s: %w", address, err)
-	}
-	_ = conn.SetDeadline(time.Time{})
-	return conn, reply, nil
 }
 
 // Accept returns the next connection that was introduced, for raft.
@@ -300,7 +191,7 @@ func (s *stream) Accept() (net.Conn, error) {
 }
 
 // Addr returns the advertised address.
-func (s *stream) Addr() net.Addr { return advertised(s.address) }
+func (s *stream) Addr() net.Addr { return advertised(s.cfg.Advertise) }
 
 // cutOff ends every connection and lets none begin: the others elect without this
 // member. Accept goes on waiting, so that raft does not log what it cannot help.
@@ -341,27 +232,3 @@ type advertised string
 
 func (advertised) Network() string  { return "tcp" }
 func (a advertised) String() string { return string(a) }
-
-// qualify puts the ID of the server that is meant into its address, for Dial to find:
-// raft's stream layer is told addresses alone. Names and addresses have no "@".
-func qualify(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress {
-	return raft.ServerAddress(id) + "@" + address
-}
-
-func unqualify(target raft.ServerAddress) (id, address string) {
-	id, address, found := strings.Cut(string(target), "@")
-	if !found {
-		return "", string(target)
-	}
-	return id, address
-}
-
-// pause waits for d or until ctx is done.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}

@@ -1,15 +1,26 @@
 package consensus
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net"
+	"os"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core/lobby/lobbytest"
 )
 
 // raft logs every end of a connection but io.EOF as an error, and stopping is none.
 func TestAConnectionThatThisSideClosesEndsWithoutAnError(t *testing.T) {
-	listener := listen(t)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer listener.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -28,4 +39,36 @@ func TestAConnectionThatThisSideClosesEndsWithoutAnError(t *testing.T) {
 	if err := <-ended; err != io.EOF { //nolint:errorlint // raft compares so
 		t.Errorf("reading ends with %v, want io.EOF", err)
 	}
+}
+
+func TestSlowStrangersKeepNoPeerWaiting(t *testing.T) {
+	var asks bytes.Buffer
+	if err := writeFrame(&asks, purposeIdentity, hello{SenderID: "b#2"}); err != nil {
+		t.Fatal(err)
+	}
+	lobbytest.EndSlowClients(t, lobbytest.Port{
+		Serve: func(ctx context.Context, listener net.Listener) error {
+			s := newStream(streamConfig{
+				Listener: listener, PeerName: func(net.Conn) string { return "" },
+				Timeout: 3 * time.Second, Logger: hclog.NewNullLogger(),
+				Admit:     func(purpose, hello) answer { return answer{ServerID: "a#1", Address: "here"} },
+				OnFailure: func(error) {},
+			})
+			s.start()
+			<-ctx.Done()
+			return s.Close()
+		},
+		Asks: asks.String(), Says: `"server_id":"a#1"`, Within: 5 * time.Second,
+	})
+}
+
+// A peer that is known may be slow as well: raft waits for each answer to be taken.
+func TestPeerThatDoesNotReadIsNotWaitedFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		here, there := net.Pipe()
+		defer there.Close()
+		if _, err := (answering{here, &stream{cfg: streamConfig{Timeout: time.Second}}}).Write([]byte("answer")); !os.IsTimeout(err) {
+			t.Errorf("writing ends with %v, want a timeout", err)
+		}
+	})
 }

@@ -11,40 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// newNetworkTransport is raft's own transport on the stream, with pipelining off.
-func newNetworkTransport(cfg Config, s *stream) raft.Transport {
-	return &addressed{raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:          s,
-		MaxPool:         3,
-		MaxRPCsInFlight: 1,
-		Timeout:         cfg.Timing.Transport,
-		Logger:          cfg.Logger.Named("transport"),
-	})}
-}
-
-// addressed tells the stream which server each RPC is meant for.
-type addressed struct{ *raft.NetworkTransport }
-
-func (t *addressed) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	return t.NetworkTransport.AppendEntries(id, qualify(id, target), args, resp)
-}
-
-func (t *addressed) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.NetworkTransport.RequestVote(id, qualify(id, target), args, resp)
-}
-
-func (t *addressed) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return t.NetworkTransport.RequestPreVote(id, qualify(id, target), args, resp)
-}
-
-func (t *addressed) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.NetworkTransport.InstallSnapshot(id, qualify(id, target), args, resp, data)
-}
-
-func (t *addressed) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.NetworkTransport.TimeoutNow(id, qualify(id, target), args, resp)
-}
-
 // guardedTransport is the transport as raft sees it. It closes two holes of raft v1.8.0,
 // listens in on commit index and answers, and takes the marks off addresses.
 type guardedTransport struct {

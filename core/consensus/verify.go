@@ -3,16 +3,12 @@ package consensus
 import (
 	"errors"
 	"fmt"
-	"hash/crc64"
 	"io"
 	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/raft"
-	bolt "go.etcd.io/bbolt"
 )
 
 // Verification is what reading all of a data directory came to.
@@ -49,21 +45,21 @@ type everything struct {
 func (o *Offline) readAll() (everything, error) {
 	v := everything{Verification: Verification{Dir: o.dir}}
 	var found damages
-	names, _, err := o.snapshotNames()
+	names, _, err := snapshotNames(o.dir)
 	if err != nil {
 		return v, err
 	}
 	log := &logCheck{found: &found, meaning: o.meaning, replay: o.meaning.replay()}
 	clusters := make(map[string]string)
 	for _, name := range names {
-		meta, header, replay, ok := o.verifySnapshot(name, &found)
+		header, replay, ok := o.verifySnapshot(name, &found)
 		if !ok {
 			continue
 		}
 		v.Snapshots++
 		clusters[name] = header.ClusterID
 		if log.base.index == 0 { // the newest that is whole
-			log.base = position{index: meta.Index, term: meta.Term}
+			log.base = position{index: replay.index, term: replay.term}
 			log.replay = replay
 			v.cluster = header.Cluster
 		}
@@ -76,49 +72,20 @@ func (o *Offline) readAll() (everything, error) {
 	return v, nil
 }
 
-// verifySnapshot reads a snapshot twice: for its checksum, and for the state machine. It
-// returns a replay that goes on from it if it is whole.
-func (o *Offline) verifySnapshot(name string, found *damages) (meta snapshotMeta, header SnapshotHeader, from *replay, ok bool) {
-	meta, err := o.readSnapshotMeta(name)
-	if err != nil {
-		found.in(snapshotFile(name, snapshotMetaFile), err)
-		return meta, header, nil, false
-	}
+// verifySnapshot restores a snapshot into a new state machine. If it is intact, the replay continues from it.
+func (o *Offline) verifySnapshot(name string, found *damages) (header SnapshotHeader, from *replay, ok bool) {
 	from = o.meaning.replay()
-	err = o.readSnapshot(name, func(file *os.File) error {
-		sum := crc64.New(crc64.MakeTable(crc64.ECMA))
-		size, err := io.Copy(sum, file)
-		switch {
-		case err != nil:
-			return bare(err)
-		case size != meta.Size:
-			return fmt.Errorf("%w: %d bytes, %d were written", ErrCorrupt, size, meta.Size)
-		case string(sum.Sum(nil)) != string(meta.CRC):
-			return fmt.Errorf("%w: checksum does not match that in %s", ErrCorrupt, snapshotMetaFile)
-		}
-		if _, err := file.Seek(0, io.SeekStart); err != nil {
-			return bare(err)
-		}
-		header, err = restoreMachine(from.machine, file, "", from.level)
+	meta, ok := verifySnapshotFiles(o.dir, name, found, func(r io.Reader) (err error) {
+		header, err = restoreMachine(from.machine, r, "", from.level)
 		return err
 	})
-	found.in(snapshotFile(name, snapshotStateFile), err)
 	from.index, from.term, from.at = meta.Index, meta.Term, header.At
-	return meta, header, from, err == nil
-}
-
-func (o *Offline) readSnapshot(name string, read func(*os.File) error) error {
-	file, err := os.Open(filepath.Join(o.dir, snapshotFile(name, snapshotStateFile)))
-	if err != nil {
-		return bare(err)
-	}
-	defer file.Close() //nolint:errcheck // read only
-	return read(file)
+	return header, from, ok
 }
 
 func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]string, found *damages) error {
 	before := len(*found)
-	c, err := o.readStore(found, log.take)
+	c, err := scanStore(o.dir, found, log.take)
 	if errors.Is(err, fs.ErrNotExist) {
 		found.in(storeFile, errStoreGone)
 		return nil
@@ -130,36 +97,17 @@ func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]
 	v.Pages, v.FirstIndex, v.LastIndex = c.pages, c.first, c.last
 	log.finish(c)
 	if id := c.identity; id != nil && id.Quarantine != nil {
-		v.Quarantine, v.Diagnosis = id.Quarantine.String(), id.Quarantine.diagnose(&log.replay.checkpoints)
+		v.Quarantine, v.Diagnosis = id.Quarantine.String(), diagnose(*id.Quarantine, &log.replay.checkpoints)
 	}
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		if id := c.identity; id != nil && id.Cluster != clusters[name] {
-			found.in(snapshotFile(name, snapshotStateFile), fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
+			found.in(statePath(name), fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
 		}
 	}
 	if len(*found) == before { // what bbolt says of pages that can be read at all
-		return o.checkByBolt(found)
+		return checkByBolt(o.dir, found)
 	}
 	return nil
-}
-
-// checkByBolt has bbolt look at the file too.
-func (o *Offline) checkByBolt(found *damages) error {
-	s, err := openFile(o.storePath(), true)
-	if errors.Is(err, ErrCorrupt) {
-		found.in(storeFile, err)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer s.close() //nolint:errcheck // read only
-	return s.db.View(func(tx *bolt.Tx) error {
-		for err := range tx.Check() {
-			found.in(storeFile, fmt.Errorf("%w: %w", ErrCorrupt, err))
-		}
-		return nil
-	})
 }
 
 // position is a place in the log.
@@ -178,7 +126,7 @@ func (l *logCheck) take(r record) {
 	l.checkContinues(r)
 	l.last.index = r.index
 	var entry raft.Log
-	err := decodeRecord(r.index, r.bytes, &entry)
+	err := r.Decode(&entry)
 	if err == nil {
 		err = l.checkEntry(&entry)
 	}
@@ -228,10 +176,10 @@ func (l *logCheck) checkEntry(entry *raft.Log) error {
 
 // finish compares the log with what the store says beside it.
 func (l *logCheck) finish(c contents) {
-	if _, there := c.stable[keyTerm]; !there && len(*l.found) > 0 { // it was in a damaged place
+	if !c.HasTerm() && len(*l.found) > 0 { // it was in a damaged place
 		return
 	}
-	current, voted := c.number(keyTerm, l.found), c.number(keyVoteTerm, l.found)
+	current, voted := c.Terms(l.found)
 	if newest := max(l.base.term, l.last.term); newest > current {
 		l.found.in(storeFile, fmt.Errorf("%w: its term is %d, but an entry or a snapshot is of term %d", ErrCorrupt, current, newest))
 	}

@@ -83,7 +83,7 @@ func virtualClusterOf(t *testing.T, size int, change func(i int, cfg *Config)) [
 		connect(nodes, i)
 		name := string(rune('a' + i))
 		store, snapshots := raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-		whose := &memoryIdentity{identity{Format: identityFormat, Name: name, Incarnation: "1", Cluster: "virtual"}}
+		whose := &memoryIdentity{identity{Name: name, Incarnation: "1", Cluster: "virtual"}}
 		cfg := Config{Name: name, Encode: encodeText, Restores: isRestore, Dial: virtualDial(&nodes)}
 		cfg.inject.tick = 100 * time.Millisecond // most of what an hour costs is looking
 		cfg.inject.transport = n.transport

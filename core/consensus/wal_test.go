@@ -34,13 +34,6 @@ func reopened(t *testing.T, dir string) *store {
 	return s
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestKilledStoreHasEveryEntry(t *testing.T) {
 	s := newStore(t)
 	must(t, s.StoreLogs(entries(1, 3)), s.StoreLogs(entries(4, 4)))

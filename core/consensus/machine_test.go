@@ -1,0 +1,91 @@
+package consensus
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// restore gives the bytes to a machine that has one command already, in cluster 5d0c3f.
+func restore(t *testing.T, snapshot []byte) (*journal, *mortality, error) {
+	t.Helper()
+	j, life := &journal{Commands: []string{"before"}}, newMortality(func() {})
+	f := &fsm{
+		machine: j, watch: newWatch(life, time.Now), progress: newProgress(), clock: &clock{now: time.Now}, checkpoints: &checkpoints{},
+		cluster: func() string { return "5d0c3f" }, level: newLevel(1),
+	}
+	return j, life, f.Restore(io.NopCloser(bytes.NewReader(snapshot)))
+}
+
+func TestMachineTakesOnSnapshotsOfEveryFormat(t *testing.T) {
+	for format := 1; format <= 2; format++ {
+		written, err := os.ReadFile(filepath.Join("testdata", fmt.Sprintf("snapshot-%d.bin", format)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		j, _, err := restore(t, written)
+		if err != nil {
+			t.Errorf("format %d: %v", format, err)
+		}
+		if diff := cmp.Diff([]string{"one", "two"}, j.commands()); diff != "" {
+			t.Errorf("commands of format %d:\n%s", format, diff)
+		}
+	}
+}
+
+func TestMachineIsLeftAloneByADamagedSnapshot(t *testing.T) {
+	var b bytes.Buffer
+	must(t, writeSnapshot(&b, SnapshotHeader{ClusterID: "5d0c3f"}, frozen(`{"Commands":["one","two"]}`)))
+	damaged := b.Bytes()
+	damaged[len(damaged)-1] ^= 1 // only the SHA-256 tells
+	j, life, err := restore(t, damaged)
+	if !errors.Is(err, ErrCorrupt) || !life.isDead() {
+		t.Errorf("restored: %v; dead: %v", err, life.isDead())
+	}
+	if diff := cmp.Diff([]string{"before"}, j.commands()); diff != "" {
+		t.Errorf("commands afterwards:\n%s", diff)
+	}
+}
+
+// endless is a machine whose snapshots go on for as long as they can be written.
+type endless struct {
+	*journal
+	begun chan struct{}
+}
+
+func (e endless) Snapshot() (Snapshot, error) { return e, nil }
+
+func (e endless) WriteTo(w io.Writer) (written int64, err error) {
+	close(e.begun)
+	page := make([]byte, 1<<20)
+	_, _ = rand.Read(page) // else a gigabyte is a megabyte on disk, which is where it is noticed that the member stops
+	for err == nil {
+		var n int
+		n, err = w.Write(page)
+		written += int64(n)
+	}
+	return written, err
+}
+
+func TestCloseWaitsForNoSnapshot(t *testing.T) {
+	n := open(t, config(t, "solo"))
+	n.awaitReady(ReadyOK)
+	n.propose("x")
+	machine := endless{n.journal, make(chan struct{})}
+	n.fsm.machine = machine
+	go n.raft.Load().Snapshot()
+	<-machine.begun
+	n.restart()
+	if death, dead := n.Death(); dead {
+		t.Errorf("died of %v", death)
+	}
+	n.awaitReady(ReadyOK)
+}
