@@ -3,12 +3,14 @@ package consensus
 import (
 	"fmt"
 	"time"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // newStream returns the member's Raft port. The methods in this file decide who may connect to it.
-func (m *Member) newStream() *stream {
+func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
-	return newStream(streamConfig{
+	return transport.New(transport.Config{
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
 		Logger: cfg.Logger.Named("transport"), Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
@@ -17,13 +19,13 @@ func (m *Member) newStream() *stream {
 }
 
 // hello introduces this member to the server it dials for Raft.
-func (m *Member) hello(targetID, targetAddress string) (hello, error) {
+func (m *Member) hello(targetID, targetAddress string) (transport.Hello, error) {
 	id := m.identity.get()
 	if id.Cluster == "" {
-		return hello{}, fmt.Errorf("%s belongs to no cluster", id.serverID())
+		return transport.Hello{}, fmt.Errorf("%s belongs to no cluster", id.ServerID())
 	}
 	if err := m.Fenced(); err != nil {
-		return hello{}, err
+		return transport.Hello{}, err
 	}
 	h := m.greet(targetAddress)
 	h.TargetID = targetID
@@ -31,26 +33,26 @@ func (m *Member) hello(targetID, targetAddress string) (hello, error) {
 }
 
 // greet is what this member says of itself.
-func (m *Member) greet(targetAddress string) hello {
+func (m *Member) greet(targetAddress string) transport.Hello {
 	id := m.identity.get()
 	_, ready := m.Ready()
-	return hello{
+	return transport.Hello{
 		Cluster: id.Cluster, ClusterName: m.cfg.Cluster,
-		SenderID: id.serverID(), SenderAddress: m.cfg.Advertise, TargetAddress: targetAddress,
+		SenderID: id.ServerID(), SenderAddress: m.cfg.Advertise, TargetAddress: targetAddress,
 		Nonce: m.identity.nonce, APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level,
 		Members: m.members(), RecoveredFrom: id.RecoveredFrom, Probes: true,
-		Serving: ready, FoundsAlone: m.cfg.single(), Created: id.Created,
+		Serving: ready, BootstrapsAlone: m.cfg.single(), Created: id.Created,
 	}
 }
 
 // describe is what this member answers to anyone.
-func (m *Member) describe() answer {
+func (m *Member) describe() transport.Reply {
 	id := m.identity.get()
-	a := answer{
-		ServerID: id.serverID(), Address: m.cfg.Advertise, Nonce: m.identity.nonce,
+	a := transport.Reply{
+		ServerID: id.ServerID(), Address: m.cfg.Advertise, Nonce: m.identity.nonce,
 		Cluster: id.Cluster, ClusterName: m.cfg.Cluster, Peers: m.cfg.Peers,
 		APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level, Members: m.members(), RecoveredFrom: id.RecoveredFrom,
-		Short: m.cfg.Short(), Probes: true, FoundsAlone: m.cfg.single(), Created: id.Created,
+		Short: m.cfg.Short(), Probes: true, BootstrapsAlone: m.cfg.single(), Created: id.Created,
 	}
 	a.Ready, _ = m.Ready()
 	if id.Pending != nil {
@@ -68,12 +70,12 @@ func (m *Member) describe() answer {
 }
 
 // members is the newest roster as others get it, nil for none.
-func (m *Member) members() *members {
+func (m *Member) members() *transport.Members {
 	now := m.muster.get()
 	if now.Index == 0 {
 		return nil
 	}
-	list := &members{Index: now.Index}
+	list := &transport.Members{Index: now.Index}
 	for _, s := range now.Servers {
 		list.Servers = append(list.Servers, string(s.ID))
 	}
@@ -81,12 +83,12 @@ func (m *Member) members() *members {
 }
 
 // admit answers a connection.
-func (m *Member) admit(p purpose, h hello) answer {
+func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 	err := m.serve(p, h)
 	a := m.describe()
 	if err != nil {
 		a.Refusal = err.Error()
-	} else if p == purposeCompare {
+	} else if p == transport.PurposeCompare {
 		if held, found := m.checkpoints.at(h.Checkpoint.Index); found {
 			a.Checkpoint = &held
 		}
@@ -94,32 +96,32 @@ func (m *Member) admit(p purpose, h hello) answer {
 	return a
 }
 
-func (m *Member) serve(p purpose, h hello) error {
+func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	if m.life.isDead() || m.stopping.Load() {
 		return m.gone()
 	}
 	if m.stream != nil {
-		m.stream.directory.introduced(h)
+		m.stream.Peers.RecordHello(h)
 	}
 	m.noteCaller(p, h)
-	if err := m.Fenced(); err != nil && p != purposeIdentity {
+	if err := m.Fenced(); err != nil && p != transport.PurposeIdentity {
 		return err
 	}
 	switch p {
-	case purposeIdentity:
+	case transport.PurposeIdentity:
 		m.hear(h.Cluster, h.Members)
 		return nil
-	case purposePrepare:
+	case transport.PurposePrepare:
 		return m.prepare(h)
-	case purposeRaft:
+	case transport.PurposeRaft:
 		return m.admitRaft(h)
-	case purposeJoin:
+	case transport.PurposeJoin:
 		return m.enrol(h)
-	case purposeInvite:
+	case transport.PurposeInvite:
 		return m.acceptInvitation(h)
-	case purposeErrand:
+	case transport.PurposeDelegate:
 		return m.runErrand(h)
-	case purposeCompare:
+	case transport.PurposeCompare:
 		return m.answerComparison(h)
 	default:
 		return fmt.Errorf("unknown purpose %d: is this rowel older than the one that asks?", p)
@@ -128,7 +130,7 @@ func (m *Member) serve(p purpose, h hello) error {
 
 // admitRaft lets a server of the same cluster in that means exactly this one. A store
 // that was prepared for the sender's cluster joins it now, on disk first.
-func (m *Member) admitRaft(h hello) error {
+func (m *Member) admitRaft(h transport.Hello) error {
 	self := m.ServerID()
 	if h.Cluster == "" {
 		return fmt.Errorf("server %s belongs to no cluster: it takes no part in Raft", h.SenderID)

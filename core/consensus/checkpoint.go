@@ -6,10 +6,11 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-func newCheckpoint(index uint64, d core.Digest) checkpoint {
-	return checkpoint{Index: index, Format: d.Format, Sum: hex.EncodeToString(d.Sum[:])}
+func newCheckpoint(index uint64, d core.Digest) identity.Checkpoint {
+	return identity.Checkpoint{Index: index, Format: d.Format, Sum: hex.EncodeToString(d.Sum[:])}
 }
 
 // maxCheckpoints is how many a replica remembers: it may have gone on by the time the
@@ -20,8 +21,8 @@ const maxCheckpoints = 8
 // one: all replicas note there what their state is.
 type checkpoints struct {
 	mu      sync.Mutex
-	recent  []checkpoint // guarded by mu; by index
-	pending int          // guarded by mu; entries with commands applied since the last comparison
+	recent  []identity.Checkpoint // guarded by mu; by index
+	pending int                   // guarded by mu; entries with commands applied since the last comparison
 }
 
 // applied notes an entry that may have changed the state.
@@ -32,7 +33,7 @@ func (c *checkpoints) applied() {
 }
 
 // note adds a checkpoint.
-func (c *checkpoints) note(made checkpoint) {
+func (c *checkpoints) note(made identity.Checkpoint) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.recent) == maxCheckpoints {
@@ -56,12 +57,12 @@ func (c *checkpoints) restored() {
 }
 
 // at returns the checkpoint of an index.
-func (c *checkpoints) at(index uint64) (checkpoint, bool) {
+func (c *checkpoints) at(index uint64) (identity.Checkpoint, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i := slices.IndexFunc(c.recent, func(known checkpoint) bool { return known.Index == index })
+	i := slices.IndexFunc(c.recent, func(known identity.Checkpoint) bool { return known.Index == index })
 	if i < 0 {
-		return checkpoint{}, false
+		return identity.Checkpoint{}, false
 	}
 	return c.recent[i], true
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 const (
@@ -96,10 +98,10 @@ func (w *commitWatchdog) describe(r *raft.Raft) string {
 	case leader == "":
 		return w.stall() // an election ends no stall, and the lack of a leader has its own word
 	case r.State() != raft.Leader:
-		if m.stream != nil && !m.stream.directory.profile(string(leader)).Probes {
+		if m.stream != nil && !m.stream.Peers.Profile(string(leader)).Probes {
 			return "" // a leader of an older version commits nothing while idle
 		}
-		return fmt.Sprintf("%s; check the status and the log of the leader, %s", stalled, nameOf(string(leader)))
+		return fmt.Sprintf("%s; check the status and the log of the leader, %s", stalled, identity.NameOf(string(leader)))
 	}
 	if blockers := w.blockers(r); len(blockers) > 0 {
 		return fmt.Sprintf("%s; replication to %s does not complete, check the network and the log there",
@@ -132,9 +134,9 @@ func (w *commitWatchdog) blockers(r *raft.Raft) []string {
 	voters := configured(r).voters()
 	for _, id := range voters {
 		c := m.contacts.get(id)
-		trying := c.Sending > 0 || time.Since(c.Sent) < maxBackoff || m.parts.keeper.isRepairing()
+		trying := c.Sending > 0 || time.Since(c.Sent) < maxBackoff || m.parts.keeper.IsRepairing()
 		if id != m.ServerID() && c.Match < last && (trying || !m.contacts.isAnswering(id)) {
-			names = append(names, nameOf(id))
+			names = append(names, identity.NameOf(id))
 		}
 	}
 	if len(voters)-len(names) > len(voters)/2 {

@@ -118,7 +118,7 @@ func (c *compactor) measure(last uint64, now time.Time) error {
 		c.last = last
 		return nil
 	}
-	size, end, err := c.log.sizeFrom(c.last + 1)
+	size, end, err := c.log.SizeFrom(c.last + 1)
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (c *compactor) due(now time.Time) string {
 	switch {
 	case c.member.progress.machine() <= c.base.index: // nothing that a snapshot would add
 		return ""
-	case c.member.parts.keeper.isTruncated():
+	case c.member.parts.keeper.IsTruncated():
 		return "the newest snapshot is corrupt"
 	case c.size >= max(limits.SnapshotSize, c.base.bytes):
 		return "size"
@@ -152,7 +152,7 @@ func (c *compactor) trail(r *raft.Raft) error {
 		return nil
 	}
 	limits := c.member.cfg.Log
-	entries, err := c.log.fitting(limits.TrailingLogs, limits.SnapshotSize)
+	entries, err := c.log.TailCount(limits.TrailingLogs, limits.SnapshotSize)
 	if err != nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func (n *newestSnapshot) note(mark snapshotMark) {
 type measuredLog interface {
 	// sizeFrom returns the bytes of the entries from index to the end of the log, and
 	// the index of the last one.
-	sizeFrom(index uint64) (bytes int64, last uint64, err error)
+	SizeFrom(index uint64) (bytes int64, last uint64, err error)
 	// fitting returns how many of the newest entries, at most most, fit into limit bytes.
-	fitting(most uint64, limit int64) (uint64, error)
+	TailCount(most uint64, limit int64) (uint64, error)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
 // large is a command of 64 KiB that the journal refuses, so that its state stays small.
@@ -25,7 +26,7 @@ func (n *node) proposeLarge(i int) {
 
 func (n *node) logFileSize() int64 {
 	n.t.Helper()
-	info, err := os.Stat(filepath.Join(n.cfg.DataDir, storeFile))
+	info, err := os.Stat(filepath.Join(n.cfg.DataDir, datadir.StoreFile))
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // The replicas' states are compared while they run. Now and then the leader puts a
@@ -103,7 +106,7 @@ func (c *comparison) compare(ctx context.Context, index uint64) {
 	for _, id := range v.dissenters {
 		if s, found := now.find(id); found && id != m.ServerID() {
 			m.logger.Warn("a server's state differs from that of most: it is told to stop", "server", id, "index", index)
-			_, _ = m.ask(s, purposeCompare, c.question(s, v.agreed, v.holders)) // if lost, it is told again
+			_, _ = m.ask(s, transport.PurposeCompare, c.question(s, v.agreed, v.holders)) // if lost, it is told again
 		}
 	}
 	m.heed(v.agreed, v.holders)
@@ -119,11 +122,11 @@ func (c *comparison) complain(v verdict) {
 
 // ask returns the checkpoints of the other servers at an index, of those that answer in
 // time.
-func (c *comparison) ask(ctx context.Context, now roster, index uint64) map[string]checkpoint {
+func (c *comparison) ask(ctx context.Context, now roster, index uint64) map[string]identity.Checkpoint {
 	ctx, cancel := context.WithTimeout(ctx, compareTime)
 	defer cancel()
 	var mu sync.Mutex
-	said := make(map[string]checkpoint)
+	said := make(map[string]identity.Checkpoint)
 	var wg sync.WaitGroup
 	for _, s := range now.Servers {
 		if string(s.ID) == c.member.ServerID() {
@@ -142,44 +145,44 @@ func (c *comparison) ask(ctx context.Context, now roster, index uint64) map[stri
 }
 
 // askOne asks until the server has applied the checkpoint.
-func (c *comparison) askOne(ctx context.Context, s raft.Server, index uint64) (checkpoint, bool) {
+func (c *comparison) askOne(ctx context.Context, s raft.Server, index uint64) (identity.Checkpoint, bool) {
 	for ctx.Err() == nil {
-		a, err := c.member.ask(s, purposeCompare, c.question(s, checkpoint{Index: index}, nil))
+		a, err := c.member.ask(s, transport.PurposeCompare, c.question(s, identity.Checkpoint{Index: index}, nil))
 		if err != nil {
-			return checkpoint{}, false
+			return identity.Checkpoint{}, false
 		}
 		if a.ServerID == string(s.ID) && a.Checkpoint != nil && a.Checkpoint.Index == index {
 			return *a.Checkpoint, true
 		}
 		pause(ctx, compareRetry)
 	}
-	return checkpoint{}, false
+	return identity.Checkpoint{}, false
 }
 
-func (c *comparison) question(s raft.Server, about checkpoint, holders []string) hello {
+func (c *comparison) question(s raft.Server, about identity.Checkpoint, holders []string) transport.Hello {
 	h := c.member.greet(addressOf(s))
 	h.TargetID, h.Checkpoint, h.Holders = string(s.ID), &about, holders
 	return h
 }
 
 // ask does a handshake with a server, wherever it is.
-func (m *Member) ask(s raft.Server, p purpose, h hello) (answer, error) {
+func (m *Member) ask(s raft.Server, p transport.Purpose, h transport.Hello) (transport.Reply, error) {
 	if m.cfg.inject.ask != nil {
 		return m.cfg.inject.ask(addressOf(s), p, h)
 	}
-	address := m.stream.directory.elsewhere(string(s.ID))
+	address := m.stream.Peers.AltAddress(string(s.ID))
 	if address == "" {
 		address = addressOf(s)
 	}
-	return m.stream.ask(address, p, h)
+	return m.stream.Call(address, p, h)
 }
 
 // answerComparison takes the leader's question what the state was at a checkpoint, or its
 // word what it was on most voters.
-func (m *Member) answerComparison(h hello) error {
+func (m *Member) answerComparison(h transport.Hello) error {
 	id := m.identity.get()
-	if h.Cluster != id.Cluster || h.TargetID != id.serverID() || h.Checkpoint == nil {
-		return fmt.Errorf("this is server %s of cluster %q", id.serverID(), id.Cluster)
+	if h.Cluster != id.Cluster || h.TargetID != id.ServerID() || h.Checkpoint == nil {
+		return fmt.Errorf("this is server %s of cluster %q", id.ServerID(), id.Cluster)
 	}
 	if h.Checkpoint.Sum == "" {
 		return nil
@@ -195,17 +198,17 @@ func (m *Member) answerComparison(h hello) error {
 
 // verdict is what the servers' checkpoints at one index come to.
 type verdict struct {
-	agreed     checkpoint // what most voters hold; only its index if no majority holds the same
-	holders    []string   // the servers that hold it
-	dissenters []string   // those that hold something else; without a majority, all voters that differ
-	states     map[string]checkpoint
+	agreed     identity.Checkpoint // what most voters hold; only its index if no majority holds the same
+	holders    []string            // the servers that hold it
+	dissenters []string            // those that hold something else; without a majority, all voters that differ
+	states     map[string]identity.Checkpoint
 }
 
 // weigh finds what a majority of the voters holds. Servers that said nothing, or in
 // another format, count for neither side.
-func weigh(voters []string, said map[string]checkpoint) verdict {
+func weigh(voters []string, said map[string]identity.Checkpoint) verdict {
 	v := verdict{states: said}
-	votes := make(map[checkpoint]int)
+	votes := make(map[identity.Checkpoint]int)
 	for _, id := range voters {
 		if held, spoke := said[id]; spoke {
 			v.agreed.Index = held.Index
@@ -218,12 +221,12 @@ func weigh(voters []string, said map[string]checkpoint) verdict {
 	for id, held := range said {
 		switch {
 		case v.agreed.Sum == "":
-			if slices.ContainsFunc(voters, func(other string) bool { return held.differs(said[other]) }) {
+			if slices.ContainsFunc(voters, func(other string) bool { return held.Differs(said[other]) }) {
 				v.dissenters = append(v.dissenters, id)
 			}
 		case held == v.agreed:
 			v.holders = append(v.holders, id)
-		case held.differs(v.agreed):
+		case held.Differs(v.agreed):
 			v.dissenters = append(v.dissenters, id)
 		}
 	}
@@ -236,7 +239,7 @@ func weigh(voters []string, said map[string]checkpoint) verdict {
 func (v verdict) String() string {
 	var list []string
 	for id, held := range v.states {
-		list = append(list, nameOf(id)+" "+held.short())
+		list = append(list, identity.NameOf(id)+" "+held.ShortSum())
 	}
 	slices.Sort(list)
 	return strings.Join(list, ", ")

@@ -8,28 +8,33 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 func TestMajorityOfTheVotersSaysWhatTheStateIs(t *testing.T) {
-	at := func(format uint32, sum string) checkpoint { return checkpoint{Index: 7, Format: format, Sum: sum} }
+	at := func(format uint32, sum string) identity.Checkpoint {
+		return identity.Checkpoint{Index: 7, Format: format, Sum: sum}
+	}
 	x, y, z, newer := at(1, "x"), at(1, "y"), at(1, "z"), at(2, "x")
 	voters := []string{"a", "b", "c"}
 	for name, test := range map[string]struct {
-		said       map[string]checkpoint
-		agreed     checkpoint
+		said       map[string]identity.Checkpoint
+		agreed     identity.Checkpoint
 		holders    []string
 		dissenters []string
 	}{
-		"all agree":                     {map[string]checkpoint{"a": x, "b": x, "c": x}, x, []string{"a", "b", "c"}, nil},
-		"one differs":                   {map[string]checkpoint{"a": x, "b": y, "c": x}, x, []string{"a", "c"}, []string{"b"}},
-		"one is silent":                 {map[string]checkpoint{"a": x, "b": x}, x, []string{"a", "b"}, nil},
-		"two differ, one is silent":     {map[string]checkpoint{"a": x, "b": y}, at(0, ""), nil, []string{"a", "b"}},
-		"all differ":                    {map[string]checkpoint{"a": x, "b": y, "c": z}, at(0, ""), nil, []string{"a", "b", "c"}},
-		"one is of another version":     {map[string]checkpoint{"a": x, "b": newer, "c": x}, x, []string{"a", "c"}, nil},
-		"one of each version, one else": {map[string]checkpoint{"a": x, "b": newer}, at(0, ""), nil, nil},
-		"one alone":                     {map[string]checkpoint{"a": x}, at(0, ""), nil, nil},
-		"a non-voter differs":           {map[string]checkpoint{"a": x, "b": x, "n": y}, x, []string{"a", "b"}, []string{"n"}},
-		"non-voters are no majority":    {map[string]checkpoint{"a": x, "n": x, "m": x}, at(0, ""), nil, nil},
+		"all agree":                     {map[string]identity.Checkpoint{"a": x, "b": x, "c": x}, x, []string{"a", "b", "c"}, nil},
+		"one differs":                   {map[string]identity.Checkpoint{"a": x, "b": y, "c": x}, x, []string{"a", "c"}, []string{"b"}},
+		"one is silent":                 {map[string]identity.Checkpoint{"a": x, "b": x}, x, []string{"a", "b"}, nil},
+		"two differ, one is silent":     {map[string]identity.Checkpoint{"a": x, "b": y}, at(0, ""), nil, []string{"a", "b"}},
+		"all differ":                    {map[string]identity.Checkpoint{"a": x, "b": y, "c": z}, at(0, ""), nil, []string{"a", "b", "c"}},
+		"one is of another version":     {map[string]identity.Checkpoint{"a": x, "b": newer, "c": x}, x, []string{"a", "c"}, nil},
+		"one of each version, one else": {map[string]identity.Checkpoint{"a": x, "b": newer}, at(0, ""), nil, nil},
+		"one alone":                     {map[string]identity.Checkpoint{"a": x}, at(0, ""), nil, nil},
+		"a non-voter differs":           {map[string]identity.Checkpoint{"a": x, "b": x, "n": y}, x, []string{"a", "b"}, []string{"n"}},
+		"non-voters are no majority":    {map[string]identity.Checkpoint{"a": x, "n": x, "m": x}, at(0, ""), nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := weigh(voters, test.said)
@@ -78,7 +83,7 @@ func mustHaveDiverged(t *testing.T, n *virtualNode, holders ...*virtualNode) {
 		t.Fatalf("%s died %t of %+v, want diverged", n.ServerID(), dead, death)
 	}
 	for _, other := range holders {
-		if name := nameOf(other.ServerID()); !strings.Contains(death.Cause.Error(), name) {
+		if name := identity.NameOf(other.ServerID()); !strings.Contains(death.Cause.Error(), name) {
 			t.Errorf("%s is not named in: %v", name, death.Cause)
 		}
 	}
@@ -173,17 +178,17 @@ func TestVerdictOfAMinorityIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := damagedTrio(t)
 		index := nodes[1].Status().CheckpointIndex
-		about := checkpoint{Index: index, Format: 0, Sum: "ab"}
+		about := identity.Checkpoint{Index: index, Format: 0, Sum: "ab"}
 		h := nodes[0].greet("b")
 		h.TargetID, h.Checkpoint = nodes[1].ServerID(), &about
 		for _, holders := range [][]string{nil, {nodes[0].ServerID()}, {nodes[0].ServerID(), "stranger#1", "stranger#2"}} {
 			h.Holders = holders
-			if a := nodes[1].admit(purposeCompare, h); a.Refusal == "" {
+			if a := nodes[1].admit(transport.PurposeCompare, h); a.Refusal == "" {
 				t.Errorf("%v were taken for a majority", holders)
 			}
 		}
 		h.Checkpoint = nil
-		if a := nodes[1].admit(purposeCompare, h); a.Refusal == "" {
+		if a := nodes[1].admit(transport.PurposeCompare, h); a.Refusal == "" {
 			t.Error("a comparison of nothing was answered")
 		}
 		mustLive(t, nodes...)
@@ -220,17 +225,17 @@ func TestQuarantinedServerComesBackWithAnEmptyStore(t *testing.T) {
 }
 
 func TestDiagnosisTellsWhatToSuspect(t *testing.T) {
-	at := func(sum string) checkpoint { return checkpoint{Index: 7, Format: 1, Sum: sum} }
-	q := quarantine{Mine: at("mine"), Theirs: at("theirs")}
+	at := func(sum string) identity.Checkpoint { return identity.Checkpoint{Index: 7, Format: 1, Sum: sum} }
+	q := identity.Quarantine{Local: at("mine"), Majority: at("theirs")}
 	for name, test := range map[string]struct {
-		replayed checkpoint
+		replayed identity.Checkpoint
 		says     string
 	}{
 		"memory":        {at("theirs"), "test the memory"},
 		"disk":          {at("mine"), "an entry or a snapshot"},
 		"state machine": {at("third"), "please report it"},
-		"other version": {checkpoint{Index: 7, Format: 2, Sum: "mine"}, "this version sums"},
-		"out of reach":  {checkpoint{Index: 8, Format: 1, Sum: "mine"}, "tells nothing"},
+		"other version": {identity.Checkpoint{Index: 7, Format: 2, Sum: "mine"}, "this version sums"},
+		"out of reach":  {identity.Checkpoint{Index: 8, Format: 1, Sum: "mine"}, "tells nothing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var c checkpoints
@@ -270,7 +275,7 @@ func TestMarkThatCannotBeWrittenIsSaid(t *testing.T) {
 // brokenIdentity is an identity that cannot be written.
 type brokenIdentity struct{ memoryIdentity }
 
-func (*brokenIdentity) saveIdentity(identity) error { return errDisk }
+func (*brokenIdentity) SaveIdentity(identity.Record) error { return errDisk }
 
 func (j *journal) setFormat(format uint32) {
 	j.mu.Lock()

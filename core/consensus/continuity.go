@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
 // checkContinuity makes sure, before raft starts, that the log continues the newest snapshot.
 func checkContinuity(cfg Config, p *parts) error {
-	id, errID := p.identity.identity()
+	id, errID := p.identity.Identity()
 	first, errFirst := p.log.FirstIndex()
 	last, errLast := p.log.LastIndex()
 	list, errList := p.snapshots.List()
@@ -24,7 +26,7 @@ func checkContinuity(cfg Config, p *parts) error {
 	if first > newest.Index+1 || max(last, newest.Index) < id.SnapshotIndex {
 		return fmt.Errorf("%s: %w: the snapshot with log entries up to %d is missing; put its files back, or move %s away "+
 			"so that this controller rejoins the others with an empty store (docs/recovery.md)",
-			filepath.Join(cfg.DataDir, snapshotsDir), ErrCorrupt, max(max(first, 1)-1, id.SnapshotIndex), cfg.DataDir)
+			filepath.Join(cfg.DataDir, datadir.SnapshotsDir), ErrCorrupt, max(max(first, 1)-1, id.SnapshotIndex), cfg.DataDir)
 	}
 	// raft stores a leader's snapshot, restores it, and only then drops the log that it replaces. After a crash
 	// in between, the next entry would not continue that log.

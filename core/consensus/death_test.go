@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
 var errDisk = errors.New("input/output error")
@@ -269,7 +270,7 @@ func TestRaftThatStopsByItselfIsDeath(t *testing.T) {
 func TestStoreFileThatIsRemovedIsDeath(t *testing.T) {
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
-	if err := os.Remove(filepath.Join(n.cfg.DataDir, storeFile)); err != nil {
+	if err := os.Remove(filepath.Join(n.cfg.DataDir, datadir.StoreFile)); err != nil {
 		t.Fatal(err)
 	}
 	n.mustBeDead(DeathStoreGone, os.ErrNotExist)

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // A leader that is asked to remove or demote itself hands leadership over and asks its
@@ -26,8 +27,8 @@ func (m *Member) sendErrand(ctx context.Context, errand string) error {
 		address, id := r.LeaderWithID()
 		if id != "" && string(id) != m.ServerID() {
 			h := m.greet(string(address))
-			h.TargetID, h.Errand = string(id), errand
-			if _, last = m.stream.ask(string(address), purposeErrand, h); last == nil {
+			h.TargetID, h.Operation = string(id), errand
+			if _, last = m.stream.Call(string(address), transport.PurposeDelegate, h); last == nil {
 				return nil
 			}
 		}
@@ -38,19 +39,19 @@ func (m *Member) sendErrand(ctx context.Context, errand string) error {
 }
 
 // runErrand does to the sender, the leader before this one, what it was asked for.
-func (m *Member) runErrand(h hello) error {
-	if id := m.identity.get(); h.Cluster != id.Cluster || h.TargetID != id.serverID() {
-		return fmt.Errorf("this is server %s of cluster %q", id.serverID(), id.Cluster)
+func (m *Member) runErrand(h transport.Hello) error {
+	if id := m.identity.get(); h.Cluster != id.Cluster || h.TargetID != id.ServerID() {
+		return fmt.Errorf("this is server %s of cluster %q", id.ServerID(), id.Cluster)
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Transport*4/5)
 	defer cancel()
-	switch h.Errand {
+	switch h.Operation {
 	case errandRemove:
 		return m.RemoveServer(ctx, h.SenderID)
 	case errandDemote:
 		return m.DemoteServer(ctx, h.SenderID)
 	default:
-		return fmt.Errorf("unknown errand %q", h.Errand)
+		return fmt.Errorf("unknown errand %q", h.Operation)
 	}
 }
 
@@ -62,6 +63,6 @@ func (m *Member) dismiss(s raft.Server) {
 	}
 	go func() { // ends with the stream at the latest
 		address := addressOf(s)
-		_, _ = m.stream.ask(address, purposeIdentity, m.greet(address)) // its greeting has the members
+		_, _ = m.stream.Call(address, transport.PurposeIdentity, m.greet(address)) // its greeting has the members
 	}()
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // How a cluster forms, once. Every store begins empty, and an empty store takes part in
@@ -73,45 +75,45 @@ func (f *formation) attempt() error {
 		return err
 	}
 	if lowest := servers[0]; lowest.ID != m.ServerID() {
-		return fmt.Errorf("every server is reachable and empty: %s at %s is to propose the cluster", nameOf(lowest.ID), lowest.Address)
+		return fmt.Errorf("every server is reachable and empty: %s at %s is to propose the cluster", identity.NameOf(lowest.ID), lowest.Address)
 	}
 	return f.propose(servers)
 }
 
 // founders returns all servers in the order of their addresses, if they are ready to
 // form a cluster.
-func (f *formation) founders(found []sighting) ([]server, error) {
+func (f *formation) founders(found []sighting) ([]identity.Server, error) {
 	m := f.member
-	servers := []server{{ID: m.ServerID(), Address: m.cfg.Advertise}}
+	servers := []identity.Server{{ID: m.ServerID(), Address: m.cfg.Advertise}}
 	alias := ""
 	for _, s := range found {
-		if s.err == nil && m.isSelf(s.answer) {
+		if s.err == nil && m.isSelf(s.Reply) {
 			alias = s.address
 			continue
 		}
 		if s.err != nil {
 			continue
 		}
-		if err := m.agrees(s.address, s.answer); err != nil {
+		if err := m.agrees(s.address, s.Reply); err != nil {
 			return nil, err
 		}
-		if known := (server{ID: s.ServerID, Address: s.Address}); !slices.Contains(servers, known) {
+		if known := (identity.Server{ID: s.ServerID, Address: s.Address}); !slices.Contains(servers, known) {
 			servers = append(servers, known)
 		}
 	}
 	if absent := missing(found); absent != "" {
 		return nil, fmt.Errorf("peers do not answer%s", absent)
 	}
-	slices.SortFunc(servers, func(a, b server) int { return strings.Compare(a.Address, b.Address) })
+	slices.SortFunc(servers, func(a, b identity.Server) int { return strings.Compare(a.Address, b.Address) })
 	return servers, f.checkServers(servers, alias)
 }
 
 // checkServers refuses a list that does not name each server once. alias is another
 // address of this server in it, "" for none.
-func (f *formation) checkServers(servers []server, alias string) error {
+func (f *formation) checkServers(servers []identity.Server, alias string) error {
 	seen := make(map[string]string)
 	for _, s := range servers {
-		for _, key := range []string{s.Address, nameOf(s.ID)} {
+		for _, key := range []string{s.Address, identity.NameOf(s.ID)} {
 			if other, dup := seen[key]; dup && other != s.ID {
 				return fmt.Errorf("servers %s and %s share the name or address %s", other, s.ID, key)
 			}
@@ -133,7 +135,7 @@ func (f *formation) checkServers(servers []server, alias string) error {
 }
 
 // agrees refuses to form a cluster with a peer that has one or wants another.
-func (m *Member) agrees(address string, peer answer) error {
+func (m *Member) agrees(address string, peer transport.Reply) error {
 	self := m.ServerID()
 	switch {
 	case peer.ServerID == self:
@@ -161,17 +163,17 @@ func (m *Member) pendingCluster() string {
 }
 
 // propose forms the cluster.
-func (f *formation) propose(servers []server) error {
+func (f *formation) propose(servers []identity.Server) error {
 	m := f.member
-	p := &proposed{Cluster: randomID(), Proposer: m.ServerID(), Servers: servers}
+	p := &identity.Proposal{Cluster: identity.RandomID(), Proposer: m.ServerID(), Servers: servers}
 	for _, s := range servers {
 		if s.ID == m.ServerID() {
 			continue
 		}
 		h := m.greet(s.Address)
 		h.TargetID, h.Propose = s.ID, p
-		if _, err := m.stream.ask(s.Address, purposePrepare, h); err != nil {
-			return fmt.Errorf("prepare %s: %w", nameOf(s.ID), err)
+		if _, err := m.stream.Call(s.Address, transport.PurposePrepare, h); err != nil {
+			return fmt.Errorf("prepare %s: %w", identity.NameOf(s.ID), err)
 		}
 	}
 	if err := m.found(p); errors.Is(err, errHasCluster) {
@@ -186,13 +188,13 @@ func (f *formation) propose(servers []server) error {
 var errHasCluster = errors.New("this server belongs to one already")
 
 // alone is the cluster of this server only.
-func (m *Member) alone() *proposed {
-	self := server{ID: m.ServerID(), Address: m.address()}
-	return &proposed{Cluster: randomID(), Proposer: self.ID, Servers: []server{self}}
+func (m *Member) alone() *identity.Proposal {
+	self := identity.Server{ID: m.ServerID(), Address: m.address()}
+	return &identity.Proposal{Cluster: identity.RandomID(), Proposer: self.ID, Servers: []identity.Server{self}}
 }
 
 // found makes this server the first of the proposed cluster.
-func (m *Member) found(p *proposed) error {
+func (m *Member) found(p *identity.Proposal) error {
 	m.startMu.Lock()
 	defer m.startMu.Unlock()
 	id := m.identity.get()
@@ -200,7 +202,7 @@ func (m *Member) found(p *proposed) error {
 		return fmt.Errorf("found cluster %s: %w: %s", p.Cluster, errHasCluster, id.Cluster)
 	}
 	id.Cluster, id.Pending = p.Cluster, nil
-	entries, err := m.firstEntries(p.configuration())
+	entries, err := m.firstEntries(p.Configuration())
 	if err != nil {
 		return err
 	}
@@ -212,7 +214,7 @@ func (m *Member) found(p *proposed) error {
 }
 
 // prepare puts another server's proposal on disk.
-func (m *Member) prepare(h hello) error {
+func (m *Member) prepare(h transport.Hello) error {
 	p := h.Propose
 	if err := m.checkProposal(h); err != nil {
 		return err
@@ -221,7 +223,7 @@ func (m *Member) prepare(h hello) error {
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" {
-		return fmt.Errorf("server %s belongs to cluster %s already", id.serverID(), id.Cluster)
+		return fmt.Errorf("server %s belongs to cluster %s already", id.ServerID(), id.Cluster)
 	}
 	id.Pending = p
 	if err := m.identity.save(id); err != nil {
@@ -233,16 +235,16 @@ func (m *Member) prepare(h hello) error {
 }
 
 // checkProposal refuses what no server that follows the rules would propose.
-func (m *Member) checkProposal(h hello) error {
+func (m *Member) checkProposal(h transport.Hello) error {
 	p, self := h.Propose, m.ServerID()
 	switch {
-	case p == nil || p.Cluster == "" || len(p.Cluster) > maxClusterIDBytes:
+	case p == nil || p.Cluster == "" || len(p.Cluster) > identity.MaxClusterIDBytes:
 		return errors.New("no cluster is proposed")
 	case h.ClusterName != m.cfg.Cluster:
 		return fmt.Errorf("proposal is for cluster %q, server %s is configured for %q", h.ClusterName, self, m.cfg.Cluster)
-	case h.TargetID != self || !p.names(self):
+	case h.TargetID != self || !p.Includes(self):
 		return fmt.Errorf("this is server %s, not %s", self, h.TargetID)
-	case p.Proposer != h.SenderID || !p.names(h.SenderID):
+	case p.Proposer != h.SenderID || !p.Includes(h.SenderID):
 		return fmt.Errorf("server %s proposes for %s", h.SenderID, p.Proposer)
 	case len(p.Servers) != m.cfg.BootstrapExpect:
 		return core.Errorf(core.Conflict, "proposal has %d servers, server %s expects %d", len(p.Servers), self, m.cfg.BootstrapExpect)
@@ -251,16 +253,16 @@ func (m *Member) checkProposal(h hello) error {
 }
 
 // adopt joins the cluster that this store was prepared for.
-func (m *Member) adopt(h hello) error {
+func (m *Member) adopt(h transport.Hello) error {
 	m.startMu.Lock()
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" {
 		return nil
 	}
-	if id.Pending == nil || id.Pending.Cluster != h.Cluster || !id.Pending.names(h.SenderID) {
+	if id.Pending == nil || id.Pending.Cluster != h.Cluster || !id.Pending.Includes(h.SenderID) {
 		return fmt.Errorf("server %s belongs to no cluster and was not prepared for %s of server %s: it casts no vote and takes no entry",
-			id.serverID(), h.Cluster, h.SenderID)
+			id.ServerID(), h.Cluster, h.SenderID)
 	}
 	id.Cluster, id.Pending = h.Cluster, nil
 	if err := m.identity.save(id); err != nil {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 func TestThreeServersStartedInAnyOrderFormOneCluster(t *testing.T) {
@@ -93,7 +95,7 @@ func TestServerOfAnotherClusterIsRefusedWithBothIDs(t *testing.T) {
 	}
 	for _, target := range []string{other.ServerID(), other.ServerID(), "other#whose-disk-had-its-place"} {
 		h.TargetID = target
-		_, err = one.stream.ask(other.cfg.Advertise, purposeRaft, h)
+		_, err = one.stream.Call(other.cfg.Advertise, transport.PurposeRaft, h)
 		if err == nil || !strings.Contains(err.Error(), one.ClusterID()) || !strings.Contains(err.Error(), other.ClusterID()) {
 			t.Fatalf("answer %v, want a refusal that names both clusters", err)
 		}
@@ -110,7 +112,7 @@ func TestConnectionMeantForAnotherServerIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.stream.ask(n.cfg.Advertise, purposeRaft, h); err == nil || !strings.Contains(err.Error(), "before-the-wipe") {
+	if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeRaft, h); err == nil || !strings.Contains(err.Error(), "before-the-wipe") {
 		t.Fatalf("answer %v, want a refusal", err)
 	}
 }
@@ -119,15 +121,15 @@ func TestPreparedStoreTakesALaterProposal(t *testing.T) {
 	configs := trioConfigs(t)
 	n := open(t, configs[2])
 	propose := func(cluster string) error {
-		h := hello{
+		h := transport.Hello{
 			ClusterName: "test", SenderID: "a#1", SenderAddress: configs[0].Advertise, TargetID: n.ServerID(),
-			Propose: &proposed{Cluster: cluster, Proposer: "a#1", Servers: []server{
+			Propose: &identity.Proposal{Cluster: cluster, Proposer: "a#1", Servers: []identity.Server{
 				{ID: "a#1", Address: configs[0].Advertise},
 				{ID: "b#1", Address: configs[1].Advertise},
 				{ID: n.ServerID(), Address: n.cfg.Advertise},
 			}},
 		}
-		_, err := n.stream.ask(n.cfg.Advertise, purposePrepare, h)
+		_, err := n.stream.Call(n.cfg.Advertise, transport.PurposePrepare, h)
 		return err
 	}
 	for _, cluster := range []string{"first", "second"} {
@@ -139,13 +141,13 @@ func TestPreparedStoreTakesALaterProposal(t *testing.T) {
 	if got := n.pendingCluster(); got != "second" {
 		t.Fatalf("prepared for %q, want the later proposal", got)
 	}
-	join := hello{Cluster: "second", SenderID: "a#1", TargetID: n.ServerID()}
+	join := transport.Hello{Cluster: "second", SenderID: "a#1", TargetID: n.ServerID()}
 	stranger := join
 	stranger.Cluster = "first"
-	if _, err := n.stream.ask(n.cfg.Advertise, purposeRaft, stranger); err == nil {
+	if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeRaft, stranger); err == nil {
 		t.Error("joined a cluster that it is not prepared for")
 	}
-	if _, err := n.stream.ask(n.cfg.Advertise, purposeRaft, join); err != nil {
+	if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeRaft, join); err != nil {
 		t.Fatalf("join: %v", err)
 	}
 	if n.ClusterID() != "second" {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/renameio/v2"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // An empty server without peers is either the first of a new cluster or a founder that has lost its store. It
@@ -59,7 +61,7 @@ func (m *Member) rememberPeers() error {
 	}
 	var text string
 	for _, s := range servers {
-		if m.cfg.single() && nameOf(string(s.ID)) != m.cfg.Name {
+		if m.cfg.single() && identity.NameOf(string(s.ID)) != m.cfg.Name {
 			text += addressOf(s) + "\n"
 		}
 	}
@@ -81,9 +83,9 @@ func (m *Member) foundingWarnings(servers roster) []string {
 	var warnings []string
 	for _, s := range servers.Servers {
 		id := string(s.ID)
-		if (id == m.ServerID() && m.cfg.single()) || m.stream.directory.profile(id).FoundsAlone {
+		if (id == m.ServerID() && m.cfg.single()) || m.stream.Peers.Profile(id).BootstrapsAlone {
 			warnings = append(warnings, fmt.Sprintf("risk of split brain: controller %s has no raft.peers and could form a second "+
-				"cluster if it lost its data directory; list all controllers in its raft.peers and restart it", nameOf(id)))
+				"cluster if it lost its data directory; list all controllers in its raft.peers and restart it", identity.NameOf(id)))
 		}
 	}
 	return warnings

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -39,7 +40,7 @@ func TestWipedVoterGrantsNoVotes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := candidate.stream.ask(wiped.cfg.Advertise, purposeRaft, h); err == nil {
+		if _, err := candidate.stream.Call(wiped.cfg.Advertise, transport.PurposeRaft, h); err == nil {
 			t.Errorf("the wiped store of %s takes Raft's messages for %s", wiped.ServerID(), target)
 		}
 	}

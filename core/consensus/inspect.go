@@ -10,6 +10,10 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -63,8 +67,8 @@ type Selection struct {
 // for damage, but tells what it comes across; see Verify for the search.
 func (o *Offline) Inspect(show Selection) (Inspection, error) {
 	i := Inspection{Dir: o.dir}
-	var found damages
-	finished, unfinished, err := snapshotNames(o.dir)
+	var found datadir.Report
+	finished, unfinished, err := snapfile.List(o.dir)
 	if err != nil {
 		return i, err
 	}
@@ -81,44 +85,44 @@ func (o *Offline) Inspect(show Selection) (Inspection, error) {
 }
 
 // inspectStore reads raft.db. Its error is one that is no damage.
-func (o *Offline) inspectStore(i *Inspection, show Selection, found *damages) error {
+func (o *Offline) inspectStore(i *Inspection, show Selection, found *datadir.Report) error {
 	shown := window{selection: show}
-	var newest record // configuration
-	c, err := scanStore(o.dir, found, func(r record) {
+	var newest logstore.Record // configuration
+	c, err := logstore.Scan(o.dir, found, func(r logstore.Record) {
 		shown.take(r)
 		if r.IsConfiguration() {
 			newest = r
 		}
 	})
 	if errors.Is(err, fs.ErrNotExist) {
-		found.in(storeFile, errStoreGone)
+		found.Add(datadir.StoreFile, datadir.ErrMissing)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	i.StoreBytes = c.bytes
-	i.FirstIndex, i.LastIndex = c.first, c.last
+	i.StoreBytes = c.Bytes
+	i.FirstIndex, i.LastIndex = c.First, c.Last
 	i.Term, i.VoteTerm = c.Terms(found)
 	i.Vote = c.Vote()
-	i.tellIdentity(c.identity)
+	i.tellIdentity(c.Identity)
 	i.tellConfiguration(newest, found)
 	for _, r := range shown.records() {
 		e, err := o.meaning.read(r)
 		if err == nil {
 			i.Entries = append(i.Entries, e)
-		} else if r.index != newest.index { // of which it was told
-			found.at(r.file, r.offset, r.index, err)
+		} else if r.Index != newest.Index { // of which it was told
+			found.AddAt(r.File, r.Offset, r.Index, err)
 		}
 	}
 	return nil
 }
 
-func (i *Inspection) tellIdentity(id *identity) {
+func (i *Inspection) tellIdentity(id *identity.Record) {
 	if id == nil {
 		return
 	}
-	i.ServerID, i.Name, i.ClusterID, i.InvitedAt = id.serverID(), id.Name, id.Cluster, id.Since
+	i.ServerID, i.Name, i.ClusterID, i.InvitedAt = id.ServerID(), id.Name, id.Cluster, id.InvitedAt
 	if id.Quarantine != nil {
 		i.Quarantine = id.Quarantine.String()
 	}
@@ -129,8 +133,8 @@ func (i *Inspection) tellIdentity(id *identity) {
 
 // tellConfiguration takes the last configuration in the log, if there is one: the log
 // goes further than any snapshot.
-func (i *Inspection) tellConfiguration(newest record, found *damages) {
-	if newest.index == 0 {
+func (i *Inspection) tellConfiguration(newest logstore.Record, found *datadir.Report) {
+	if newest.Index == 0 {
 		return
 	}
 	var entry raft.Log
@@ -138,11 +142,11 @@ func (i *Inspection) tellConfiguration(newest record, found *damages) {
 	if err == nil {
 		var servers raft.Configuration
 		if servers, err = decodeConfiguration(entry.Data); err == nil {
-			c := toConfiguration(newest.index, servers)
+			c := toConfiguration(newest.Index, servers)
 			i.Configuration = &c
 		}
 	}
-	found.at(newest.file, newest.offset, newest.index, err)
+	found.AddAt(newest.File, newest.Offset, newest.Index, err)
 }
 
 // decodeConfiguration is raft.DecodeConfiguration, which panics.
@@ -158,14 +162,14 @@ func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 // window keeps the selected records of a log that passes.
 type window struct {
 	selection Selection
-	kept      []record // a ring if the last ones are wanted
-	next      int      // in the ring
+	kept      []logstore.Record // a ring if the last ones are wanted
+	next      int               // in the ring
 }
 
-func (w *window) take(r record) {
+func (w *window) take(r logstore.Record) {
 	full := uint64(len(w.kept)) >= w.selection.Count
 	switch {
-	case w.selection.Count == 0, r.index < w.selection.From:
+	case w.selection.Count == 0, r.Index < w.selection.From:
 	case !full:
 		w.kept = append(w.kept, r)
 	case w.selection.From == 0:
@@ -174,18 +178,18 @@ func (w *window) take(r record) {
 	}
 }
 
-func (w *window) records() []record {
+func (w *window) records() []logstore.Record {
 	return append(slices.Clone(w.kept[w.next:]), w.kept[:w.next]...)
 }
 
 // read says what is in a record of the log.
-func (m Meaning) read(r record) (Entry, error) {
+func (m Meaning) read(r logstore.Record) (Entry, error) {
 	var entry raft.Log
 	if err := r.Decode(&entry); err != nil {
 		return Entry{}, err
 	}
 	e, err := m.entry(&entry)
-	e.File, e.Bytes, e.Offset = r.file, len(r.bytes), r.offset
+	e.File, e.Bytes, e.Offset = r.File, len(r.Bytes), r.Offset
 	return e, err
 }
 

@@ -4,6 +4,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
 
 // StoredSnapshot is a snapshot on disk.
@@ -28,7 +32,7 @@ func toConfiguration(index uint64, c raft.Configuration) Configuration {
 	list := Configuration{Index: index}
 	for _, s := range c.Servers {
 		list.Servers = append(list.Servers, Server{
-			ID: string(s.ID), Name: nameOf(string(s.ID)), Address: addressOf(s),
+			ID: string(s.ID), Name: identity.NameOf(string(s.ID)), Address: addressOf(s),
 			Voter: s.Suffrage == raft.Voter, Standby: isOnStandby(s) && s.Suffrage != raft.Voter,
 		})
 	}
@@ -36,10 +40,10 @@ func toConfiguration(index uint64, c raft.Configuration) Configuration {
 }
 
 // snapshots looks at the beginning of every snapshot.
-func (o *Offline) snapshots(names []string, found *damages) []StoredSnapshot {
+func (o *Offline) snapshots(names []string, found *datadir.Report) []StoredSnapshot {
 	var list []StoredSnapshot
 	for _, name := range names {
-		if s, ok := statSnapshot(o.dir, name, found); ok {
+		if s, ok := snapfile.Stat(o.dir, name, found); ok {
 			list = append(list, StoredSnapshot{
 				ID: name, Index: s.Index, Term: s.Term, Bytes: s.Size, WrittenAt: s.WrittenAt,
 				StateAt: s.Header.At, ClusterID: s.Header.ClusterID,

@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
 // plainly is what the journal's commands mean.
@@ -64,13 +67,13 @@ func inspect(t *testing.T, dir string, show Selection) Inspection {
 
 func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
 	cfg := stopped(t)
-	unfinished := filepath.Join(cfg.DataDir, snapshotsDir, "1-2-3.tmp")
+	unfinished := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3.tmp")
 	if err := os.MkdirAll(unfinished, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	before := files(t, cfg.DataDir)
+	before := storetest.ReadFiles(t, cfg.DataDir)
 	i := inspect(t, cfg.DataDir, Selection{Count: 100})
-	if diff := cmp.Diff(before, files(t, cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
 		t.Error("inspecting changed files")
 	}
 	if i.Name != "solo" || !strings.HasPrefix(i.ServerID, "solo#") || i.ClusterID == "" || i.InvitedAt != 0 {
@@ -112,7 +115,7 @@ func TestInspectShowsTheEntriesThatAreAskedFor(t *testing.T) {
 	if last.Index != all.LastIndex || last.Type != "command" || !cmp.Equal(last.Commands, []string{"late"}) || time.Since(last.At) > time.Minute {
 		t.Errorf("last entry %+v", last)
 	}
-	raw, err := os.ReadFile(filepath.Join(cfg.DataDir, storeFile))
+	raw, err := os.ReadFile(filepath.Join(cfg.DataDir, datadir.StoreFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,16 +152,16 @@ func TestInspectTellsWhatItCannotReadAndShowsTheRest(t *testing.T) {
 		file   string
 		still  func(i Inspection) bool
 	}{
-		{"identity", flip(storeFile, `"incarnation":"`), storeFile, func(i Inspection) bool { return i.Term > 1 && len(i.Snapshots) == 1 }},
-		{"last entry", flip(storeFile, "late 1"), storeFile, func(i Inspection) bool { return i.ServerID != "" && len(i.Entries) > 3 }},
-		{"snapshot's description", flip("meta.json", `"Version"`), "meta.json", func(i Inspection) bool { return i.LastIndex > 3 }},
-		{"snapshot's beginning", flip("state.bin", "RWLSNAP"), "state.bin", func(i Inspection) bool { return len(i.Snapshots) == 1 }},
-		{"store gone", removed(storeFile), storeFile, func(i Inspection) bool { return i.Configuration != nil }},
-		{"store emptied", emptied(storeFile), storeFile, func(i Inspection) bool { return i.Configuration != nil }},
-		{"snapshot's state gone", removed("state.bin"), "state.bin", func(i Inspection) bool { return len(i.Snapshots) == 1 }},
+		{"identity", storetest.Flip(datadir.StoreFile, `"incarnation":"`), datadir.StoreFile, func(i Inspection) bool { return i.Term > 1 && len(i.Snapshots) == 1 }},
+		{"last entry", storetest.Flip(datadir.StoreFile, "late 1"), datadir.StoreFile, func(i Inspection) bool { return i.ServerID != "" && len(i.Entries) > 3 }},
+		{"snapshot's description", storetest.Flip("meta.json", `"Version"`), "meta.json", func(i Inspection) bool { return i.LastIndex > 3 }},
+		{"snapshot's beginning", storetest.Flip("state.bin", "RWLSNAP"), "state.bin", func(i Inspection) bool { return len(i.Snapshots) == 1 }},
+		{"store gone", storetest.Remove(datadir.StoreFile), datadir.StoreFile, func(i Inspection) bool { return i.Configuration != nil }},
+		{"store emptied", storetest.Truncate(datadir.StoreFile), datadir.StoreFile, func(i Inspection) bool { return i.Configuration != nil }},
+		{"snapshot's state gone", storetest.Remove("state.bin"), "state.bin", func(i Inspection) bool { return len(i.Snapshots) == 1 }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := copied(t, whole)
+			dir := storetest.CopyDir(t, whole)
 			c.damage(t, dir)
 			i := inspect(t, dir, Selection{Count: 100})
 			if len(i.Damage) != 1 || filepath.Base(i.Damage[0].File) != c.file {

@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // How a server comes into a cluster that exists. It asks: an empty server asks the
@@ -26,7 +28,7 @@ func (m *Member) requestJoin(found []sighting) error {
 	var seen []string
 	for _, s := range found {
 		switch {
-		case !s.isMember() || m.isSelf(s.answer):
+		case !s.isMember() || m.isSelf(s.Reply):
 			continue
 		case s.ServerID == m.ServerID():
 			return fmt.Errorf("%s has a copy of this server's store (%s): empty one of the two data directories", s.address, s.ServerID)
@@ -36,7 +38,7 @@ func (m *Member) requestJoin(found []sighting) error {
 			return fmt.Errorf("the peers belong to two clusters, %s and %s: list the servers of one", cluster, s.Cluster)
 		}
 		cluster = s.Cluster
-		seen = append(seen, nameOf(s.ServerID))
+		seen = append(seen, identity.NameOf(s.ServerID))
 		if s.Leading {
 			leader = s.address
 		} else if leader == "" {
@@ -48,14 +50,14 @@ func (m *Member) requestJoin(found []sighting) error {
 			cluster, seen)
 	}
 	h := m.greet(leader)
-	if _, err := m.stream.ask(leader, purposeJoin, h); err != nil {
+	if _, err := m.stream.Call(leader, transport.PurposeJoin, h); err != nil {
 		return fmt.Errorf("join cluster %s: %w", cluster, err)
 	}
 	return nil
 }
 
 // enrol takes a server in that asks for it, or notes that a member has moved.
-func (m *Member) enrol(h hello) error {
+func (m *Member) enrol(h transport.Hello) error {
 	if _, err := m.leading(); err != nil {
 		return err
 	}
@@ -69,7 +71,7 @@ func (m *Member) enrol(h hello) error {
 	case h.Cluster != "" && h.Cluster != id.Cluster:
 		return fmt.Errorf("server %s is of cluster %s, this is %s", h.SenderID, h.Cluster, id.Cluster)
 	}
-	a, err := m.stream.ask(h.SenderAddress, purposeIdentity, m.greet(h.SenderAddress))
+	a, err := m.stream.Call(h.SenderAddress, transport.PurposeIdentity, m.greet(h.SenderAddress))
 	if err != nil {
 		return fmt.Errorf("server %s is not reached at the address it advertises: %w", h.SenderID, err)
 	}
@@ -93,19 +95,19 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 	if err != nil {
 		return Server{}, err
 	}
-	a, err := m.stream.ask(address, purposeIdentity, m.greet(address))
+	a, err := m.stream.Call(address, transport.PurposeIdentity, m.greet(address))
 	switch id := m.identity.get(); {
 	case err != nil:
 		return Server{}, core.Errorf(core.Conflict, "no controller answers at %s (%w): is that its Raft port, raft.listen there?", address, err)
-	case a.ServerID == id.serverID():
-		return Server{}, core.Errorf(core.Conflict, "%s is this server, %s", address, nameOf(a.ServerID))
+	case a.ServerID == id.ServerID():
+		return Server{}, core.Errorf(core.Conflict, "%s is this server, %s", address, identity.NameOf(a.ServerID))
 	case a.ClusterName != m.cfg.Cluster:
-		return Server{}, core.Errorf(core.Conflict, "%s at %s is configured for cluster %q, this one is %q", nameOf(a.ServerID), address, a.ClusterName, m.cfg.Cluster)
+		return Server{}, core.Errorf(core.Conflict, "%s at %s is configured for cluster %q, this one is %q", identity.NameOf(a.ServerID), address, a.ClusterName, m.cfg.Cluster)
 	case a.Cluster != "" && a.Cluster != id.Cluster:
-		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory if it is to move", nameOf(a.ServerID), address, a.Cluster, id.Cluster)
+		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory if it is to move", identity.NameOf(a.ServerID), address, a.Cluster, id.Cluster)
 	}
 	if s, found := m.muster.get().find(a.ServerID); found && a.Cluster != "" {
-		return Server{}, core.Errorf(core.Conflict, "%s at %s is a member already", nameOf(a.ServerID), addressOf(s))
+		return Server{}, core.Errorf(core.Conflict, "%s at %s is a member already", identity.NameOf(a.ServerID), addressOf(s))
 	}
 	a.Address = address // as the operator says it is reached
 	s, err := m.takeIn(ctx, a)
@@ -116,10 +118,10 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 }
 
 // takeIn makes a server a non-voter and invites it.
-func (m *Member) takeIn(ctx context.Context, a answer) (raft.Server, error) {
+func (m *Member) takeIn(ctx context.Context, a transport.Reply) (raft.Server, error) {
 	if reached := m.level.cluster.Load(); max(a.Level, 1) < reached {
 		return raft.Server{}, core.Errorf(core.Conflict, "%s runs version %s, which does not know all that this cluster's log may have (feature level %d of %d): upgrade it first",
-			nameOf(a.ServerID), a.Version, max(a.Level, 1), reached)
+			identity.NameOf(a.ServerID), a.Version, max(a.Level, 1), reached)
 	}
 	s, known := m.muster.get().find(a.ServerID)
 	if known && addressOf(s) != a.Address { // it was invited at another address
@@ -140,7 +142,7 @@ func (m *Member) takeIn(ctx context.Context, a answer) (raft.Server, error) {
 	return s, m.invite(a.ServerID, a.Address)
 }
 
-func (m *Member) addNonvoter(ctx context.Context, a answer) error {
+func (m *Member) addNonvoter(ctx context.Context, a transport.Reply) error {
 	if err := m.takeTurn(ctx); err != nil {
 		return err
 	}
@@ -156,7 +158,7 @@ func (m *Member) addNonvoter(ctx context.Context, a answer) error {
 	for _, s := range now.Servers {
 		if addressOf(s) == a.Address {
 			return core.Errorf(core.Conflict, "%s is the address of %s in the cluster: remove that server first, or give %s another address",
-				a.Address, nameOf(string(s.ID)), nameOf(a.ServerID))
+				a.Address, identity.NameOf(string(s.ID)), identity.NameOf(a.ServerID))
 		}
 	}
 	return m.awaitChange(ctx, r.AddNonvoter(raft.ServerID(a.ServerID), raft.ServerAddress(a.Address), now.Index, m.cfg.Timing.Enqueue))
@@ -165,9 +167,9 @@ func (m *Member) addNonvoter(ctx context.Context, a answer) error {
 // retireNamesake removes the server whose name the new one has, if it is gone: its disk
 // was wiped, and the cluster waits for a vote that never comes. It never removes one that
 // lives, nor one without which the others have no quorum.
-func (m *Member) retireNamesake(ctx context.Context, a answer) error {
+func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
 	i := slices.IndexFunc(m.muster.get().Servers, func(s raft.Server) bool {
-		return nameOf(string(s.ID)) == nameOf(a.ServerID) && string(s.ID) != a.ServerID
+		return identity.NameOf(string(s.ID)) == identity.NameOf(a.ServerID) && string(s.ID) != a.ServerID
 	})
 	if i < 0 {
 		return nil
@@ -176,12 +178,12 @@ func (m *Member) retireNamesake(ctx context.Context, a answer) error {
 	id := string(old.ID)
 	alive := id == m.ServerID() || m.contacts.isAnswering(id)
 	if !alive {
-		there, err := m.stream.ask(addressOf(old), purposeIdentity, m.greet(addressOf(old)))
+		there, err := m.stream.Call(addressOf(old), transport.PurposeIdentity, m.greet(addressOf(old)))
 		alive = err == nil && there.ServerID == id
 	}
 	if alive {
 		return core.Errorf(core.Conflict, "two servers are called %s: %s at %s is a member and runs, %s at %s is new: give one of them another name",
-			nameOf(id), id, addressOf(old), a.ServerID, a.Address)
+			identity.NameOf(id), id, addressOf(old), a.ServerID, a.Address)
 	}
 	m.logger.Warn("replacing a server whose store is gone", "server", id, "by", a.ServerID)
 	err := m.reconfigure(ctx, id, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
@@ -193,18 +195,18 @@ func (m *Member) retireNamesake(ctx context.Context, a answer) error {
 		return r.RemoveServer(s.ID, now.Index, m.cfg.Timing.Enqueue), nil
 	})
 	if err != nil {
-		return fmt.Errorf("%s comes back with an empty store, and its old one cannot be removed: %w", nameOf(id), err)
+		return fmt.Errorf("%s comes back with an empty store, and its old one cannot be removed: %w", identity.NameOf(id), err)
 	}
 	return nil
 }
 
 // relocate notes in the configuration where a member is now.
-func (m *Member) relocate(ctx context.Context, a answer) error {
+func (m *Member) relocate(ctx context.Context, a transport.Reply) error {
 	return m.reconfigure(ctx, a.ServerID, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		if addressOf(s) == a.Address {
 			return noChange{}, nil
 		}
-		there, err := m.stream.ask(addressOf(s), purposeIdentity, m.greet(addressOf(s)))
+		there, err := m.stream.Call(addressOf(s), transport.PurposeIdentity, m.greet(addressOf(s)))
 		if err == nil && there.ServerID == a.ServerID && there.Nonce != a.Nonce {
 			return nil, core.Errorf(core.Conflict, "server %s runs at %s and at %s: one of the two has a copy of the other's store, empty its data directory",
 				a.ServerID, addressOf(s), a.Address)
@@ -236,14 +238,14 @@ func (noChange) Index() uint64 { return 0 }
 func (m *Member) invite(id, address string) error {
 	h := m.greet(address)
 	h.TargetID = id
-	if _, err := m.stream.ask(address, purposeInvite, h); err != nil {
-		return core.Errorf(core.Unavailable, "%s is a member now but did not take the invitation, it gets another: %w", nameOf(id), err)
+	if _, err := m.stream.Call(address, transport.PurposeInvite, h); err != nil {
+		return core.Errorf(core.Unavailable, "%s is a member now but did not take the invitation, it gets another: %w", identity.NameOf(id), err)
 	}
 	return nil
 }
 
 // acceptInvitation joins the cluster that invites this server, on disk first.
-func (m *Member) acceptInvitation(h hello) error {
+func (m *Member) acceptInvitation(h transport.Hello) error {
 	self := m.ServerID()
 	if h.TargetID != self {
 		return fmt.Errorf("this is server %s, not %s", self, h.TargetID)
@@ -251,7 +253,7 @@ func (m *Member) acceptInvitation(h hello) error {
 	if h.ClusterName != m.cfg.Cluster {
 		return fmt.Errorf("this server is configured for cluster %q, not %q", m.cfg.Cluster, h.ClusterName)
 	}
-	if h.Cluster == "" || len(h.Cluster) > maxClusterIDBytes || h.Members == nil || !slices.Contains(h.Members.Servers, self) {
+	if h.Cluster == "" || len(h.Cluster) > identity.MaxClusterIDBytes || h.Members == nil || !slices.Contains(h.Members.Servers, self) {
 		return fmt.Errorf("the invitation of %s does not have server %s among the members", h.SenderID, self)
 	}
 	if err := m.accept(h); err != nil {
@@ -260,18 +262,18 @@ func (m *Member) acceptInvitation(h hello) error {
 	return m.takePart()
 }
 
-func (m *Member) accept(h hello) error {
+func (m *Member) accept(h transport.Hello) error {
 	m.startMu.Lock()
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" && id.Cluster != h.Cluster {
-		return fmt.Errorf("server %s is of cluster %s, this is server %s of cluster %s", h.SenderID, h.Cluster, id.serverID(), id.Cluster)
+		return fmt.Errorf("server %s is of cluster %s, this is server %s of cluster %s", h.SenderID, h.Cluster, id.ServerID(), id.Cluster)
 	}
-	if id.Cluster != "" && id.Since >= h.Members.Index {
+	if id.Cluster != "" && id.InvitedAt >= h.Members.Index {
 		return nil
 	}
 	fresh := id.Cluster == ""
-	id.Cluster, id.Pending, id.Since = h.Cluster, nil, h.Members.Index
+	id.Cluster, id.Pending, id.InvitedAt = h.Cluster, nil, h.Members.Index
 	id.RecoveredFrom = h.RecoveredFrom
 	if err := m.identity.save(id); err != nil {
 		m.life.die(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())

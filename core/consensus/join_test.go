@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // awaitVoters waits until every node knows of so many voters, itself among them.
@@ -242,35 +243,35 @@ func TestServerWithoutAClusterTakesNoInvitationMeantForAnother(t *testing.T) {
 	cfg := config(t, "b")
 	cfg.JoinOnly = true
 	n := open(t, cfg)
-	good := hello{
+	good := transport.Hello{
 		Cluster: "c1", ClusterName: "test", SenderID: "a#1", TargetID: n.ServerID(),
-		Members: &members{Index: 7, Servers: []string{"a#1", n.ServerID()}},
+		Members: &transport.Members{Index: 7, Servers: []string{"a#1", n.ServerID()}},
 	}
-	for what, change := range map[string]func(h *hello){
-		"an old incarnation":         func(h *hello) { h.TargetID = "b#before" },
-		"another cluster name":       func(h *hello) { h.ClusterName = "prod" },
-		"a cluster without it":       func(h *hello) { h.Members = &members{Index: 7, Servers: []string{"a#1"}} },
-		"nobody in particular":       func(h *hello) { h.Members = nil },
-		"a cluster that has no name": func(h *hello) { h.Cluster = "" },
+	for what, change := range map[string]func(h *transport.Hello){
+		"an old incarnation":         func(h *transport.Hello) { h.TargetID = "b#before" },
+		"another cluster name":       func(h *transport.Hello) { h.ClusterName = "prod" },
+		"a cluster without it":       func(h *transport.Hello) { h.Members = &transport.Members{Index: 7, Servers: []string{"a#1"}} },
+		"nobody in particular":       func(h *transport.Hello) { h.Members = nil },
+		"a cluster that has no name": func(h *transport.Hello) { h.Cluster = "" },
 	} {
 		h := good
 		change(&h)
-		if _, err := n.stream.ask(n.cfg.Advertise, purposeInvite, h); err == nil {
+		if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeInvite, h); err == nil {
 			t.Errorf("took an invitation for %s", what)
 		}
 	}
 	if n.ClusterID() != "" {
 		t.Fatal("joined")
 	}
-	if _, err := n.stream.ask(n.cfg.Advertise, purposeInvite, good); err != nil {
+	if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeInvite, good); err != nil {
 		t.Fatal(err)
 	}
-	if n.ClusterID() != "c1" || n.identity.get().Since != 7 {
+	if n.ClusterID() != "c1" || n.identity.get().InvitedAt != 7 {
 		t.Errorf("identity %+v", n.identity.get())
 	}
 	other := good
 	other.Cluster = "c2"
-	if _, err := n.stream.ask(n.cfg.Advertise, purposeInvite, other); err == nil || !strings.Contains(err.Error(), "c1") || !strings.Contains(err.Error(), "c2") {
+	if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeInvite, other); err == nil || !strings.Contains(err.Error(), "c1") || !strings.Contains(err.Error(), "c2") {
 		t.Errorf("invited into a second cluster: %v", err)
 	}
 }

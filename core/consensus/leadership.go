@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // Leadership is who leads, as this member knows it.
@@ -60,7 +62,7 @@ func (m *Member) look(r *raft.Raft) Leadership {
 	address, id := r.LeaderWithID()
 	return Leadership{
 		Leading:  m.leads(r),
-		LeaderID: string(id), LeaderName: nameOf(string(id)), LeaderAddress: string(address),
+		LeaderID: string(id), LeaderName: identity.NameOf(string(id)), LeaderAddress: string(address),
 		Term: r.CurrentTerm(),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -88,8 +89,8 @@ func (m *Member) announced(id string) uint32 {
 	if m.stream == nil {
 		return 0
 	}
-	p := m.stream.directory.profile(id)
-	if p == (profile{}) {
+	p := m.stream.Peers.Profile(id)
+	if p == (transport.Profile{}) {
 		return 0
 	}
 	return max(p.Level, 1) // the first version had no word for it

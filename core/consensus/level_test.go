@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
 
 func (n *node) proposeNew(ctx context.Context) error {
@@ -79,7 +80,7 @@ func TestVersionThatDoesNotKnowTheLogStartsNothing(t *testing.T) {
 
 func TestVersionThatDoesNotKnowASnapshotRestoresNothing(t *testing.T) {
 	var b bytes.Buffer
-	if err := writeSnapshot(&b, SnapshotHeader{Index: 5, Term: 1, At: time.Unix(1, 0), Level: 2}, frozen(`{"Commands":["new"]}`)); err != nil {
+	if err := snapfile.Write(&b, SnapshotHeader{Index: 5, Term: 1, At: time.Unix(1, 0), Level: 2}, frozen(`{"Commands":["new"]}`)); err != nil {
 		t.Fatal(err)
 	}
 	machine := &journal{}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -230,7 +231,7 @@ func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 	if watched, ok := sink.(*watchedSink); ok {
 		s.header.Index, s.header.Term = watched.index, watched.term
 	}
-	err := sheltered(func() error { return writeSnapshot(sink, s.header, s.state) })
+	err := sheltered(func() error { return snapfile.Write(sink, s.header, s.state) })
 	if errors.Is(err, errStopping) {
 		return errors.Join(err, sink.Cancel())
 	}

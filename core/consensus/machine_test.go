@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
 // restore gives the bytes to a machine that has one command already, in cluster 5d0c3f.
@@ -27,7 +30,7 @@ func restore(t *testing.T, snapshot []byte) (*journal, *mortality, error) {
 
 func TestMachineTakesOnSnapshotsOfEveryFormat(t *testing.T) {
 	for format := 1; format <= 2; format++ {
-		written, err := os.ReadFile(filepath.Join("testdata", fmt.Sprintf("snapshot-%d.bin", format)))
+		written, err := os.ReadFile(filepath.Join("internal/snapfile/testdata", fmt.Sprintf("snapshot-%d.bin", format)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +46,7 @@ func TestMachineTakesOnSnapshotsOfEveryFormat(t *testing.T) {
 
 func TestMachineIsLeftAloneByADamagedSnapshot(t *testing.T) {
 	var b bytes.Buffer
-	must(t, writeSnapshot(&b, SnapshotHeader{ClusterID: "5d0c3f"}, frozen(`{"Commands":["one","two"]}`)))
+	storetest.Must(t, snapfile.Write(&b, SnapshotHeader{ClusterID: "5d0c3f"}, frozen(`{"Commands":["one","two"]}`)))
 	damaged := b.Bytes()
 	damaged[len(damaged)-1] ^= 1 // only the SHA-256 tells
 	j, life, err := restore(t, damaged)

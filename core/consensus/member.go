@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // Member is one server of the cluster. Its methods may be called at any time, also
@@ -23,7 +25,7 @@ type Member struct {
 	life     *mortality
 	watch    *watch
 	progress *progress
-	stream   *stream // nil with an injected transport
+	stream   *transport.Stream // nil with an injected transport
 	proposer *proposer
 	reads    *reads
 	monitor  *monitor
@@ -119,12 +121,12 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 // begin starts the member's goroutines and, if the store has a cluster, raft.
 func (m *Member) begin() error {
 	id := m.identity.get()
-	m.logger.Info("opened store", "server", id.serverID(), "cluster_id", id.Cluster)
+	m.logger.Info("opened store", "server", id.ServerID(), "cluster_id", id.Cluster)
 	if err := m.restoreFence(); err != nil {
 		return err
 	}
 	if m.stream != nil {
-		m.stream.start()
+		m.stream.Start()
 	}
 	m.wg.Go(m.monitor.run)
 	m.wg.Go(m.proposer.run)
@@ -177,12 +179,12 @@ func (m *Member) startRaft() (err error) {
 	if err := m.refuseNewerLog(); err != nil {
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
-	id := raft.ServerID(m.identity.get().serverID())
-	transport := m.cfg.inject.transport
-	if transport == nil {
-		transport = m.stream.NewRaftTransport()
+	id := raft.ServerID(m.identity.get().ServerID())
+	trans := m.cfg.inject.transport
+	if trans == nil {
+		trans = m.stream.NewRaftTransport()
 	}
-	guarded := guardTransport(transport, m)
+	guarded := guardTransport(trans, m)
 	r, err := m.newRaft(id, guarded)
 	if err == nil && m.life.isDead() { // raft passes over a snapshot that cannot be restored
 		_ = r.Shutdown()
@@ -202,7 +204,7 @@ func (m *Member) startRaft() (err error) {
 }
 
 // newRaft calls raft.NewRaft, which panics on a log entry that cannot be read.
-func (m *Member) newRaft(id raft.ServerID, transport raft.Transport) (r *raft.Raft, err error) {
+func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v", p)
@@ -218,7 +220,7 @@ func (m *Member) newRaft(id raft.ServerID, transport raft.Transport) (r *raft.Ra
 		&watchedSnapshots{
 			SnapshotStore: m.parts.snapshots, watch: m.watch, muster: m.muster, newest: m.snapshots,
 			started: started, stopping: m.stopping.Load, record: m.recordSnapshot,
-		}, transport)
+		}, trans)
 }
 
 // transport returns raft's transport, nil until raft runs.
@@ -237,7 +239,7 @@ func (m *Member) address() string {
 }
 
 // ServerID returns name#incarnation: the identity of this member's store.
-func (m *Member) ServerID() string { return m.identity.get().serverID() }
+func (m *Member) ServerID() string { return m.identity.get().ServerID() }
 
 // ClusterID returns the ID of the cluster that the store belongs to, "" for none yet.
 func (m *Member) ClusterID() string { return m.identity.get().Cluster }
@@ -245,7 +247,7 @@ func (m *Member) ClusterID() string { return m.identity.get().Cluster }
 // cutOff ends the member's part in the cluster at its death.
 func (m *Member) cutOff() {
 	if m.stream != nil {
-		m.stream.cutOff()
+		m.stream.Isolate()
 	}
 }
 
@@ -270,7 +272,7 @@ func (m *Member) Close(ctx context.Context) error {
 // shutDown may block for as long as a disk does.
 func (m *Member) shutDown() error {
 	m.startMu.Lock() // a start that is under way finishes first
-	r, transport := m.raft.Load(), m.wire
+	r, trans := m.raft.Load(), m.wire
 	m.startMu.Unlock()
 	var stopped raft.Future
 	if r != nil {
@@ -278,8 +280,8 @@ func (m *Member) shutDown() error {
 	}
 	// Closing also ends RPCs that raft would wait for. A raft that has stopped by itself
 	// closes nothing the second time.
-	if transport != nil {
-		_ = transport.Close()
+	if trans != nil {
+		_ = trans.Close()
 	}
 	if m.stream != nil {
 		_ = m.stream.Close()

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // This file is what an operator may ask of the leader about the cluster's servers. A
@@ -23,12 +24,12 @@ func (m *Member) PromoteServer(ctx context.Context, ref string) error {
 	return m.reconfigure(ctx, ref, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		switch {
 		case s.Suffrage == raft.Voter:
-			return nil, core.Errorf(core.Conflict, "%s is a voter already", nameOf(string(s.ID)))
+			return nil, core.Errorf(core.Conflict, "%s is a voter already", identity.NameOf(string(s.ID)))
 		case !m.contacts.isAnswering(string(s.ID)):
-			return nil, core.Errorf(core.Conflict, "%s at %s does not answer: a vote of it would only count as missing", nameOf(string(s.ID)), addressOf(s))
+			return nil, core.Errorf(core.Conflict, "%s at %s does not answer: a vote of it would only count as missing", identity.NameOf(string(s.ID)), addressOf(s))
 		}
 		if lag := m.lag(r, string(s.ID)); lag > maxLag {
-			return nil, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log, at most %d are allowed", nameOf(string(s.ID)), lag, maxLag)
+			return nil, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log, at most %d are allowed", identity.NameOf(string(s.ID)), lag, maxLag)
 		}
 		return r.AddVoter(s.ID, plain(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
 	})
@@ -45,7 +46,7 @@ func (m *Member) DemoteServer(ctx context.Context, ref string) error {
 	// a voter, but a demoted server without one would be promoted again.
 	mark := func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage != raft.Voter && isOnStandby(s) {
-			return nil, core.Errorf(core.Conflict, "%s has no vote already", nameOf(string(s.ID)))
+			return nil, core.Errorf(core.Conflict, "%s has no vote already", identity.NameOf(string(s.ID)))
 		}
 		if s.Suffrage != raft.Voter {
 			return r.AddNonvoter(s.ID, onStandby(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
@@ -128,7 +129,7 @@ func (r roster) resolve(ref string) (raft.Server, error) {
 	}
 	var named []raft.Server
 	for _, s := range r.Servers {
-		if nameOf(string(s.ID)) == ref || addressOf(s) == ref {
+		if identity.NameOf(string(s.ID)) == ref || addressOf(s) == ref {
 			named = append(named, s)
 		}
 	}

@@ -190,7 +190,7 @@ func (mon *monitor) watchFile() {
 func (mon *monitor) watchSnapshot() {
 	m := mon.member
 	for m.ctx.Err() == nil && !m.life.isDead() {
-		if err := m.parts.keeper.repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := m.parts.keeper.Repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.life.die(DeathSnapshotStore, err, time.Now())
 		}
 		pause(m.ctx, fileEvery)

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 const (
@@ -118,7 +121,7 @@ func (m *Member) callNeighbors(ctx context.Context) {
 func (m *Member) callNeighbor(address string) {
 	h := m.greet(address)
 	h.Expects = true
-	a, err := m.stream.ask(address, purposeIdentity, h)
+	a, err := m.stream.Call(address, transport.PurposeIdentity, h)
 	switch {
 	case err != nil:
 	case a.Cluster == h.Cluster:
@@ -133,8 +136,8 @@ func (m *Member) callNeighbor(address string) {
 }
 
 // noteCaller takes note of a controller whose cluster expects a member at this address.
-func (m *Member) noteCaller(p purpose, h hello) {
-	if h.Cluster == "" || h.ClusterName != m.cfg.Cluster || (p != purposeRaft && p != purposeInvite && !h.Expects) {
+func (m *Member) noteCaller(p transport.Purpose, h transport.Hello) {
+	if h.Cluster == "" || h.ClusterName != m.cfg.Cluster || (p != transport.PurposeRaft && p != transport.PurposeInvite && !h.Expects) {
 		return
 	}
 	if m.ClusterID() == "" {
@@ -144,6 +147,6 @@ func (m *Member) noteCaller(p purpose, h hello) {
 	m.meetCluster(foreignCluster{
 		id: h.Cluster, name: h.ClusterName, server: h.SenderID, address: h.SenderAddress, members: h.Members,
 		recoveredFrom: h.RecoveredFrom, created: h.Created, serving: h.Serving,
-		hasPeers: true, claimsUs: p == purposeRaft && nameOf(h.TargetID) == m.cfg.Name,
+		hasPeers: true, claimsUs: p == transport.PurposeRaft && identity.NameOf(h.TargetID) == m.cfg.Name,
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
 // ErrNoStore is in the chain of OpenOffline's error when the directory is none of a
@@ -40,7 +42,7 @@ func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
 	if err != nil {
 		return nil, err
 	}
-	release, err := lockExisting(dir)
+	release, err := datadir.Lock(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +66,7 @@ func locateStore(dir string) (string, error) {
 		return "", fmt.Errorf("%s is a file and %w: name the data_dir of a controller", dir, ErrNoStore)
 	}
 	for _, candidate := range []string{dir, filepath.Join(dir, "raft")} {
-		for _, name := range []string{storeFile, snapshotsDir} {
+		for _, name := range []string{datadir.StoreFile, datadir.SnapshotsDir} {
 			switch _, err := os.Stat(filepath.Join(candidate, name)); {
 			case err == nil:
 				return candidate, nil
@@ -73,5 +75,5 @@ func locateStore(dir string) (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%s %w, neither %s nor raft/%[3]s is there: name the data_dir of a controller", dir, ErrNoStore, storeFile)
+	return "", fmt.Errorf("%s %w, neither %s nor raft/%[3]s is there: name the data_dir of a controller", dir, ErrNoStore, datadir.StoreFile)
 }

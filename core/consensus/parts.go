@@ -6,6 +6,11 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
 
 // parts is what a member stands on: the disk, or in tests something in its place.
@@ -13,7 +18,7 @@ type parts struct {
 	log       raft.LogStore
 	stable    raft.StableStore
 	snapshots raft.SnapshotStore
-	keeper    *snapshotKeeper // nil without a disk
+	keeper    *snapfile.Store // nil without a disk
 	identity  identityStore
 	empty     func() (bool, error) // never part of a cluster
 	replaced  func() error         // an error once the store's file is gone
@@ -22,35 +27,35 @@ type parts struct {
 
 // identityStore keeps the identity beside the log.
 type identityStore interface {
-	identity() (identity, error)
-	saveIdentity(id identity) error
+	Identity() (identity.Record, error)
+	SaveIdentity(id identity.Record) error
 	// bootstrap makes the empty store the first of its cluster, with the entries that its log begins with.
-	bootstrap(id identity, entries []*raft.Log) error
+	Bootstrap(id identity.Record, entries []*raft.Log) error
 }
 
 // openParts opens the data directory.
 func openParts(cfg Config) (*parts, error) {
-	release, err := lockDir(cfg.DataDir)
+	release, err := datadir.CreateAndLock(cfg.DataDir)
 	if err != nil {
 		return nil, err
 	}
-	s, err := openDisk(cfg.DataDir, cfg.Name, cfg.LogStore, cfg.Logger.Named("log"))
+	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, cfg.Logger.Named("log"))
 	if err != nil {
 		release()
 		return nil, err
 	}
 	p := &parts{
-		log: s, stable: s, identity: s, empty: s.empty, replaced: s.replaced,
+		log: s, stable: s, identity: s, empty: s.IsEmpty, replaced: s.CheckFiles,
 		close: func() error {
 			defer release()
-			return s.close()
+			return s.Close()
 		},
 	}
-	if p.keeper, err = openSnapshotStore(cfg.DataDir, cfg.Logger); err != nil {
+	if p.keeper, err = snapfile.Open(cfg.DataDir, cfg.Logger); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close
-	p.snapshots, p.close = p.keeper, func() error { return errors.Join(p.keeper.release(), closeStore()) }
+	p.snapshots, p.close = p.keeper, func() error { return errors.Join(p.keeper.Close(), closeStore()) }
 	if err := checkContinuity(cfg, p); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
@@ -63,14 +68,14 @@ func openParts(cfg Config) (*parts, error) {
 // credentials is the member's identity in memory, kept equal to the one on disk.
 type credentials struct {
 	store   identityStore
-	current atomic.Pointer[identity]
+	current atomic.Pointer[identity.Record]
 	nonce   string // of this process
 }
 
 // newCredentials reads the identity, which whoever opened the store has checked.
 func newCredentials(store identityStore) *credentials {
-	c := &credentials{store: store, nonce: randomID()}
-	id, err := store.identity()
+	c := &credentials{store: store, nonce: identity.RandomID()}
+	id, err := store.Identity()
 	if err != nil {
 		panic(fmt.Sprintf("identity changed while it was open: %v", err))
 	}
@@ -78,11 +83,11 @@ func newCredentials(store identityStore) *credentials {
 	return c
 }
 
-func (c *credentials) get() identity { return *c.current.Load() }
+func (c *credentials) get() identity.Record { return *c.current.Load() }
 
 // save makes id durable and then current. Callers take turns, see Member.startMu.
-func (c *credentials) save(id identity) error {
-	if err := c.store.saveIdentity(id); err != nil {
+func (c *credentials) save(id identity.Record) error {
+	if err := c.store.SaveIdentity(id); err != nil {
 		return err
 	}
 	c.current.Store(&id)
@@ -90,8 +95,8 @@ func (c *credentials) save(id identity) error {
 }
 
 // bootstrap is save for the first member of a cluster.
-func (c *credentials) bootstrap(id identity, entries []*raft.Log) error {
-	if err := c.store.bootstrap(id, entries); err != nil {
+func (c *credentials) bootstrap(id identity.Record, entries []*raft.Log) error {
+	if err := c.store.Bootstrap(id, entries); err != nil {
 		return err
 	}
 	c.current.Store(&id)

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // Bounds of the way in.
@@ -144,7 +145,7 @@ func (m *Member) notLeader() error {
 	if id == "" || string(id) == m.ServerID() {
 		return core.Errorf(core.NotLeader, "this server is not the leader, and none is known yet")
 	}
-	return core.Errorf(core.NotLeader, "this server is not the leader: ask %s at %s", nameOf(string(id)), address)
+	return core.Errorf(core.NotLeader, "this server is not the leader: ask %s at %s", identity.NameOf(string(id)), address)
 }
 
 // raftState returns raft's state, Follower before there is one.

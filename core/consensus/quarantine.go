@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // ErrQuarantined is in the chain of Open's error for a store that was set aside because
@@ -12,7 +14,7 @@ var ErrQuarantined = errors.New("this store is quarantined")
 
 // refuseQuarantined keeps a store that was set aside from taking part again.
 func refuseQuarantined(cfg Config, p *parts) error {
-	id, err := p.identity.identity()
+	id, err := p.identity.Identity()
 	if err == nil && id.Quarantine != nil {
 		err = quarantineError(*id.Quarantine, cfg.DataDir)
 	}
@@ -23,24 +25,24 @@ func refuseQuarantined(cfg Config, p *parts) error {
 const advice = "nothing in it was deleted; to get this server back, move the directory away and start again: it joins with an empty store"
 
 // quarantineError is why the store in dir does not start.
-func quarantineError(q quarantine, dir string) error {
+func quarantineError(q identity.Quarantine, dir string) error {
 	return fmt.Errorf("%s: %w since %s: %s; %s", dir, ErrQuarantined, q.At.UTC().Format(time.RFC3339), q, advice)
 }
 
 // diagnose says what it means for the cause that the log, replayed now, gives what it does.
-func diagnose(q quarantine, replayed *checkpoints) string {
-	now, found := replayed.at(q.Mine.Index)
+func diagnose(q identity.Quarantine, replayed *checkpoints) string {
+	now, found := replayed.at(q.Local.Index)
 	switch {
 	case !found:
 		return "the log cannot be replayed to where the states differed, or goes on from a snapshot after it: it tells nothing of the cause"
-	case now.Format != q.Mine.Format:
+	case now.Format != q.Local.Format:
 		return "this version sums states differently: the version that wrote the store can tell more"
-	case now.Sum == q.Theirs.Sum:
+	case now.Sum == q.Majority.Sum:
 		return "replayed now, its log gives what the others had: the disk is whole, and the process went wrong; test the memory of its machine"
-	case now.Sum == q.Mine.Sum:
+	case now.Sum == q.Local.Sum:
 		return "replayed now, its log gives the same as then: an entry or a snapshot in it is not what the others have, though its checksum fits"
 	}
-	return "replayed now, its log gives neither what it gave then nor what the others had, " + now.short() + ": the state machine does not do the same twice; please report it"
+	return "replayed now, its log gives neither what it gave then nor what the others had, " + now.ShortSum() + ": the state machine does not do the same twice; please report it"
 }
 
 // quarantineTime is what writing the mark may take before the death is announced without it.
@@ -49,12 +51,12 @@ const quarantineTime = 500 * time.Millisecond
 // heed takes what most voters hold. If this replica holds something else its store is set
 // aside, and the member dies: what it would answer is wrong, and how it came to be is to
 // be found in that store.
-func (m *Member) heed(agreed checkpoint, holders []string) {
+func (m *Member) heed(agreed identity.Checkpoint, holders []string) {
 	mine, found := m.checkpoints.at(agreed.Index)
-	if !found || !mine.differs(agreed) {
+	if !found || !mine.Differs(agreed) {
 		return
 	}
-	q := quarantine{Mine: mine, Theirs: agreed, Holders: holders, At: m.cfg.Now()}
+	q := identity.Quarantine{Local: mine, Majority: agreed, Holders: holders, At: m.cfg.Now()}
 	cause := fmt.Errorf("%s; the store in %s is kept and does not start again: %s", q, m.cfg.DataDir, advice)
 	if err := m.setAside(q); err != nil {
 		cause = fmt.Errorf("%s; the store in %s could not be marked, do not start it again: %w", q, m.cfg.DataDir, err)
@@ -63,7 +65,7 @@ func (m *Member) heed(agreed checkpoint, holders []string) {
 }
 
 // setAside writes the mark, before the death ends the process.
-func (m *Member) setAside(q quarantine) error {
+func (m *Member) setAside(q identity.Quarantine) error {
 	done := make(chan error, 1)
 	go func() { // outlives the call only on a disk that hangs
 		m.startMu.Lock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // spare returns an error if the cluster cannot do without a voter: of those that remain
@@ -15,7 +16,7 @@ import (
 func (m *Member) spare(ctx context.Context, now roster, id string) error {
 	rest := slices.DeleteFunc(now.voters(), func(voter string) bool { return voter == id })
 	if len(rest) == 0 {
-		return core.Errorf(core.Conflict, "%s is the last voter: without it there is no cluster", nameOf(id))
+		return core.Errorf(core.Conflict, "%s is the last voter: without it there is no cluster", identity.NameOf(id))
 	}
 	var silent []string
 	need, asked := len(rest)/2+1, m.contacts.now()
@@ -33,7 +34,7 @@ func (m *Member) spare(ctx context.Context, now roster, id string) error {
 		return err
 	}
 	return core.Errorf(core.Conflict, "without %s there would be %d voters, of which %d must answer, and %s: the cluster would lose its quorum",
-		nameOf(id), len(rest), need, doesNotAnswer(silent))
+		identity.NameOf(id), len(rest), need, doesNotAnswer(silent))
 }
 
 // silent returns those of the voters that have answered nothing that was sent since then. An answer from before may be read later, by a
@@ -42,7 +43,7 @@ func (m *Member) silent(voters []string, since time.Time) []string {
 	var silent []string
 	for _, id := range voters {
 		if id != m.ServerID() && m.contacts.get(id).Asked.Before(since) {
-			silent = append(silent, nameOf(id))
+			silent = append(silent, identity.NameOf(id))
 		}
 	}
 	return silent

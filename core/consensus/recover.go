@@ -15,6 +15,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // A cluster whose majority is gone for good can do nothing by itself: it cannot know that
@@ -141,7 +146,7 @@ func (r *Recovery) ask(ctx context.Context, s Server) error {
 		return nil //nolint:nilerr // nobody there is what is hoped for
 	}
 	defer conn.Close() //nolint:errcheck // nothing is kept
-	a, err := askWho(ctx, conn, hello{Cluster: r.OldID, SenderID: r.OldServer, SenderAddress: r.Address, TargetAddress: s.Address})
+	a, err := transport.Identify(ctx, conn, transport.Hello{Cluster: r.OldID, SenderID: r.OldServer, SenderAddress: r.Address, TargetAddress: s.Address})
 	isNew := a.Cluster != r.OldID && a.ServerID != s.ID
 	switch {
 	case err != nil:
@@ -154,16 +159,16 @@ func (r *Recovery) ask(ctx context.Context, s Server) error {
 			a.ServerID, s.Address, a.Cluster)
 	}
 	return core.Errorf(core.Conflict, "%s at %s answers (last entry %d of term %d): start this controller instead, two of one cluster may be enough. "+
-		"If it is not, stop the one that answers and recover whichever has the newest entries", nameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
+		"If it is not, stop the one that answers and recover whichever has the newest entries", identity.NameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
 }
 
 // Recover makes the plan true, and returns it with the new IDs. It is done as a whole or
 // not at all, at whatever moment it ends.
 func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
-	id := newIdentity(r.Name)
-	id.Cluster = randomID()
-	id.RecoveredFrom = append(slices.Clone(r.all.contents.identity.RecoveredFrom), r.OldID)
-	r.NewServer, r.NewID = id.serverID(), id.Cluster
+	id := logstore.NewIdentity(r.Name)
+	id.Cluster = identity.RandomID()
+	id.RecoveredFrom = append(slices.Clone(r.all.contents.Identity.RecoveredFrom), r.OldID)
+	r.NewServer, r.NewID = id.ServerID(), id.Cluster
 	r.Backup = o.dir + ".before-recovery-" + at.UTC().Format("20060102T150405Z")
 	fresh := o.dir + ".recovering"
 	if _, err := os.Lstat(r.Backup); err == nil {
@@ -188,40 +193,40 @@ func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
 	if err := os.Rename(fresh, r.Backup); err != nil {
 		return r, fmt.Errorf("the recovered store is in place, the old one is %s: %w", fresh, err)
 	}
-	return r, syncDir(filepath.Dir(o.dir))
+	return r, datadir.Sync(filepath.Dir(o.dir))
 }
 
 // write makes a data directory with the state, as a snapshot, and an empty log.
-func (r *Recovery) write(dir string, id identity) error {
+func (r *Recovery) write(dir string, id identity.Record) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
 	// Terms of the old cluster mean nothing in the new one, but they must not go back.
-	if err := createWithTerm(dir, id, r.StateTerm+1); err != nil {
+	if err := logstore.Create(dir, id, r.StateTerm+1); err != nil {
 		return err
 	}
 	return r.writeSnapshot(dir, id)
 }
 
-func (r *Recovery) writeSnapshot(dir string, id identity) error {
+func (r *Recovery) writeSnapshot(dir string, id identity.Record) error {
 	state, err := r.all.replay.machine.Snapshot()
 	if err != nil {
 		return err
 	}
-	snapshots, err := openSnapshotStore(dir, hclog.NewNullLogger())
+	snapshots, err := snapfile.Open(dir, hclog.NewNullLogger())
 	if err != nil {
 		return err
 	}
-	defer snapshots.release() //nolint:errcheck // closing the sink has made the snapshot durable
+	defer snapshots.Close() //nolint:errcheck // closing the sink has made the snapshot durable
 	address := raft.ServerAddress(r.Address)
-	servers := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(id.serverID()), Address: address}}}
+	servers := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(id.ServerID()), Address: address}}}
 	_, encoder := raft.NewInmemTransport(address) // encodes addresses, no more
 	sink, err := snapshots.Create(raft.SnapshotVersionMax, r.StateIndex, r.StateTerm, servers, r.StateIndex, encoder)
 	if err != nil {
 		return err
 	}
 	header := SnapshotHeader{Index: r.StateIndex, Term: r.StateTerm, At: r.StateAt, ClusterID: id.Cluster, Cluster: r.all.cluster, Level: r.all.replay.level.cluster.Load()}
-	if err := writeSnapshot(sink, header, state); err != nil {
+	if err := snapfile.Write(sink, header, state); err != nil {
 		_ = sink.Cancel()
 		return err
 	}

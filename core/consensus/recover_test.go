@@ -15,6 +15,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 func plan(t *testing.T, dir string) (Recovery, error) {
@@ -133,7 +138,7 @@ func TestRecoveryElsewhereDoesNotReplaceACluster(t *testing.T) {
 	leader := leaderOf(t, nodes)
 	leader.propose("job")
 	id := leader.ClusterID()
-	for name, a := range map[string]answer{
+	for name, a := range map[string]transport.Reply{
 		"another address": {ServerID: nodes[0].cfg.Name + "#new", Cluster: "c2", RecoveredFrom: []string{id}},
 		"another name":    {ServerID: "x#new", Cluster: "c2", RecoveredFrom: []string{id}},
 		"another cluster": {ServerID: without(nodes, leader)[0].cfg.Name + "#new", Cluster: "c2", RecoveredFrom: []string{"c1"}},
@@ -151,7 +156,7 @@ func TestRecoveryElsewhereDoesNotReplaceACluster(t *testing.T) {
 
 func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 	one, others := bereft(t)
-	before := files(t, one.cfg.DataDir)
+	before := storetest.ReadFiles(t, one.cfg.DataDir)
 	if err := others[0].reopen(); err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +174,7 @@ func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 	if _, err := plan(t, one.cfg.DataDir); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "does not say who it is") {
 		t.Errorf("plan beside a process that hangs: %v", err)
 	}
-	if diff := cmp.Diff(before, files(t, one.cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.ReadFiles(t, one.cfg.DataDir)); diff != "" {
 		t.Error("a refused recovery changed files")
 	}
 }
@@ -193,14 +198,18 @@ func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 		want   string
 	}{
 		{"alone and whole", func(*testing.T, string) {}, "it needs nobody else"},
-		{"of no cluster", changed(func(s disk) error { return saveChanged(s, func(id *identity) { id.Cluster = "" }) }), "belongs to no cluster"},
-		{"quarantined", changed(func(s disk) error { return saveChanged(s, func(id *identity) { id.Quarantine = &quarantine{} }) }), "is quarantined"},
-		{"removed", changed(func(s disk) error { return saveChanged(s, func(id *identity) { id.Incarnation = "other" }) }), "was removed from its cluster"},
-		{"identity damaged", flip(storeFile, `"incarnation":"`), "cannot be read whose store"},
-		{"store gone", removed(storeFile), "cannot be read whose store"},
+		{"of no cluster", changed(func(s logstore.Store) error { return saveChanged(s, func(id *identity.Record) { id.Cluster = "" }) }), "belongs to no cluster"},
+		{"quarantined", changed(func(s logstore.Store) error {
+			return saveChanged(s, func(id *identity.Record) { id.Quarantine = &identity.Quarantine{} })
+		}), "is quarantined"},
+		{"removed", changed(func(s logstore.Store) error {
+			return saveChanged(s, func(id *identity.Record) { id.Incarnation = "other" })
+		}), "was removed from its cluster"},
+		{"identity damaged", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "cannot be read whose store"},
+		{"store gone", storetest.Remove(datadir.StoreFile), "cannot be read whose store"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := copied(t, whole)
+			dir := storetest.CopyDir(t, whole)
 			c.change(t, dir)
 			_, err := plan(t, dir)
 			if err == nil || !strings.Contains(err.Error(), c.want) || core.KindOf(err) != core.Conflict && !errors.Is(err, ErrCorrupt) {
@@ -210,13 +219,13 @@ func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 	}
 }
 
-func saveChanged(s disk, change func(*identity)) error {
-	id, err := s.identity()
+func saveChanged(s logstore.Store, change func(*identity.Record)) error {
+	id, err := s.Identity()
 	if err != nil {
 		return err
 	}
 	change(&id)
-	return s.saveIdentity(id)
+	return s.SaveIdentity(id)
 }
 
 func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
@@ -225,24 +234,24 @@ func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
 		damage func(*testing.T, string)
 		want   []string
 	}{
-		"last entry":         {flip(storeFile, "late 1"), []string{"early 0", "early 1", "early 2", "late 0"}},
-		"entry in the midst": {flip(storeFile, "late 0"), []string{"early 0", "early 1", "early 2"}},
-		"meta page":          {flipAt(storeFile, 16+48), nil},
-		"snapshot":           {emptied("state.bin"), []string{"early 0", "early 1", "early 2", "late 0", "late 1"}},
+		"last entry":         {storetest.Flip(datadir.StoreFile, "late 1"), []string{"early 0", "early 1", "early 2", "late 0"}},
+		"entry in the midst": {storetest.Flip(datadir.StoreFile, "late 0"), []string{"early 0", "early 1", "early 2"}},
+		"meta page":          {storetest.FlipAt(datadir.StoreFile, 16+48), nil},
+		"snapshot":           {storetest.Truncate("state.bin"), []string{"early 0", "early 1", "early 2", "late 0", "late 1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := whole
 			cfg.DataDir = filepath.Join(t.TempDir(), "raft")
-			if err := os.Rename(copied(t, whole.DataDir), cfg.DataDir); err != nil {
+			if err := os.Rename(storetest.CopyDir(t, whole.DataDir), cfg.DataDir); err != nil {
 				t.Fatal(err)
 			}
 			c.damage(t, cfg.DataDir)
-			before := files(t, cfg.DataDir)
+			before := storetest.ReadFiles(t, cfg.DataDir)
 			r := recovered(t, cfg.DataDir)
 			if len(r.Damage) == 0 {
 				t.Error("the plan tells no damage")
 			}
-			if n := len(files(t, r.Backup)); n != len(before) {
+			if n := len(storetest.ReadFiles(t, r.Backup)); n != len(before) {
 				t.Errorf("%d files are kept of %d", n, len(before))
 			}
 			cfg.Listener = nil

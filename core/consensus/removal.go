@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // removal is the news that this server is no longer a member.
@@ -49,12 +51,12 @@ func (m *Member) Removed() <-chan struct{} { return m.removal.news }
 
 // hear takes another server's word for who the members are. A server that is cut off
 // while it is removed never gets the entry that says so.
-func (m *Member) hear(cluster string, list *members) {
+func (m *Member) hear(cluster string, list *transport.Members) {
 	id := m.identity.get()
 	if list == nil || cluster == "" || cluster != id.Cluster || m.raft.Load() == nil {
 		return
 	}
-	if list.Index < max(id.Since, m.muster.get().Index) || slices.Contains(list.Servers, id.serverID()) {
+	if list.Index < max(id.InvitedAt, m.muster.get().Index) || slices.Contains(list.Servers, id.ServerID()) {
 		return
 	}
 	m.wasRemoved(list.Index)
@@ -65,10 +67,10 @@ func (m *Member) hear(cluster string, list *members) {
 // the way to where it was added again: then a leader goes on talking to it.
 func (m *Member) lookForRemoval(r *raft.Raft) {
 	now, id := m.muster.get(), m.identity.get()
-	if now.Index == 0 || now.Index < id.Since || m.isFollowing(r) {
+	if now.Index == 0 || now.Index < id.InvitedAt || m.isFollowing(r) {
 		return
 	}
-	if _, found := now.find(id.serverID()); !found {
+	if _, found := now.find(id.ServerID()); !found {
 		m.wasRemoved(now.Index)
 	}
 }
@@ -83,7 +85,7 @@ func (m *Member) wasRemoved(index uint64) {
 // isRemoved reports whether this server is not a member any more, as far as it knows.
 func (m *Member) isRemoved() bool {
 	at := m.removal.index()
-	if at == 0 || m.identity.get().Since > at { // invited again
+	if at == 0 || m.identity.get().InvitedAt > at { // invited again
 		return false
 	}
 	now := m.muster.get()

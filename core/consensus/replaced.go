@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // A cluster that lost its majority can be recovered from one of its servers (recover.go).
@@ -15,7 +18,7 @@ import (
 // itself out: there must not be two clusters, and an operator said which it is to be.
 
 // refuseReplaced keeps servers out of a cluster that this one took the place of.
-func (m *Member) refuseReplaced(h hello) error {
+func (m *Member) refuseReplaced(h transport.Hello) error {
 	id := m.identity.get()
 	if h.Cluster == "" || !slices.Contains(id.RecoveredFrom, h.Cluster) {
 		return nil
@@ -28,12 +31,14 @@ func (m *Member) refuseReplaced(h hello) error {
 // configuration has there, that its cluster took the place of this one. Nobody else's
 // counts: a copy of the data that is recovered elsewhere, to try something, is no
 // replacement.
-func (m *Member) met(address string, a answer) {
+func (m *Member) met(address string, a transport.Reply) {
 	r, id := m.raft.Load(), m.identity.get()
 	if r == nil || id.Cluster == "" || !slices.Contains(a.RecoveredFrom, id.Cluster) {
 		return
 	}
-	isOurs := func(s raft.Server) bool { return addressOf(s) == address && nameOf(string(s.ID)) == nameOf(a.ServerID) }
+	isOurs := func(s raft.Server) bool {
+		return addressOf(s) == address && identity.NameOf(string(s.ID)) == identity.NameOf(a.ServerID)
+	}
 	if !slices.ContainsFunc(configured(r).Servers, isOurs) {
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // roster is a configuration of the cluster that is committed. What it says is final for
@@ -62,7 +64,7 @@ func (r roster) voters() []string {
 func (r roster) names() string {
 	names := make([]string, 0, len(r.Servers))
 	for _, s := range r.Servers {
-		names = append(names, nameOf(string(s.ID)))
+		names = append(names, identity.NameOf(string(s.ID)))
 	}
 	slices.Sort(names)
 	return strings.Join(names, ", ")

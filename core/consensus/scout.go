@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // scout looks for the others when Raft has lost them: this server has no leader, or it
@@ -57,7 +59,7 @@ func (s *scout) look(r *raft.Raft) {
 	slices.Sort(addresses)
 	found := m.survey(slices.Compact(addresses))
 	for _, sighting := range found {
-		if sighting.err == nil && sighting.Cluster == m.ClusterID() && !m.isSelf(sighting.answer) {
+		if sighting.err == nil && sighting.Cluster == m.ClusterID() && !m.isSelf(sighting.Reply) {
 			m.hear(sighting.Cluster, sighting.Members)
 		}
 	}
@@ -75,7 +77,7 @@ func (s *scout) learn(known roster, found []sighting) {
 	for _, sighting := range found {
 		if server, listed := known.find(sighting.ServerID); listed && sighting.err == nil && addressOf(server) == sighting.address {
 			home[sighting.ServerID] = true
-			m.stream.directory.settle(sighting.ServerID)
+			m.stream.Peers.ClearAltAddress(sighting.ServerID)
 		}
 	}
 	for _, sighting := range found {
@@ -84,12 +86,12 @@ func (s *scout) learn(known roster, found []sighting) {
 			continue
 		}
 		if sighting.ServerID == m.ServerID() {
-			if !m.isSelf(sighting.answer) {
+			if !m.isSelf(sighting.Reply) {
 				s.warn(fmt.Sprintf("a copy of this server's store runs at %s: empty one of the two data directories", sighting.address))
 			}
 			continue
 		}
-		m.stream.directory.found(sighting.ServerID, sighting.address)
+		m.stream.Peers.SetAltAddress(sighting.ServerID, sighting.address)
 	}
 }
 
@@ -100,7 +102,7 @@ func (s *scout) announce(found []sighting) {
 		if sighting.err != nil || !sighting.Leading || sighting.Cluster != m.ClusterID() {
 			continue
 		}
-		if _, err := m.stream.ask(sighting.address, purposeJoin, m.greet(sighting.address)); err != nil {
+		if _, err := m.stream.Call(sighting.address, transport.PurposeJoin, m.greet(sighting.address)); err != nil {
 			s.warn(fmt.Sprintf("the leader does not take this server's new address %s: %v", m.cfg.Advertise, err))
 		}
 		return

@@ -10,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
 // inSegments keeps a server's log in the files of raft-wal.
@@ -20,9 +22,9 @@ func founded(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	l := openLog(t, dir, "a", LogRaftWAL)
-	id, err := l.identity()
+	id, err := l.Identity()
 	id.Cluster = "c"
-	must(t, err, l.bootstrap(id, firstEntry()), l.StoreLogs(entries(2, 15)), l.StoreLogs(entries(16, 20)), l.close())
+	storetest.Must(t, err, l.Bootstrap(id, storetest.FirstEntry()), l.StoreLogs(storetest.Entries(2, 15)), l.StoreLogs(storetest.Entries(16, 20)), l.Close())
 	return dir
 }
 
@@ -73,12 +75,12 @@ func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 		n.awaitReady(ReadyOK)
 		n.propose("kept")
 		n.close()
-		before := files(t, cfg.DataDir)
+		before := storetest.ReadFiles(t, cfg.DataDir)
 		n.cfg.LogStore = as
 		if err := n.reopen(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "keeps its log by "+kept) {
 			t.Errorf("a log of %s opened as %s: %v", kept, as, err)
 		}
-		if diff := cmp.Diff(before, files(t, cfg.DataDir)); diff != "" {
+		if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
 			t.Error("what was refused was changed")
 		}
 		n.cfg.LogStore = kept
@@ -96,7 +98,7 @@ func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	n.propose("early")
 	n.propose("late")
 	n.close()
-	before := files(t, cfg.DataDir)
+	before := storetest.ReadFiles(t, cfg.DataDir)
 	i := inspect(t, cfg.DataDir, Selection{Count: 1})
 	if len(i.Damage) > 0 || i.Configuration == nil || len(i.Entries) != 1 || !cmp.Equal(i.Entries[0].Commands, []string{"late"}) {
 		t.Errorf("inspection %+v", i)
@@ -104,7 +106,7 @@ func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	if v := verify(t, cfg.DataDir); len(v.Damage) > 0 || v.LastIndex != i.LastIndex || v.StateIndex != v.LastIndex {
 		t.Errorf("verification %+v", v)
 	}
-	if diff := cmp.Diff(before, files(t, cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
 		t.Error("reading changed the directory")
 	}
 }
@@ -116,19 +118,19 @@ func TestDamagedSegmentsAreRefused(t *testing.T) {
 	}{
 		"entry flipped": {func(t *testing.T, dir string) {
 			paths, err := filepath.Glob(filepath.Join(dir, "log", "*.wal"))
-			must(t, err)
+			storetest.Must(t, err)
 			b, err := os.ReadFile(paths[0])
-			must(t, err)
-			flipAll(b, "entry 10")
-			must(t, os.WriteFile(paths[0], b, 0o600))
+			storetest.Must(t, err)
+			storetest.FlipAll(b, "entry 10")
+			storetest.Must(t, os.WriteFile(paths[0], b, 0o600))
 		}, "corrupt"},
 		"end gone": {func(t *testing.T, dir string) {
 			paths, err := filepath.Glob(filepath.Join(dir, "log", "*.wal"))
-			must(t, err, os.Remove(paths[0]))
+			storetest.Must(t, err, os.Remove(paths[0]))
 		}, "it ends at entry 0, it had come to entry 20"},
-		"index gone": {func(t *testing.T, dir string) { must(t, os.Remove(filepath.Join(dir, "log", "wal-meta.db"))) }, "wal-meta.db: no such file"},
-		"log gone":   {func(t *testing.T, dir string) { must(t, os.RemoveAll(filepath.Join(dir, "log"))) }, "log: no such file"},
-		"store gone": {removed(storeFile), "a write-ahead log is there but raft.db is gone"},
+		"index gone": {func(t *testing.T, dir string) { storetest.Must(t, os.Remove(filepath.Join(dir, "log", "wal-meta.db"))) }, "wal-meta.db: no such file"},
+		"log gone":   {func(t *testing.T, dir string) { storetest.Must(t, os.RemoveAll(filepath.Join(dir, "log"))) }, "log: no such file"},
+		"store gone": {storetest.Remove(datadir.StoreFile), "a write-ahead log is there but raft.db is gone"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := config(t, "a")

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 )
 
 // compact commits 10 commands and replaces most of the log by a snapshot.
@@ -77,12 +79,12 @@ func TestTruncatedSnapshotIsReplaced(t *testing.T) {
 }
 
 // editLog changes the log of a closed node.
-func (n *node) editLog(edit func(log disk, first, last uint64) error) {
+func (n *node) editLog(edit func(log logstore.Store, first, last uint64) error) {
 	n.t.Helper()
 	log := openLog(n.t, n.cfg.DataDir, n.cfg.Name, LogBolt)
 	first, _ := log.FirstIndex()
 	last, _ := log.LastIndex()
-	if err := errors.Join(edit(log, first, last), log.close()); err != nil {
+	if err := errors.Join(edit(log, first, last), log.Close()); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -104,7 +106,7 @@ func TestStoreWithoutItsSnapshotIsRefusedByName(t *testing.T) {
 			t.Errorf("with %s, verify finds no damage (%v)", log, err)
 		}
 		offline.Close()
-		n.editLog(disk.DeleteRange)
+		n.editLog(logstore.Store.DeleteRange)
 	}
 }
 
@@ -112,7 +114,7 @@ func TestCrashWhileInstallingASnapshotIsSurvived(t *testing.T) {
 	t.Parallel()
 	n := compactedSolo(t)
 	n.close()
-	n.editLog(func(log disk, first, last uint64) error { // the log from before the snapshot is still there
+	n.editLog(func(log logstore.Store, first, last uint64) error { // the log from before the snapshot is still there
 		return errors.Join(log.DeleteRange(first, last), log.StoreLog(&raft.Log{Index: 2, Term: 1, Type: raft.LogNoop}))
 	})
 	if err := n.reopen(); err != nil {

@@ -13,6 +13,8 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // fenceFile, in the data directory, keeps the founder of an accidental cluster out of service across restarts.
@@ -23,7 +25,7 @@ type foreignCluster struct {
 	id, name        string
 	server, address string // of the controller that spoke
 	created         int64  // see identity.Created; of that controller
-	members         *members
+	members         *transport.Members
 	recoveredFrom   []string
 
 	serving  bool // that controller is ready, so its cluster has a quorum
@@ -39,7 +41,7 @@ func (m *Member) meetCluster(other foreignCluster) {
 		slices.Contains(id.RecoveredFrom, other.id) || slices.Contains(other.recoveredFrom, id.Cluster) { // see replaced.go
 		return
 	}
-	peer := fmt.Sprintf("controller %s at %s", nameOf(other.server), other.address)
+	peer := fmt.Sprintf("controller %s at %s", identity.NameOf(other.server), other.address)
 	if isAccidental(id, m.muster.get(), other) {
 		m.fence(fmt.Sprintf("it formed a second cluster named %q (ID %s) beside that of %s (ID %s)",
 			other.name, id.Cluster, peer, other.id))
@@ -58,8 +60,8 @@ func (m *Member) meetCluster(other foreignCluster) {
 
 // isAccidental decides whether this server's cluster must yield to the other. It errs towards no: only a founder
 // yields, and only to a cluster that serves. See docs/decisions/0014-split-brain.md.
-func isAccidental(id identity, own roster, other foreignCluster) bool {
-	if !other.serving || other.members == nil || own.Index == 0 || id.Since != 0 || len(id.RecoveredFrom) > 0 {
+func isAccidental(id identity.Record, own roster, other foreignCluster) bool {
+	if !other.serving || other.members == nil || own.Index == 0 || id.InvitedAt != 0 || len(id.RecoveredFrom) > 0 {
 		return false
 	}
 	if other.claimsUs { // with more voters the cluster would go on without its founder
@@ -84,7 +86,7 @@ func (m *Member) fence(reason string) {
 		return
 	}
 	if m.stream != nil {
-		m.stream.disconnect()
+		m.stream.Disconnect()
 	}
 	if err := renameio.WriteFile(filepath.Join(m.cfg.DataDir, fenceFile), []byte(reason+"\n"), 0o644); err != nil {
 		m.logger.Error("cannot record the split brain: do not restart this controller on its data", "error", err)

@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // grownCluster returns a founder without peers and the two voters that joined it.
@@ -120,25 +122,25 @@ func TestWhichClusterIsTheAccident(t *testing.T) {
 	of := func(index uint64, voters int) roster {
 		return roster{Index: index, Servers: make([]raft.Server, voters)}
 	}
-	one, three := &members{Servers: make([]string, 1)}, &members{Servers: make([]string, 3)}
+	one, three := &transport.Members{Servers: make([]string, 1)}, &transport.Members{Servers: make([]string, 3)}
 	claims := foreignCluster{members: three, serving: true, hasPeers: true, claimsUs: true}
 	listed := foreignCluster{members: three, serving: true, hasPeers: true, created: 5}
 	for name, c := range map[string]struct {
-		id    identity
+		id    identity.Record
 		own   roster
 		other foreignCluster
 		want  bool
 	}{
-		"wiped founder":                {identity{}, of(1, 1), claims, true},
-		"wiped founder and one joiner": {identity{}, of(9, 2), claims, true},
-		"three voters":                 {identity{}, of(1, 3), claims, false},
-		"machine that moved here":      {identity{Since: 7}, of(9, 2), claims, false},
-		"recovered cluster":            {identity{RecoveredFrom: []string{"x"}}, of(9, 1), claims, false},
-		"newer lone controller":        {identity{Created: 6}, of(1, 1), listed, true},
-		"older lone controller":        {identity{Created: 4}, of(1, 1), listed, false},
-		"scaled down, stale peers":     {identity{Created: 6}, of(9, 1), listed, false},
-		"meant to join a founder":      {identity{}, of(1, 1), foreignCluster{members: one, serving: true}, true},
-		"two that list each other":     {identity{}, of(1, 1), foreignCluster{members: one, serving: true, hasPeers: true}, false},
+		"wiped founder":                {identity.Record{}, of(1, 1), claims, true},
+		"wiped founder and one joiner": {identity.Record{}, of(9, 2), claims, true},
+		"three voters":                 {identity.Record{}, of(1, 3), claims, false},
+		"machine that moved here":      {identity.Record{InvitedAt: 7}, of(9, 2), claims, false},
+		"recovered cluster":            {identity.Record{RecoveredFrom: []string{"x"}}, of(9, 1), claims, false},
+		"newer lone controller":        {identity.Record{Created: 6}, of(1, 1), listed, true},
+		"older lone controller":        {identity.Record{Created: 4}, of(1, 1), listed, false},
+		"scaled down, stale peers":     {identity.Record{Created: 6}, of(9, 1), listed, false},
+		"meant to join a founder":      {identity.Record{}, of(1, 1), foreignCluster{members: one, serving: true}, true},
+		"two that list each other":     {identity.Record{}, of(1, 1), foreignCluster{members: one, serving: true, hasPeers: true}, false},
 	} {
 		if got := isAccidental(c.id, c.own, c.other); got != c.want {
 			t.Errorf("%s: accidental is %v", name, got)

@@ -11,12 +11,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
 // openLog opens the log store of a server that is not running.
-func openLog(t testing.TB, dir, name, backend string) disk {
+func openLog(t testing.TB, dir, name, backend string) logstore.Store {
 	t.Helper()
-	s, err := openDisk(dir, name, backend, hclog.NewNullLogger())
+	s, err := logstore.Open(dir, name, backend, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,15 +32,15 @@ func damaged(t *testing.T, damage func(b []byte) []byte) (dir string, broken []b
 	t.Helper()
 	dir = t.TempDir()
 	s := openLog(t, dir, "a", LogBolt)
-	id, _ := s.identity()
+	id, _ := s.Identity()
 	id.Cluster = "c"
-	if err := s.bootstrap(id, firstEntry()); err != nil {
+	if err := s.Bootstrap(id, storetest.FirstEntry()); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(s.StoreLogs(entries(2, 2000)), s.close()); err != nil {
+	if err := errors.Join(s.StoreLogs(storetest.Entries(2, 2000)), s.Close()); err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(dir, storeFile)
+	path := filepath.Join(dir, datadir.StoreFile)
 	whole, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -55,12 +59,12 @@ func TestDamagedStoreIsRefusedAndNotChanged(t *testing.T) {
 		"cut in the middle":      func(b []byte) []byte { return b[:64<<10] },
 		"zeroed":                 func(b []byte) []byte { return make([]byte, len(b)) },
 		"headers zeroed":         func(b []byte) []byte { clear(b[:8192]); return b },
-		"identity flipped":       func(b []byte) []byte { flipAll(b, `"incarnation":"`); return b },
+		"identity flipped":       func(b []byte) []byte { storetest.FlipAll(b, `"incarnation":"`); return b },
 		"a page's type flipped":  func(b []byte) []byte { b[rootPage(b)*4096+8] ^= 4; return b },
 		"a page's count flipped": func(b []byte) []byte { b[rootPage(b)*4096+11] ^= 0x80; return b },
 		"a page that is another": func(b []byte) []byte { b[rootPage(b)*4096] ^= 1; return b },
 		"second header flipped":  func(b []byte) []byte { b[4096+60] ^= 1; return b },
-		"entry flipped":          func(b []byte) []byte { flipAll(b, "entry 1500"); return b },
+		"entry flipped":          func(b []byte) []byte { storetest.FlipAll(b, "entry 1500"); return b },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, broken := damaged(t, damage)
@@ -75,7 +79,7 @@ func TestDamagedStoreIsRefusedAndNotChanged(t *testing.T) {
 				t.Errorf("error %v, want ErrCorrupt", err)
 			}
 			t.Log(err)
-			if now, _ := os.ReadFile(filepath.Join(dir, storeFile)); !bytes.Equal(now, broken) {
+			if now, _ := os.ReadFile(filepath.Join(dir, datadir.StoreFile)); !bytes.Equal(now, broken) {
 				t.Error("the refused file was changed")
 			}
 			_ = cfg.Listener.Close()
@@ -93,7 +97,7 @@ func rootPage(b []byte) uint64 {
 
 func TestUnfinishedSnapshotsAreReaped(t *testing.T) {
 	cfg := config(t, "solo")
-	unfinished := filepath.Join(cfg.DataDir, snapshotsDir, "1-2-3.tmp")
+	unfinished := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3.tmp")
 	if err := os.MkdirAll(unfinished, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -109,20 +113,20 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 		damage func(*testing.T, string)
 		want   string
 	}{
-		"state is another file": {rewritten("state.bin", func([]byte) []byte { return []byte("rubbish") }), "state.bin: corrupt: 7 bytes,"},
-		"state gone":            {removed("state.bin"), "state.bin: no such file"},
-		"state flipped":         {flip("state.bin", "early"), "CRC mismatch"},
-		"description emptied":   {emptied("meta.json"), "meta.json: corrupt"},
-		"description gone":      {removed("meta.json"), "meta.json: no such file"},
-		"description of a newer version": {rewritten("meta.json", func(b []byte) []byte {
+		"state is another file": {storetest.Rewrite("state.bin", func([]byte) []byte { return []byte("rubbish") }), "state.bin: corrupt: 7 bytes,"},
+		"state gone":            {storetest.Remove("state.bin"), "state.bin: no such file"},
+		"state flipped":         {storetest.Flip("state.bin", "early"), "CRC mismatch"},
+		"description emptied":   {storetest.Truncate("meta.json"), "meta.json: corrupt"},
+		"description gone":      {storetest.Remove("meta.json"), "meta.json: no such file"},
+		"description of a newer version": {storetest.Rewrite("meta.json", func(b []byte) []byte {
 			return bytes.Replace(b, []byte(`"Version":1`), []byte(`"Version":9`), 1)
 		}), "meta.json: snapshot version 9"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := whole
-			cfg.DataDir = copied(t, whole.DataDir)
+			cfg.DataDir = storetest.CopyDir(t, whole.DataDir)
 			c.damage(t, cfg.DataDir)
-			before := files(t, cfg.DataDir)
+			before := storetest.ReadFiles(t, cfg.DataDir)
 			cfg.Listener = listen(t)
 			m, err := Open(cfg, &journal{})
 			if err == nil {
@@ -133,7 +137,7 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 			if !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), cfg.DataDir) {
 				t.Errorf("error %q, want %q and the directory", err, c.want)
 			}
-			if diff := cmp.Diff(before, files(t, cfg.DataDir)); diff != "" {
+			if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
 				t.Error("what was refused was changed")
 			}
 		})
@@ -142,7 +146,7 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 
 func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
 	cfg := stopped(t)
-	old := filepath.Join(cfg.DataDir, snapshotsDir, "1-2-3")
+	old := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3")
 	if err := os.MkdirAll(old, 0o700); err != nil {
 		t.Fatal(err)
 	}

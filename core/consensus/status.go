@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // Status is the member in figures, for people and for metrics.
@@ -70,7 +72,7 @@ func (m *Member) Status() Status {
 	word, _ := m.Ready()
 	leadership, _ := m.Leadership()
 	s := Status{
-		ServerID: id.serverID(), ClusterID: id.Cluster, State: "Joining",
+		ServerID: id.ServerID(), ClusterID: id.Cluster, State: "Joining",
 		Ready: word, WaitsFor: m.monitor.waitsFor(), Leadership: leadership,
 	}
 	r := m.raft.Load()
@@ -119,7 +121,7 @@ func (m *Member) warnings(r *raft.Raft) []string {
 	for _, s := range configured(r).Servers {
 		id := string(s.ID)
 		if m.contacts.isAnswering(id) && !m.contacts.isReplicating(id) && time.Since(m.contacts.get(id).Since) > commitTimeout {
-			warnings = append(warnings, "controller "+nameOf(id)+" answers heartbeats but receives no log entries: check its log and the leader's")
+			warnings = append(warnings, "controller "+identity.NameOf(id)+" answers heartbeats but receives no log entries: check its log and the leader's")
 		}
 	}
 	return warnings
@@ -129,7 +131,7 @@ func (m *Member) warnings(r *raft.Raft) []string {
 func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	_, leader := r.LeaderWithID()
 	s := Server{
-		ID: string(server.ID), Name: nameOf(string(server.ID)), Address: addressOf(server),
+		ID: string(server.ID), Name: identity.NameOf(string(server.ID)), Address: addressOf(server),
 		Voter: server.Suffrage == raft.Voter, Standby: isOnStandby(server) && server.Suffrage != raft.Voter,
 		Leader: server.ID == leader, Health: HealthUnknown,
 	}
@@ -137,7 +139,7 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	if self {
 		s.APIAddress, s.Version = m.cfg.APIAddress, m.cfg.Version
 	} else if m.stream != nil {
-		p := m.stream.directory.profile(s.ID)
+		p := m.stream.Peers.Profile(s.ID)
 		s.APIAddress, s.Version = p.APIAddress, p.Version
 	}
 	if r.State() != raft.Leader {

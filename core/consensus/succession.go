@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // succession shortens the time without a leader after the leader's process has ended and
@@ -69,7 +71,7 @@ func (s *succession) silentLeader() (led, bool) {
 	if _, ready := m.Ready(); !ready || !found || self.Suffrage != raft.Voter {
 		return led{}, false
 	}
-	return led{name: nameOf(string(id)), address: string(plain(address)), term: r.CurrentTerm()}, true
+	return led{name: identity.NameOf(string(id)), address: string(plain(address)), term: r.CurrentTerm()}, true
 }
 
 // isRefusing reports whether nobody listens at the leader's address. Anything but a

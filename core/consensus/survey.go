@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // sighting is what came of asking one address who is there.
 type sighting struct {
 	address string
-	answer
+	transport.Reply
 	err error
 }
 
@@ -31,7 +33,7 @@ func (m *Member) survey(addresses []string) []sighting {
 	for i := range found {
 		wg.Go(func() {
 			s := &found[i]
-			s.answer, s.err = m.stream.ask(s.address, purposeIdentity, m.greet(s.address))
+			s.Reply, s.err = m.stream.Call(s.address, transport.PurposeIdentity, m.greet(s.address))
 		})
 	}
 	wg.Wait()
@@ -53,6 +55,6 @@ func missing(found []sighting) string {
 }
 
 // isSelf reports whether an answer is this process's own, under another address.
-func (m *Member) isSelf(a answer) bool {
+func (m *Member) isSelf(a transport.Reply) bool {
 	return a.ServerID == m.ServerID() && a.Nonce == m.identity.nonce
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // tenure is what a leader does for the membership while it leads: it corrects its own
@@ -83,11 +85,11 @@ func (t *tenure) callSilent(now roster) {
 	t.asked = time.Now()
 	for _, s := range now.Servers {
 		id, address := string(s.ID), addressOf(s)
-		if id == m.ServerID() || (m.contacts.isAnswering(id) && m.stream.directory.profile(id) != (profile{})) {
+		if id == m.ServerID() || (m.contacts.isAnswering(id) && m.stream.Peers.Profile(id) != (transport.Profile{})) {
 			continue
 		}
 		m.wg.Go(func() {
-			a, err := m.stream.ask(address, purposeIdentity, m.greet(address))
+			a, err := m.stream.Call(address, transport.PurposeIdentity, m.greet(address))
 			if err == nil && a.ServerID == id && a.Cluster == "" {
 				if err := m.invite(id, address); err != nil {
 					m.logger.Debug("invitation not taken", "server", id, "error", err)

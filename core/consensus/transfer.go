@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // TransferLeadership hands leadership to a voter, "" for the most advanced one, and
@@ -36,11 +37,11 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 	select {
 	case err := <-done:
 		if err != nil {
-			return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", nameOf(string(target.ID)), err)
+			return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", identity.NameOf(string(target.ID)), err)
 		}
 		return nil
 	case <-ctx.Done():
-		return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", nameOf(string(target.ID)), ctx.Err())
+		return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", identity.NameOf(string(target.ID)), ctx.Err())
 	}
 }
 
@@ -59,7 +60,7 @@ func (m *Member) awaitReplication(ctx context.Context, r *raft.Raft, id string) 
 		}
 	}
 	return core.Errorf(core.Conflict, "%s is not caught up: it is not receiving log entries; retry when \"rowel member list\" shows no lag",
-		nameOf(id))
+		identity.NameOf(id))
 }
 
 // successor finds the voter that is to lead.
@@ -73,14 +74,14 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 	case err != nil:
 		return s, err
 	case id == m.ServerID():
-		return s, core.Errorf(core.Conflict, "%s leads already", nameOf(id))
+		return s, core.Errorf(core.Conflict, "%s leads already", identity.NameOf(id))
 	case s.Suffrage != raft.Voter:
-		return s, core.Errorf(core.Conflict, "%s has no vote and cannot lead: promote it first", nameOf(id))
+		return s, core.Errorf(core.Conflict, "%s has no vote and cannot lead: promote it first", identity.NameOf(id))
 	case !m.contacts.isAnswering(id):
-		return s, core.Errorf(core.Conflict, "%s at %s does not answer", nameOf(id), addressOf(s))
+		return s, core.Errorf(core.Conflict, "%s at %s does not answer", identity.NameOf(id), addressOf(s))
 	}
 	if lag := m.lag(r, string(s.ID)); lag > maxLag {
-		return s, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log", nameOf(string(s.ID)), lag)
+		return s, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log", identity.NameOf(string(s.ID)), lag)
 	}
 	return s, nil
 }

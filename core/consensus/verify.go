@@ -9,6 +9,10 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
 
 // Verification is what reading all of a data directory came to.
@@ -37,15 +41,15 @@ func (o *Offline) Verify() (Verification, error) {
 // everything is what a data directory holds, read to its end.
 type everything struct {
 	Verification
-	contents contents
+	contents logstore.Contents
 	replay   *replay // has the state
 	cluster  string  // the human name, "" if no snapshot says it
 }
 
 func (o *Offline) readAll() (everything, error) {
 	v := everything{Verification: Verification{Dir: o.dir}}
-	var found damages
-	names, _, err := snapshotNames(o.dir)
+	var found datadir.Report
+	names, _, err := snapfile.List(o.dir)
 	if err != nil {
 		return v, err
 	}
@@ -73,9 +77,9 @@ func (o *Offline) readAll() (everything, error) {
 }
 
 // verifySnapshot restores a snapshot into a new state machine. If it is intact, the replay continues from it.
-func (o *Offline) verifySnapshot(name string, found *damages) (header SnapshotHeader, from *replay, ok bool) {
+func (o *Offline) verifySnapshot(name string, found *datadir.Report) (header SnapshotHeader, from *replay, ok bool) {
 	from = o.meaning.replay()
-	meta, ok := verifySnapshotFiles(o.dir, name, found, func(r io.Reader) (err error) {
+	meta, ok := snapfile.Verify(o.dir, name, found, func(r io.Reader) (err error) {
 		header, err = restoreMachine(from.machine, r, "", from.level)
 		return err
 	})
@@ -83,29 +87,29 @@ func (o *Offline) verifySnapshot(name string, found *damages) (header SnapshotHe
 	return header, from, ok
 }
 
-func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]string, found *damages) error {
+func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]string, found *datadir.Report) error {
 	before := len(*found)
-	c, err := scanStore(o.dir, found, log.take)
+	c, err := logstore.Scan(o.dir, found, log.take)
 	if errors.Is(err, fs.ErrNotExist) {
-		found.in(storeFile, errStoreGone)
+		found.Add(datadir.StoreFile, datadir.ErrMissing)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	v.contents, v.StoreBytes = c, c.bytes
-	v.Pages, v.FirstIndex, v.LastIndex = c.pages, c.first, c.last
+	v.contents, v.StoreBytes = c, c.Bytes
+	v.Pages, v.FirstIndex, v.LastIndex = c.Pages, c.First, c.Last
 	log.finish(c)
-	if id := c.identity; id != nil && id.Quarantine != nil {
+	if id := c.Identity; id != nil && id.Quarantine != nil {
 		v.Quarantine, v.Diagnosis = id.Quarantine.String(), diagnose(*id.Quarantine, &log.replay.checkpoints)
 	}
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
-		if id := c.identity; id != nil && id.Cluster != clusters[name] {
-			found.in(statePath(name), fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
+		if id := c.Identity; id != nil && id.Cluster != clusters[name] {
+			found.Add(snapfile.StatePath(name), fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
 		}
 	}
 	if len(*found) == before { // what bbolt says of pages that can be read at all
-		return checkByBolt(o.dir, found)
+		return logstore.Check(o.dir, found)
 	}
 	return nil
 }
@@ -115,16 +119,16 @@ type position struct{ index, term uint64 }
 
 // logCheck looks at a log that passes, record by record, and replays it.
 type logCheck struct {
-	found   *damages
+	found   *datadir.Report
 	meaning Meaning
 	base    position // of the snapshot that the log goes on from
 	last    position // the record before, as far as it could be read
 	replay  *replay
 }
 
-func (l *logCheck) take(r record) {
+func (l *logCheck) take(r logstore.Record) {
 	l.checkContinues(r)
-	l.last.index = r.index
+	l.last.index = r.Index
 	var entry raft.Log
 	err := r.Decode(&entry)
 	if err == nil {
@@ -132,25 +136,25 @@ func (l *logCheck) take(r record) {
 	}
 	if err != nil {
 		l.replay.stopped = true
-		l.found.at(r.file, r.offset, r.index, err)
+		l.found.AddAt(r.File, r.Offset, r.Index, err)
 	}
 }
 
 // checkContinues reports what is missing before a record.
-func (l *logCheck) checkContinues(r record) {
+func (l *logCheck) checkContinues(r logstore.Record) {
 	next := l.last.index + 1
 	if l.last.index == 0 {
-		next = min(r.index, l.base.index+1)
+		next = min(r.Index, l.base.index+1)
 	}
-	if r.index == next {
+	if r.Index == next {
 		return
 	}
 	l.replay.stopped = true
-	missing := fmt.Errorf("%w: entries %d to %d are missing", ErrCorrupt, next, r.index-1)
+	missing := fmt.Errorf("%w: entries %d to %d are missing", ErrCorrupt, next, r.Index-1)
 	if l.last.index == 0 {
-		missing = fmt.Errorf("%w: entries %d to %d are missing, in the log and in every snapshot that is whole", ErrCorrupt, next, r.index-1)
+		missing = fmt.Errorf("%w: entries %d to %d are missing, in the log and in every snapshot that is whole", ErrCorrupt, next, r.Index-1)
 	}
-	l.found.in(storeFile, missing)
+	l.found.Add(datadir.StoreFile, missing)
 }
 
 func (l *logCheck) checkEntry(entry *raft.Log) error {
@@ -175,21 +179,21 @@ func (l *logCheck) checkEntry(entry *raft.Log) error {
 }
 
 // finish compares the log with what the store says beside it.
-func (l *logCheck) finish(c contents) {
+func (l *logCheck) finish(c logstore.Contents) {
 	if !c.HasTerm() && len(*l.found) > 0 { // it was in a damaged place
 		return
 	}
 	current, voted := c.Terms(l.found)
 	if newest := max(l.base.term, l.last.term); newest > current {
-		l.found.in(storeFile, fmt.Errorf("%w: its term is %d, but an entry or a snapshot is of term %d", ErrCorrupt, current, newest))
+		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: its term is %d, but an entry or a snapshot is of term %d", ErrCorrupt, current, newest))
 	}
 	if voted > current {
-		l.found.in(storeFile, fmt.Errorf("%w: its term is %d, but it voted in term %d", ErrCorrupt, current, voted))
+		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: its term is %d, but it voted in term %d", ErrCorrupt, current, voted))
 	}
-	if id := c.identity; id != nil && id.Cluster == "" && c.last > 0 {
-		l.found.in(storeFile, fmt.Errorf("%w: it has a log but belongs to no cluster", ErrCorrupt))
+	if id := c.Identity; id != nil && id.Cluster == "" && c.Last > 0 {
+		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: it has a log but belongs to no cluster", ErrCorrupt))
 	}
-	if id := c.identity; id != nil && max(c.last, l.base.index) < id.SnapshotIndex && len(*l.found) == 0 {
-		l.found.in(snapshotsDir, fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
+	if id := c.Identity; id != nil && max(c.Last, l.base.index) < id.SnapshotIndex && len(*l.found) == 0 {
+		l.found.Add(datadir.SnapshotsDir, fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
 	}
 }

@@ -13,6 +13,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
 func verify(t *testing.T, dir string) Verification {
@@ -28,9 +32,9 @@ func verify(t *testing.T, dir string) Verification {
 
 func TestVerifyReplaysAWholeDirectoryAndChangesNothing(t *testing.T) {
 	cfg := stopped(t)
-	before := files(t, cfg.DataDir)
+	before := storetest.ReadFiles(t, cfg.DataDir)
 	v := verify(t, cfg.DataDir)
-	if diff := cmp.Diff(before, files(t, cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
 		t.Error("verifying changed files")
 	}
 	if len(v.Damage) != 0 || v.Snapshots != 1 || v.FirstIndex != 1 || v.StateIndex != v.LastIndex || v.LastIndex < 7 || v.Pages < 2 {
@@ -45,18 +49,18 @@ func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 		damage func(*testing.T, string)
 		want   string // in the one line that says it
 	}{
-		{"first meta page", flipAt(storeFile, 16+48), "raft.db at byte 0: corrupt: first meta page: checksum does not match"},
-		{"second meta page", flipAt(storeFile, 4096+16+48), "raft.db at byte 4096: corrupt: second meta page"},
-		{"store cut short", rewritten(storeFile, func(b []byte) []byte { return b[:3*4096] }), "the file was cut short: 12288 bytes of"},
-		{"store emptied", emptied(storeFile), "raft.db: corrupt: the file is empty"},
-		{"store is another file", rewritten(storeFile, func([]byte) []byte { return bytes.Repeat([]byte("text"), 9999) }), "this is no store"},
-		{"store gone", removed(storeFile), "raft.db: corrupt: the file is gone"},
-		{"identity", flip(storeFile, `"incarnation":"`), "identity: corrupt: checksum does not match"},
+		{"first meta page", storetest.FlipAt(datadir.StoreFile, 16+48), "raft.db at byte 0: corrupt: first meta page: checksum does not match"},
+		{"second meta page", storetest.FlipAt(datadir.StoreFile, 4096+16+48), "raft.db at byte 4096: corrupt: second meta page"},
+		{"store cut short", storetest.Rewrite(datadir.StoreFile, func(b []byte) []byte { return b[:3*4096] }), "the file was cut short: 12288 bytes of"},
+		{"store emptied", storetest.Truncate(datadir.StoreFile), "raft.db: corrupt: the file is empty"},
+		{"store is another file", storetest.Rewrite(datadir.StoreFile, func([]byte) []byte { return bytes.Repeat([]byte("text"), 9999) }), "this is no store"},
+		{"store gone", storetest.Remove(datadir.StoreFile), "raft.db: corrupt: the file is gone"},
+		{"identity", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "identity: corrupt: checksum does not match"},
 		{"term", put("stable", "CurrentTerm", []byte("notsealed")), "CurrentTerm: corrupt"},
-		{"term of three bytes", changed(func(s disk) error { return s.Set([]byte("CurrentTerm"), []byte("abc")) }), "CurrentTerm: corrupt: a number of 3 bytes"},
-		{"term behind the log's", changed(func(s disk) error { return s.SetUint64([]byte("CurrentTerm"), 1) }), "its term is 1, but an entry or a snapshot is of term"},
-		{"vote ahead of the term", changed(func(s disk) error { return s.SetUint64([]byte("LastVoteTerm"), 99) }), "but it voted in term 99"},
-		{"entry", flip(storeFile, "late 1"), "entry 7: corrupt: checksum does not match"},
+		{"term of three bytes", changed(func(s logstore.Store) error { return s.Set([]byte("CurrentTerm"), []byte("abc")) }), "CurrentTerm: corrupt: a number of 3 bytes"},
+		{"term behind the log's", changed(func(s logstore.Store) error { return s.SetUint64([]byte("CurrentTerm"), 1) }), "its term is 1, but an entry or a snapshot is of term"},
+		{"vote ahead of the term", changed(func(s logstore.Store) error { return s.SetUint64([]byte("LastVoteTerm"), 99) }), "but it voted in term 99"},
+		{"entry", storetest.Flip(datadir.StoreFile, "late 1"), "entry 7: corrupt: checksum does not match"},
 		{"entry of another index", moveEntry(6, 7), "entry 7: corrupt: checksum does not match"},
 		{"entry cut short", put("log", string(entryKey(7)), []byte("short")), "entry 7: corrupt: record of 5 bytes is cut short"},
 		{"gap in the log", drop(6), "entries 6 to 6 are missing"},
@@ -67,19 +71,19 @@ func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 		{"command", appendEntry(&raft.Log{Index: 8, Term: 2, Type: raft.LogCommand, Data: []byte{0xff}}), "entry 8: decode"},
 		{"bucket gone", editBolt(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("stable")) }), `bucket "stable" is missing`},
 		{"key of nobody", put("log", "k", []byte("v")), `key 6b in bucket "log" is none of a store's`},
-		{"snapshot's description", flip("meta.json", `"Version"`), "meta.json: corrupt"},
-		{"snapshot's description gone", removed("meta.json"), "meta.json: no such file"},
-		{"snapshot's state", flip("state.bin", "early"), "state.bin: corrupt: checksum does not match that in meta.json"},
-		{"snapshot's state cut short", rewritten("state.bin", func(b []byte) []byte { return b[:len(b)-1] }), " were written"},
-		{"snapshot's state gone", removed("state.bin"), "state.bin: no such file"},
-		{"store of another cluster", changed(func(s disk) error {
-			id, _ := s.identity()
+		{"snapshot's description", storetest.Flip("meta.json", `"Version"`), "meta.json: corrupt"},
+		{"snapshot's description gone", storetest.Remove("meta.json"), "meta.json: no such file"},
+		{"snapshot's state", storetest.Flip("state.bin", "early"), "state.bin: corrupt: checksum does not match that in meta.json"},
+		{"snapshot's state cut short", storetest.Rewrite("state.bin", func(b []byte) []byte { return b[:len(b)-1] }), " were written"},
+		{"snapshot's state gone", storetest.Remove("state.bin"), "state.bin: no such file"},
+		{"store of another cluster", changed(func(s logstore.Store) error {
+			id, _ := s.Identity()
 			id.Cluster = "other"
-			return s.saveIdentity(id)
+			return s.SaveIdentity(id)
 		}), `the store of "other"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := copied(t, whole)
+			dir := storetest.CopyDir(t, whole)
 			c.damage(t, dir)
 			v := verify(t, dir)
 			var lines []string
@@ -97,14 +101,14 @@ func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 func TestVerifyLeavesOutWhatACrashLeftOfASnapshot(t *testing.T) {
 	cfg := stopped(t)
 	for _, name := range []string{"1-2-3.tmp", "1-1-5"} {
-		if err := os.MkdirAll(filepath.Join(cfg.DataDir, snapshotsDir, name), 0o700); err != nil {
+		if err := os.MkdirAll(filepath.Join(cfg.DataDir, datadir.SnapshotsDir, name), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if v := verify(t, cfg.DataDir); len(v.Damage) != 1 { // one other is kept, so nobody was removing this one
 		t.Errorf("damage %v", v.Damage)
 	}
-	again := filepath.Join(cfg.DataDir, snapshotsDir, "1-1-4")
+	again := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-1-4")
 	if err := os.MkdirAll(again, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -114,11 +118,11 @@ func TestVerifyLeavesOutWhatACrashLeftOfASnapshot(t *testing.T) {
 }
 
 // changed modifies the store of server "solo" through its API.
-func changed(change func(disk) error) func(*testing.T, string) {
+func changed(change func(logstore.Store) error) func(*testing.T, string) {
 	return func(t *testing.T, dir string) {
 		t.Helper()
 		s := openLog(t, dir, "solo", LogBolt)
-		must(t, change(s), s.close())
+		storetest.Must(t, change(s), s.Close())
 	}
 }
 
@@ -126,9 +130,9 @@ func changed(change func(disk) error) func(*testing.T, string) {
 func editBolt(edit func(*bolt.Tx) error) func(*testing.T, string) {
 	return func(t *testing.T, dir string) {
 		t.Helper()
-		db, err := bolt.Open(filepath.Join(dir, storeFile), 0o600, &bolt.Options{NoFreelistSync: true})
-		must(t, err)
-		must(t, db.Update(edit), db.Close())
+		db, err := bolt.Open(filepath.Join(dir, datadir.StoreFile), 0o600, &bolt.Options{NoFreelistSync: true})
+		storetest.Must(t, err)
+		storetest.Must(t, db.Update(edit), db.Close())
 	}
 }
 
@@ -155,5 +159,5 @@ func moveEntry(from, to uint64) func(*testing.T, string) {
 }
 
 func appendEntry(entry *raft.Log) func(*testing.T, string) {
-	return changed(func(s disk) error { return s.StoreLog(entry) })
+	return changed(func(s logstore.Store) error { return s.StoreLog(entry) })
 }

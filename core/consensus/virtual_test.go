@@ -15,15 +15,18 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // memoryIdentity is an identityStore for members without a disk.
-type memoryIdentity struct{ id identity }
+type memoryIdentity struct{ id identity.Record }
 
-func (m *memoryIdentity) identity() (identity, error)    { return m.id, nil }
-func (m *memoryIdentity) saveIdentity(id identity) error { m.id = id; return nil }
+func (m *memoryIdentity) Identity() (identity.Record, error)    { return m.id, nil }
+func (m *memoryIdentity) SaveIdentity(id identity.Record) error { m.id = id; return nil }
 
-func (m *memoryIdentity) bootstrap(id identity, _ []*raft.Log) error { m.id = id; return nil }
+func (m *memoryIdentity) Bootstrap(id identity.Record, _ []*raft.Log) error { m.id = id; return nil }
 
 // virtualNode is a member in memory, for a synctest bubble.
 type virtualNode struct {
@@ -48,11 +51,11 @@ func virtualDial(nodes *[]*virtualNode) func(context.Context, string) (net.Conn,
 }
 
 // ask is the handshake of node i with the one at an address.
-func ask(nodes []*virtualNode, i int) func(address string, p purpose, h hello) (answer, error) {
-	return func(address string, p purpose, h hello) (answer, error) {
+func ask(nodes []*virtualNode, i int) func(address string, p transport.Purpose, h transport.Hello) (transport.Reply, error) {
+	return func(address string, p transport.Purpose, h transport.Hello) (transport.Reply, error) {
 		other := nodes[address[0]-'a']
 		if other.Member == nil || other.cut.Load() || nodes[i].cut.Load() {
-			return answer{}, errors.New("unreachable")
+			return transport.Reply{}, errors.New("unreachable")
 		}
 		a := other.admit(p, h)
 		if a.Refusal != "" {
@@ -83,7 +86,7 @@ func virtualClusterOf(t *testing.T, size int, change func(i int, cfg *Config)) [
 		connect(nodes, i)
 		name := string(rune('a' + i))
 		store, snapshots := raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-		whose := &memoryIdentity{identity{Name: name, Incarnation: "1", Cluster: "virtual"}}
+		whose := &memoryIdentity{identity.Record{Name: name, Incarnation: "1", Cluster: "virtual"}}
 		cfg := Config{Name: name, Encode: encodeText, Restores: isRestore, Dial: virtualDial(&nodes)}
 		cfg.inject.tick = 100 * time.Millisecond // most of what an hour costs is looking
 		cfg.inject.transport = n.transport

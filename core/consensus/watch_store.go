@@ -6,6 +6,8 @@ import (
 	"runtime"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 )
 
 // watchedLog stands between raft and the log store: it times every call, declares the
@@ -129,7 +131,7 @@ func (s *watchedStable) SetUint64(key []byte, value uint64) error {
 }
 
 func (s *watchedStable) check(doing string, err error) error {
-	if err == nil || err.Error() == errKeyNotFound.Error() {
+	if err == nil || err.Error() == logstore.ErrKeyNotFound.Error() {
 		return err
 	}
 	err = fmt.Errorf("%s: %w", doing, err)

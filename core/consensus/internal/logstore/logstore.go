@@ -1,0 +1,99 @@
+package logstore
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+)
+
+// Where a store keeps its log.
+const (
+	Bolt    = "bbolt"    // in its bbolt file, behind a write-ahead log of its own
+	RaftWAL = "raft-wal" // in the segment files of hashicorp/raft-wal
+)
+
+// Store holds a server's Raft log, term, vote and identity. Every write is durable when it returns.
+type Store interface {
+	raft.LogStore
+	raft.MonotonicLogStore
+	raft.StableStore
+
+	// Identity reads the identity record.
+	Identity() (identity.Record, error)
+	// SaveIdentity replaces the identity record.
+	SaveIdentity(id identity.Record) error
+	// Bootstrap atomically writes the identity, term 1 and the first entries of a new cluster.
+	// It returns raft.ErrCantBootstrap unless the store is empty.
+	Bootstrap(id identity.Record, entries []*raft.Log) error
+	// IsEmpty reports whether the store has no log entry, term or vote.
+	IsEmpty() (bool, error)
+
+	// SizeFrom returns the total size of the entries from index on, and the index of the last one.
+	SizeFrom(index uint64) (bytes int64, last uint64, err error)
+	// TailCount returns how many of the newest entries, up to maxEntries, fit into maxBytes.
+	TailCount(maxEntries uint64, maxBytes int64) (uint64, error)
+
+	// CheckFiles returns an error if an open file was deleted, replaced or truncated, so that further writes
+	// would be lost at the next start. It must not be called concurrently with itself.
+	CheckFiles() error
+	// Close waits for running transactions and closes the files.
+	Close() error
+}
+
+// Open opens the store of the named server in dir, which the caller has locked, or creates an empty one. It
+// rejects a store of another server or backend. For a corrupt store the error wraps datadir.ErrCorrupt.
+func Open(dir, name, backend string, logger hclog.Logger) (Store, error) {
+	if backend == RaftWAL {
+		return openSegments(dir, name, logger)
+	}
+	return openStore(dir, name)
+}
+
+// Create writes a store with the given identity and term, and no log, to an empty directory.
+// The first Open chooses its backend.
+func Create(dir string, id identity.Record, term uint64) error {
+	path := filepath.Join(dir, datadir.StoreFile)
+	if err := createStore(dir, path, id); err != nil {
+		return err
+	}
+	s, err := openFile(path, false)
+	if err != nil {
+		return err
+	}
+	return errors.Join(s.SetUint64([]byte(keyTerm), term), s.Close())
+}
+
+// readStore is readStore for a store that keeps its log in either way.
+func Scan(dir string, found *datadir.Report, show func(Record)) (Contents, error) {
+	c, err := readStore(filepath.Join(dir, datadir.StoreFile), found, show)
+	if err == nil && c.Identity != nil && c.Identity.Format == formatSegments {
+		c.First, c.Last, err = readSegments(dir, found, show)
+	}
+	return c, err
+}
+
+// checkByBolt has bbolt look at the file too.
+func Check(dir string, found *datadir.Report) error {
+	s, err := openFile(filepath.Join(dir, datadir.StoreFile), true)
+	if errors.Is(err, datadir.ErrCorrupt) {
+		found.Add(datadir.StoreFile, err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer s.Close() //nolint:errcheck // read only
+	return s.db.View(func(tx *bolt.Tx) error {
+		for err := range tx.Check() {
+			found.Add(datadir.StoreFile, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,335 @@
+package logstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+)
+
+// pageScan reads a bbolt file page by page and says where it is not what bbolt wrote. It
+// trusts no number in it. bbolt cannot be asked: opening a file whose pages are damaged
+// panics in a goroutine of bbolt's own, and a page that refers to itself overflows the
+// stack.
+//
+// The layout, in the machine's byte order: a page begins with id 8, flags 2, count 2,
+// overflow 4 (further pages that belong to it). Pages 0 and 1 are metas, the newer of
+// which is the file; a branch page has for each child pos 4, key size 4, page 8; a leaf
+// page for each pair flags 4, pos 4, key size 4, value size 4, pos being relative to where
+// it stands. Keys and values follow without a gap, in the same order. A bucket is a value: root page 8, sequence 8, and with root 0 a leaf page
+// right there.
+type pageScan struct {
+	file     io.ReaderAt
+	size     int64
+	pageSize int64
+	end      uint64 // pages from here on were never used
+	found    *datadir.Report
+	visit    visitor
+
+	referred []bool          // by page: some page refers to it
+	pages    int             // that were read
+	buckets  map[string]bool // that were read
+}
+
+// visitor is shown each pair in a bucket, in the order of keys. Key and value are the
+// scan's own; offset is where the value stands in the file.
+type visitor func(bucket string, key, value []byte, offset int64)
+
+const (
+	pageHeaderSize  = 16
+	pageElementSize = 16
+	bucketHeader    = 16
+	maxTreeDepth    = 64 // with two children a page, more than a disk holds
+
+	branchPage = 1
+	leafPage   = 2
+	metaPage   = 4
+
+	bucketElement = 1 // flag of a leaf's element
+
+	boltMagic     = 0xED0CDAED
+	boltVersion   = 2
+	minPageSize   = 1 << 10
+	maxPageSize   = 64 << 10
+	noFreelist    = ^uint64(0)
+	metaBodyBytes = 64
+)
+
+// scanPages shows every pair in the file, and collects what is damaged in it. What a
+// damaged page would have held is left out.
+func scanPages(file io.ReaderAt, size int64, found *datadir.Report, visit visitor) *pageScan {
+	s := &pageScan{file: file, size: size, visit: visit, found: found, buckets: make(map[string]bool)}
+	s.run()
+	return s
+}
+
+func (s *pageScan) run() {
+	if s.size == 0 {
+		s.damaged(-1, "the file is empty")
+		return
+	}
+	root, ok := s.readMetas()
+	if !ok {
+		return
+	}
+	if length := int64(s.end) * s.pageSize; length > s.size {
+		s.damaged(s.size, "the file was cut short: %d bytes of %d", s.size, length)
+	}
+	s.referred = make([]bool, min(s.end, uint64(s.size/s.pageSize)+1))
+	s.walk(root, span{}, "", 0)
+}
+
+func (s *pageScan) damaged(offset int64, format string, args ...any) {
+	s.found.AddAt(datadir.StoreFile, offset, 0, fmt.Errorf("%w: "+format, append([]any{datadir.ErrCorrupt}, args...)...))
+}
+
+// meta is one of the two roots of the file.
+type meta struct {
+	pageSize int64
+	root     uint64
+	end      uint64
+	txid     uint64
+}
+
+// readMetas finds the newer meta. One that is damaged is reported even if the other can
+// be used: bbolt would use the other without a word, and with it an older state.
+func (s *pageScan) readMetas() (root uint64, ok bool) {
+	first, err0 := s.readMeta(0, 0)
+	second, err1 := first, errors.New("no page size to find it by")
+	at := first.pageSize
+	if err0 == nil {
+		second, err1 = s.readMeta(at, 1)
+	} else {
+		for at = minPageSize; at <= maxPageSize && err1 != nil; at *= 2 {
+			if second, err1 = s.readMeta(at, 1); err1 == nil && second.pageSize != at {
+				err1 = errors.New("page size does not match its place")
+			}
+		}
+		at /= 2
+	}
+	switch {
+	case err0 != nil && err1 != nil:
+		s.damaged(0, "this is no store: its first page is none (%w), and neither is its second", err0)
+		return 0, false
+	case err0 != nil:
+		s.damaged(0, "first meta page: %w: the newest write may be missing", err0)
+	case err1 != nil:
+		s.damaged(at, "second meta page: %w: the newest write may be missing", err1)
+	}
+	m := first
+	if err0 != nil || err1 == nil && second.txid > first.txid {
+		m = second
+	}
+	s.pageSize, s.end = m.pageSize, m.end
+	return m.root, true
+}
+
+func (s *pageScan) readMeta(at int64, id uint64) (m meta, err error) {
+	var page [pageHeaderSize + metaBodyBytes]byte
+	if _, err := s.file.ReadAt(page[:], at); err != nil {
+		return m, err
+	}
+	b := page[pageHeaderSize:]
+	sum := fnv.New64a()
+	_, _ = sum.Write(b[:56])
+	m = meta{
+		pageSize: int64(native.Uint32(b[8:])), root: native.Uint64(b[16:]),
+		end: native.Uint64(b[40:]), txid: native.Uint64(b[48:]),
+	}
+	switch {
+	case native.Uint32(b) != boltMagic:
+		return m, errors.New("no bbolt file begins like this")
+	case native.Uint64(b[56:]) != sum.Sum64():
+		return m, errors.New("checksum does not match")
+	case native.Uint32(b[4:]) != boltVersion:
+		return m, fmt.Errorf("bbolt file version %d, this rowel reads %d", native.Uint32(b[4:]), boltVersion)
+	case m.pageSize < minPageSize || m.pageSize > maxPageSize || m.pageSize&(m.pageSize-1) != 0:
+		return m, fmt.Errorf("page size %d", m.pageSize)
+	case native.Uint64(page[:]) != id || native.Uint16(page[8:]) != metaPage || m.txid%2 != id:
+		return m, errors.New("it stands in the place of the other, or of another page")
+	case native.Uint64(b[32:]) != noFreelist:
+		return m, errors.New("it has a list of free pages, which Rowel's stores have not")
+	}
+	return m, nil
+}
+
+var native = binary.NativeEndian
+
+// span is the keys that a page may hold: from low, below high. nil: no limit.
+type span struct{ low, high []byte }
+
+// walk reads a page and all below it. bucket is "" for the bucket of buckets.
+func (s *pageScan) walk(id uint64, keys span, bucket string, depth int) {
+	at := int64(id) * s.pageSize
+	switch {
+	case id < 2 || id >= s.end:
+		s.damaged(-1, "a page refers to page %d, which is none of %d", id, s.end)
+		return
+	case id >= uint64(len(s.referred)):
+		return // behind the end of a file that was cut, which is told
+	case s.referred[id]:
+		s.damaged(at, "page %d: two pages refer to it", id)
+		return
+	case depth > maxTreeDepth:
+		s.damaged(at, "page %d: it is %d levels deep", id, depth)
+		return
+	}
+	s.referred[id] = true
+	page, err := s.readPage(id, at)
+	if err != nil {
+		s.damaged(at, "page %d: %w", id, err)
+		return
+	}
+	s.pages++
+	s.readElements(image{bytes: page, at: at, name: fmt.Sprintf("page %d", id), keys: keys}, bucket, depth)
+}
+
+func (s *pageScan) readPage(id uint64, at int64) ([]byte, error) {
+	page := make([]byte, s.pageSize)
+	if _, err := s.file.ReadAt(page, at); err != nil {
+		return nil, datadir.StripPath(err)
+	}
+	if other := native.Uint64(page); other != id {
+		return nil, fmt.Errorf("it says that it is page %d", other)
+	}
+	overflow := uint64(native.Uint32(page[12:]))
+	if overflow == 0 {
+		return page, nil
+	}
+	if id+overflow >= uint64(len(s.referred)) {
+		return nil, fmt.Errorf("it claims %d more pages than the file has", id+overflow+1-s.end)
+	}
+	for i := id + 1; i <= id+overflow; i++ {
+		if s.referred[i] {
+			return nil, fmt.Errorf("it claims page %d, which is another's", i)
+		}
+		s.referred[i] = true
+	}
+	page = make([]byte, int64(overflow+1)*s.pageSize)
+	_, err := s.file.ReadAt(page, at)
+	return page, datadir.StripPath(err)
+}
+
+// image is the bytes of a page, or of a bucket that stands in one.
+type image struct {
+	bytes []byte
+	at    int64 // in the file
+	name  string
+	keys  span
+}
+
+func (s *pageScan) readElements(page image, bucket string, depth int) {
+	b := page.bytes
+	flags, count := native.Uint16(b[8:]), int(native.Uint16(b[10:]))
+	switch {
+	case flags != branchPage && flags != leafPage, flags == branchPage && count == 0:
+		s.damaged(page.at, "%s: %d elements of type %#x", page.name, count, flags)
+		return
+	case pageHeaderSize+count*pageElementSize > len(b):
+		s.damaged(page.at, "%s: %d elements do not fit it", page.name, count)
+		return
+	}
+	if count == 0 && len(bytes.Trim(b[pageHeaderSize:min(len(b), pageHeaderSize+pageElementSize)], "\x00")) > 0 {
+		s.damaged(page.at, "%s: no element, but something is where the first would be", page.name)
+	}
+	previous, start := page.keys.low, pageHeaderSize+count*pageElementSize
+	for i := range count {
+		e, err := page.element(i, flags)
+		if err == nil && e.start != start {
+			err = fmt.Errorf("its key is at %d, not at %d", e.start, start)
+		}
+		start += len(e.key) + len(e.value)
+		if order := bytes.Compare(previous, e.key); err == nil && (order > 0 || order == 0 && i > 0) ||
+			err == nil && page.keys.high != nil && bytes.Compare(e.key, page.keys.high) >= 0 {
+			err = fmt.Errorf("key %x is out of order", e.key)
+		}
+		if err != nil {
+			s.damaged(page.at+int64(pageHeaderSize+i*pageElementSize), "%s, element %d: %w", page.name, i, err)
+			return
+		}
+		previous = e.key
+		if flags == leafPage {
+			s.readPair(page, e, bucket, depth)
+			continue
+		}
+		child := span{low: e.key, high: page.keys.high}
+		if i+1 < count {
+			if next, err := page.element(i+1, flags); err == nil {
+				child.high = next.key
+			}
+		}
+		s.walk(e.child, child, bucket, depth+1)
+	}
+}
+
+// element is one of a page's: a child of a branch, a pair of a leaf.
+type element struct {
+	key      []byte
+	child    uint64
+	value    []byte
+	start    int // of the key in the page; the value follows
+	isBucket bool
+}
+
+func (page image) element(i int, flags uint16) (e element, err error) {
+	at := pageHeaderSize + i*pageElementSize
+	b := page.bytes[at:]
+	var pos, keySize, valueSize uint64
+	if flags == branchPage {
+		pos, keySize = uint64(native.Uint32(b)), uint64(native.Uint32(b[4:]))
+		e.child = native.Uint64(b[8:])
+	} else {
+		pos, keySize, valueSize = uint64(native.Uint32(b[4:])), uint64(native.Uint32(b[8:])), uint64(native.Uint32(b[12:]))
+		switch kind := native.Uint32(b); kind {
+		case 0:
+		case bucketElement:
+			e.isBucket = true
+		default:
+			return e, fmt.Errorf("its type is %#x", kind)
+		}
+	}
+	elements := uint64(pageHeaderSize + int(native.Uint16(page.bytes[10:]))*pageElementSize)
+	start := uint64(at) + pos
+	if keySize == 0 || start < elements || start+keySize+valueSize > uint64(len(page.bytes)) {
+		return e, fmt.Errorf("%d+%d bytes at %d are not in the page", keySize, valueSize, start)
+	}
+	e.key = page.bytes[start:][:keySize]
+	e.start = int(start)
+	e.value = page.bytes[start+keySize:][:valueSize]
+	return e, nil
+}
+
+// readPair shows a pair, or goes into the bucket that it is.
+func (s *pageScan) readPair(page image, e element, bucket string, depth int) {
+	at := page.at + int64(e.start+len(e.key))
+	isTop := bucket == ""
+	switch {
+	case isTop != e.isBucket:
+		s.damaged(at, "%s: %q is a bucket among values, or a value among buckets", page.name, e.key)
+	case !isTop:
+		s.visit(bucket, e.key, e.value, at)
+	case len(e.value) < bucketHeader:
+		s.damaged(at, "%s: bucket %q has %d bytes", page.name, e.key, len(e.value))
+	default:
+		s.readBucket(page, e, at, depth)
+	}
+}
+
+func (s *pageScan) readBucket(page image, e element, at int64, depth int) {
+	name := string(e.key)
+	s.buckets[name] = true
+	if root := native.Uint64(e.value); root != 0 {
+		s.walk(root, span{}, name, depth+1)
+		return
+	}
+	inside := e.value[bucketHeader:]
+	if len(inside) < pageHeaderSize || native.Uint16(inside[8:]) != leafPage {
+		s.damaged(at, "%s: bucket %q is cut short", page.name, name)
+		return
+	}
+	s.readElements(image{bytes: inside, at: at + bucketHeader, name: fmt.Sprintf("bucket %q", name)}, name, depth+1)
+}

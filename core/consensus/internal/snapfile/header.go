@@ -1,0 +1,141 @@
+package snapfile
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// SnapshotHeader is what a snapshot says of itself.
+type SnapshotHeader struct {
+	Format    int       // 1 or 2
+	Index     uint64    // of the last entry in the state
+	Term      uint64    // of that entry; 0 in format 1
+	At        time.Time // of the last command in the state; zero for none
+	ClusterID string
+	Cluster   string // the human name; "" in format 1
+	Version   string // of the Rowel that wrote it; "" in format 1
+	Level     uint32 // feature level of the cluster, from 1
+}
+
+// A header is, little-endian, in format 2:
+//
+//	magic "RWLSNAP2", length 4, wire.SnapshotLabel, crc32c 4 over all of that
+//
+// and in format 1, which is read for ever and no longer written:
+//
+//	magic "RWLSNAP1", index 8, time 8 (Unix nanoseconds), cluster ID length 2, cluster ID
+const (
+	snapshotMagic  = "RWLSNAP2"
+	snapshotMagic1 = "RWLSNAP1"
+
+	maxLabelBytes = 4096
+)
+
+var crcTable = crc32.MakeTable(crc32.Castagnoli)
+
+func (h SnapshotHeader) encode() ([]byte, error) {
+	label := &wire.SnapshotLabel{Index: h.Index, Term: h.Term, ClusterId: h.ClusterID, Cluster: h.Cluster, Version: h.Version}
+	if h.Level > 1 {
+		label.FeatureLevel = h.Level
+	}
+	if !h.At.IsZero() {
+		label.TimeUnixNano = h.At.UnixNano()
+	}
+	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(label)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot header: %w", err)
+	}
+	b := append([]byte{}, snapshotMagic...)
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(encoded)))
+	b = append(b, encoded...)
+	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, crcTable)), nil
+}
+
+// readSnapshotHeader takes the header of either format from r, and nothing behind it.
+func readSnapshotHeader(r io.Reader) (SnapshotHeader, error) {
+	magic := make([]byte, len(snapshotMagic))
+	if err := readWhole(r, magic); err != nil {
+		return SnapshotHeader{}, err
+	}
+	switch string(magic) {
+	case snapshotMagic:
+		return readLabel(r)
+	case snapshotMagic1:
+		return readHeader1(r)
+	}
+	return SnapshotHeader{}, fmt.Errorf("snapshot header: starts with %q: it is no snapshot, or of a newer version than this one", magic)
+}
+
+func readLabel(r io.Reader) (SnapshotHeader, error) {
+	var length [4]byte
+	if err := readWhole(r, length[:]); err != nil {
+		return SnapshotHeader{}, err
+	}
+	size := binary.LittleEndian.Uint32(length[:])
+	if size > maxLabelBytes {
+		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: it claims %d bytes", datadir.ErrCorrupt, size)
+	}
+	b := make([]byte, size+4)
+	if err := readWhole(r, b); err != nil {
+		return SnapshotHeader{}, err
+	}
+	encoded, told := b[:size], binary.LittleEndian.Uint32(b[size:])
+	sum := crc32.Checksum([]byte(snapshotMagic), crcTable)
+	sum = crc32.Update(crc32.Update(sum, crcTable, length[:]), crcTable, encoded)
+	if sum != told {
+		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: checksum does not match", datadir.ErrCorrupt)
+	}
+	var label wire.SnapshotLabel
+	if err := proto.Unmarshal(encoded, &label); err != nil {
+		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: %w", datadir.ErrCorrupt, err)
+	}
+	return SnapshotHeader{
+		Format: 2, Index: label.GetIndex(), Term: label.GetTerm(), At: timeOf(label.GetTimeUnixNano()),
+		ClusterID: label.GetClusterId(), Cluster: label.GetCluster(), Version: label.GetVersion(),
+		Level: max(label.GetFeatureLevel(), 1),
+	}, nil
+}
+
+func readHeader1(r io.Reader) (SnapshotHeader, error) {
+	var b [18]byte
+	if err := readWhole(r, b[:]); err != nil {
+		return SnapshotHeader{}, err
+	}
+	h := SnapshotHeader{
+		Format: 1, Level: 1, Index: binary.LittleEndian.Uint64(b[:]), At: timeOf(int64(binary.LittleEndian.Uint64(b[8:]))),
+	}
+	size := binary.LittleEndian.Uint16(b[16:])
+	if size > identity.MaxClusterIDBytes {
+		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: cluster ID of %d bytes", datadir.ErrCorrupt, size)
+	}
+	cluster := make([]byte, size)
+	if err := readWhole(r, cluster); err != nil {
+		return SnapshotHeader{}, err
+	}
+	h.ClusterID = string(cluster)
+	return h, nil
+}
+
+func readWhole(r io.Reader, b []byte) error {
+	if _, err := io.ReadFull(r, b); err != nil {
+		return fmt.Errorf("snapshot header: %w: %w", datadir.ErrCorrupt, err)
+	}
+	return nil
+}
+
+// timeOf is the time of Unix nanoseconds, zero for 0.
+func timeOf(nanoseconds int64) time.Time {
+	if nanoseconds == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, nanoseconds)
+}

@@ -1,0 +1,132 @@
+package storetest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+func Must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func Entries(from, to uint64) []*raft.Log {
+	var list []*raft.Log
+	for i := from; i <= to; i++ {
+		list = append(list, &raft.Log{Index: i, Term: 1, Type: raft.LogCommand, Data: fmt.Appendf(nil, "entry %d", i)})
+	}
+	return list
+}
+
+// firstEntry is the log of a cluster without servers.
+func FirstEntry() []*raft.Log {
+	return []*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{})}}
+}
+
+// copied returns a copy of a data directory.
+func CopyDir(t *testing.T, dir string) string {
+	t.Helper()
+	to := t.TempDir()
+	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+	return to
+}
+
+// files returns every file below dir, to compare before and after.
+func ReadFiles(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	found := map[string]string{}
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			found[path] = ""
+			return err
+		}
+		b, err := os.ReadFile(path)
+		found[path] = string(b)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found
+}
+
+// find returns the one file with the name below dir.
+func find(t *testing.T, dir, name string) string {
+	t.Helper()
+	for path := range ReadFiles(t, dir) {
+		if filepath.Base(path) == name {
+			return path
+		}
+	}
+	t.Fatalf("no %s in %s", name, dir)
+	return ""
+}
+
+func Rewrite(file string, change func([]byte) []byte) func(*testing.T, string) {
+	return func(t *testing.T, dir string) {
+		t.Helper()
+		path := find(t, dir, file)
+		b, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, change(b), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func Truncate(file string) func(*testing.T, string) {
+	return Rewrite(file, func([]byte) []byte { return nil })
+}
+
+func Remove(file string) func(*testing.T, string) {
+	return func(t *testing.T, dir string) {
+		t.Helper()
+		if err := os.Remove(find(t, dir, file)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// flip changes a bit wherever the file has the text.
+func Flip(file, text string) func(*testing.T, string) {
+	return Rewrite(file, func(b []byte) []byte {
+		if !bytes.Contains(b, []byte(text)) {
+			panic(file + " has no " + text)
+		}
+		FlipAll(b, text)
+		return b
+	})
+}
+
+// flipAt changes a bit of the byte at an offset.
+func FlipAt(file string, offset int) func(*testing.T, string) {
+	return Rewrite(file, func(b []byte) []byte {
+		b[offset] ^= 1
+		return b
+	})
+}
+
+// flipAll changes one bit right after each occurrence of text.
+func FlipAll(b []byte, text string) {
+	for at := 0; ; {
+		i := bytes.Index(b[at:], []byte(text))
+		if i < 0 {
+			return
+		}
+		at += i + len(text)
+		b[at-1] ^= 1
+	}
+}

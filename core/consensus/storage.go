@@ -1,0 +1,38 @@
+package consensus
+
+import (
+	"io"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+)
+
+// The values of Config.LogStore.
+const (
+	LogBolt    = logstore.Bolt    // a bbolt file behind a write-ahead log
+	LogRaftWAL = logstore.RaftWAL // the segment files of hashicorp/raft-wal
+)
+
+// ErrCorrupt is wrapped by every error that reports corrupt stored data. Such data is never repaired or
+// removed automatically.
+var ErrCorrupt = datadir.ErrCorrupt
+
+// ErrLocked is wrapped by the errors of Open and OpenOffline when another process uses the data directory.
+var ErrLocked = datadir.ErrLocked
+
+// Damage describes corruption in a data directory: its File (relative to Offline.Dir), byte Offset (-1 if unknown),
+// log Index (0 for none) and Problem.
+type Damage = datadir.Damage
+
+// SnapshotHeader describes a snapshot: its Format, the Index, Term and time (At) of its state, the ClusterID and
+// Cluster name, and the Version and feature Level that wrote it.
+type SnapshotHeader = snapfile.SnapshotHeader
+
+// SnapshotReader is an io.Reader for the state in a snapshot. It returns io.EOF only after verifying the checksum,
+// which its SHA256 method then returns. Its Header field describes the snapshot.
+type SnapshotReader = snapfile.SnapshotReader
+
+// OpenSnapshot reads the header of a snapshot of any format. Its errors, and those of Read, wrap ErrCorrupt if the
+// snapshot is corrupt.
+func OpenSnapshot(r io.Reader) (*SnapshotReader, error) { return snapfile.NewReader(r) }
