@@ -190,9 +190,9 @@ func (n *newestSnapshot) note(mark snapshotMark) {
 
 // measuredLog is a log store that knows how large its entries are.
 type measuredLog interface {
-	// sizeFrom returns the bytes of the entries from index to the end of the log, and
+	// SizeFrom returns the bytes of the entries from index to the end of the log, and
 	// the index of the last one.
 	SizeFrom(index uint64) (bytes int64, last uint64, err error)
-	// fitting returns how many of the newest entries, at most most, fit into limit bytes.
+	// TailCount returns how many of the newest entries, at most most, fit into limit bytes.
 	TailCount(most uint64, limit int64) (uint64, error)
 }

@@ -85,11 +85,13 @@ type Timing struct {
 
 // injection is how tests put faults under a member or run it in memory.
 type injection struct {
-	transport raft.Transport                                                                        // instead of Listener
-	parts     func() (*parts, error)                                                                // instead of the stores in DataDir
-	wrap      func(parts *parts)                                                                    // puts faults under the watch
-	ask       func(address string, p transport.Purpose, h transport.Hello) (transport.Reply, error) // instead of a handshake, for members without a stream
-	tick      time.Duration                                                                         // of the monitor; default 20 ms
+	transport raft.Transport         // instead of Listener
+	parts     func() (*parts, error) // instead of the stores in DataDir
+	wrap      func(parts *parts)     // puts faults under the watch
+	tick      time.Duration          // of the monitor; default 20 ms
+
+	// ask replaces the handshake of a member without a stream.
+	ask func(address string, p transport.Purpose, h transport.Hello) (transport.Reply, error)
 }
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)

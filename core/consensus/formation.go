@@ -75,7 +75,8 @@ func (f *formation) attempt() error {
 		return err
 	}
 	if lowest := servers[0]; lowest.ID != m.ServerID() {
-		return fmt.Errorf("every server is reachable and empty: %s at %s is to propose the cluster", identity.NameOf(lowest.ID), lowest.Address)
+		return fmt.Errorf("every server is reachable and empty: %s at %s is to propose the cluster",
+			identity.NameOf(lowest.ID), lowest.Address)
 	}
 	return f.propose(servers)
 }

@@ -102,12 +102,15 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 	case a.ServerID == id.ServerID():
 		return Server{}, core.Errorf(core.Conflict, "%s is this server, %s", address, identity.NameOf(a.ServerID))
 	case a.ClusterName != m.cfg.Cluster:
-		return Server{}, core.Errorf(core.Conflict, "%s at %s is configured for cluster %q, this one is %q", identity.NameOf(a.ServerID), address, a.ClusterName, m.cfg.Cluster)
+		return Server{}, core.Errorf(core.Conflict, "%s at %s is configured for cluster %q, this one is %q",
+			identity.NameOf(a.ServerID), address, a.ClusterName, m.cfg.Cluster)
 	case a.Cluster != "" && a.Cluster != id.Cluster:
-		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory if it is to move", identity.NameOf(a.ServerID), address, a.Cluster, id.Cluster)
+		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory if it is to move",
+			identity.NameOf(a.ServerID), address, a.Cluster, id.Cluster)
 	}
 	if s, found := m.muster.get().find(a.ServerID); found && a.Cluster != "" {
-		return Server{}, core.Errorf(core.Conflict, "%s at %s is a member already", identity.NameOf(a.ServerID), addressOf(s))
+		return Server{}, core.Errorf(core.Conflict, "%s at %s is a member already",
+			identity.NameOf(a.ServerID), addressOf(s))
 	}
 	a.Address = address // as the operator says it is reached
 	s, err := m.takeIn(ctx, a)
@@ -195,7 +198,8 @@ func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
 		return r.RemoveServer(s.ID, now.Index, m.cfg.Timing.Enqueue), nil
 	})
 	if err != nil {
-		return fmt.Errorf("%s comes back with an empty store, and its old one cannot be removed: %w", identity.NameOf(id), err)
+		return fmt.Errorf("%s comes back with an empty store, and its old one cannot be removed: %w",
+			identity.NameOf(id), err)
 	}
 	return nil
 }
@@ -239,7 +243,8 @@ func (m *Member) invite(id, address string) error {
 	h := m.greet(address)
 	h.TargetID = id
 	if _, err := m.stream.Call(address, transport.PurposeInvite, h); err != nil {
-		return core.Errorf(core.Unavailable, "%s is a member now but did not take the invitation, it gets another: %w", identity.NameOf(id), err)
+		return core.Errorf(core.Unavailable, "%s is a member now but did not take the invitation, it gets another: %w",
+			identity.NameOf(id), err)
 	}
 	return nil
 }
@@ -253,7 +258,8 @@ func (m *Member) acceptInvitation(h transport.Hello) error {
 	if h.ClusterName != m.cfg.Cluster {
 		return fmt.Errorf("this server is configured for cluster %q, not %q", m.cfg.Cluster, h.ClusterName)
 	}
-	if h.Cluster == "" || len(h.Cluster) > identity.MaxClusterIDBytes || h.Members == nil || !slices.Contains(h.Members.Servers, self) {
+	if h.Cluster == "" || len(h.Cluster) > identity.MaxClusterIDBytes ||
+		h.Members == nil || !slices.Contains(h.Members.Servers, self) {
 		return fmt.Errorf("the invitation of %s does not have server %s among the members", h.SenderID, self)
 	}
 	if err := m.accept(h); err != nil {
@@ -267,7 +273,8 @@ func (m *Member) accept(h transport.Hello) error {
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" && id.Cluster != h.Cluster {
-		return fmt.Errorf("server %s is of cluster %s, this is server %s of cluster %s", h.SenderID, h.Cluster, id.ServerID(), id.Cluster)
+		return fmt.Errorf("server %s is of cluster %s, this is server %s of cluster %s",
+			h.SenderID, h.Cluster, id.ServerID(), id.Cluster)
 	}
 	if id.Cluster != "" && id.InvitedAt >= h.Members.Index {
 		return nil

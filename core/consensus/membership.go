@@ -26,10 +26,12 @@ func (m *Member) PromoteServer(ctx context.Context, ref string) error {
 		case s.Suffrage == raft.Voter:
 			return nil, core.Errorf(core.Conflict, "%s is a voter already", identity.NameOf(string(s.ID)))
 		case !m.contacts.isAnswering(string(s.ID)):
-			return nil, core.Errorf(core.Conflict, "%s at %s does not answer: a vote of it would only count as missing", identity.NameOf(string(s.ID)), addressOf(s))
+			return nil, core.Errorf(core.Conflict, "%s at %s does not answer: a vote of it would only count as missing",
+				identity.NameOf(string(s.ID)), addressOf(s))
 		}
 		if lag := m.lag(r, string(s.ID)); lag > maxLag {
-			return nil, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log, at most %d are allowed", identity.NameOf(string(s.ID)), lag, maxLag)
+			return nil, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log, at most %d are allowed",
+				identity.NameOf(string(s.ID)), lag, maxLag)
 		}
 		return r.AddVoter(s.ID, plain(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
 	})

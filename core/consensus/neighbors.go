@@ -137,7 +137,8 @@ func (m *Member) callNeighbor(address string) {
 
 // noteCaller takes note of a controller whose cluster expects a member at this address.
 func (m *Member) noteCaller(p transport.Purpose, h transport.Hello) {
-	if h.Cluster == "" || h.ClusterName != m.cfg.Cluster || (p != transport.PurposeRaft && p != transport.PurposeInvite && !h.Expects) {
+	if h.Cluster == "" || h.ClusterName != m.cfg.Cluster ||
+		(p != transport.PurposeRaft && p != transport.PurposeInvite && !h.Expects) {
 		return
 	}
 	if m.ClusterID() == "" {

@@ -75,5 +75,6 @@ func locateStore(dir string) (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%s %w, neither %s nor raft/%[3]s is there: name the data_dir of a controller", dir, ErrNoStore, datadir.StoreFile)
+	return "",
+		fmt.Errorf("%s %w, neither %s nor raft/%[3]s is there: name the data_dir of a controller", dir, ErrNoStore, datadir.StoreFile)
 }

@@ -29,7 +29,7 @@ type parts struct {
 type identityStore interface {
 	Identity() (identity.Record, error)
 	SaveIdentity(id identity.Record) error
-	// bootstrap makes the empty store the first of its cluster, with the entries that its log begins with.
+	// Bootstrap makes the empty store the first of its cluster, with the entries that its log begins with.
 	Bootstrap(id identity.Record, entries []*raft.Log) error
 }
 

@@ -146,7 +146,9 @@ func (r *Recovery) ask(ctx context.Context, s Server) error {
 		return nil //nolint:nilerr // nobody there is what is hoped for
 	}
 	defer conn.Close() //nolint:errcheck // nothing is kept
-	a, err := transport.Identify(ctx, conn, transport.Hello{Cluster: r.OldID, SenderID: r.OldServer, SenderAddress: r.Address, TargetAddress: s.Address})
+	a, err := transport.Identify(ctx, conn, transport.Hello{
+		Cluster: r.OldID, SenderID: r.OldServer, SenderAddress: r.Address, TargetAddress: s.Address,
+	})
 	isNew := a.Cluster != r.OldID && a.ServerID != s.ID
 	switch {
 	case err != nil:
@@ -159,7 +161,8 @@ func (r *Recovery) ask(ctx context.Context, s Server) error {
 			a.ServerID, s.Address, a.Cluster)
 	}
 	return core.Errorf(core.Conflict, "%s at %s answers (last entry %d of term %d): start this controller instead, two of one cluster may be enough. "+
-		"If it is not, stop the one that answers and recover whichever has the newest entries", identity.NameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
+		"If it is not, stop the one that answers and recover whichever has the newest entries",
+		identity.NameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
 }
 
 // Recover makes the plan true, and returns it with the new IDs. It is done as a whole or

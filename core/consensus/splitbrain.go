@@ -24,7 +24,7 @@ const fenceFile = "split-brain"
 type foreignCluster struct {
 	id, name        string
 	server, address string // of the controller that spoke
-	created         int64  // see identity.Created; of that controller
+	created         int64  // see identity.Record; of that controller
 	members         *transport.Members
 	recoveredFrom   []string
 

@@ -81,7 +81,8 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 		return s, core.Errorf(core.Conflict, "%s at %s does not answer", identity.NameOf(id), addressOf(s))
 	}
 	if lag := m.lag(r, string(s.ID)); lag > maxLag {
-		return s, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log", identity.NameOf(string(s.ID)), lag)
+		return s, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log",
+			identity.NameOf(string(s.ID)), lag)
 	}
 	return s, nil
 }

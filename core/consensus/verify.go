@@ -105,7 +105,8 @@ func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]
 	}
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		if id := c.Identity; id != nil && id.Cluster != clusters[name] {
-			found.Add(snapfile.StatePath(name), fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
+			found.Add(snapfile.StatePath(name),
+				fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
 		}
 	}
 	if len(*found) == before { // what bbolt says of pages that can be read at all
@@ -152,7 +153,8 @@ func (l *logCheck) checkContinues(r logstore.Record) {
 	l.replay.stopped = true
 	missing := fmt.Errorf("%w: entries %d to %d are missing", ErrCorrupt, next, r.Index-1)
 	if l.last.index == 0 {
-		missing = fmt.Errorf("%w: entries %d to %d are missing, in the log and in every snapshot that is whole", ErrCorrupt, next, r.Index-1)
+		missing = fmt.Errorf("%w: entries %d to %d are missing, in the log and in every snapshot that is whole",
+			ErrCorrupt, next, r.Index-1)
 	}
 	l.found.Add(datadir.StoreFile, missing)
 }
@@ -185,15 +187,18 @@ func (l *logCheck) finish(c logstore.Contents) {
 	}
 	current, voted := c.Terms(l.found)
 	if newest := max(l.base.term, l.last.term); newest > current {
-		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: its term is %d, but an entry or a snapshot is of term %d", ErrCorrupt, current, newest))
+		l.found.Add(datadir.StoreFile,
+			fmt.Errorf("%w: its term is %d, but an entry or a snapshot is of term %d", ErrCorrupt, current, newest))
 	}
 	if voted > current {
-		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: its term is %d, but it voted in term %d", ErrCorrupt, current, voted))
+		l.found.Add(datadir.StoreFile,
+			fmt.Errorf("%w: its term is %d, but it voted in term %d", ErrCorrupt, current, voted))
 	}
 	if id := c.Identity; id != nil && id.Cluster == "" && c.Last > 0 {
 		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: it has a log but belongs to no cluster", ErrCorrupt))
 	}
 	if id := c.Identity; id != nil && max(c.Last, l.base.index) < id.SnapshotIndex && len(*l.found) == 0 {
-		l.found.Add(datadir.SnapshotsDir, fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
+		l.found.Add(datadir.SnapshotsDir,
+			fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
 	}
 }

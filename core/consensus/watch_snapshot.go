@@ -54,7 +54,7 @@ func (s *watchedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, e
 }
 
 // check makes an error fatal, except for files deleted under a running member: raft retries, and exiting would
-// lose the copy that the snapshotKeeper holds.
+// lose the copy that snapfile.Store holds.
 func (s *watchedSnapshots) check(doing string, err error) error {
 	if err == nil {
 		return nil

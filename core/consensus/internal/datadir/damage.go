@@ -7,24 +7,30 @@ import (
 	"strings"
 )
 
-// Damage is one place in a data directory that is not as it was written.
+// ErrCorrupt is wrapped by every error that reports corrupt stored data.
+var ErrCorrupt = errors.New("corrupt")
+
+// ErrMissing reports that a required file does not exist. It wraps ErrCorrupt.
+var ErrMissing = fmt.Errorf("%w: the file is gone", ErrCorrupt)
+
+// Damage describes one corrupt or missing part of a data directory.
 type Damage struct {
-	File    string // in the directory that Offline.Dir returns
-	Offset  int64  // in the file, in bytes; -1: no one place
-	Index   uint64 // of the log entry; 0: none
-	Problem string // without the place
+	File    string // relative to the data directory
+	Offset  int64  // byte offset in the file; -1 if unknown
+	Index   uint64 // log index; 0 for none
+	Problem string // description without the location
 	cause   error
 }
 
-// String says it in a line.
-func (d Damage) String() string { return d.place() + ": " + d.Problem }
+// String returns the location and the problem on one line.
+func (d Damage) String() string { return d.location() + ": " + d.Problem }
 
-// wrap makes the error of a reader that comes across the damage.
-func (d Damage) Wrap(cause error) error { return fmt.Errorf("%s: %w", d.place(), cause) }
+// Wrap prefixes an error with the location of the damage.
+func (d Damage) Wrap(cause error) error { return fmt.Errorf("%s: %w", d.location(), cause) }
 
 func (d Damage) error() error { return d.Wrap(d.cause) }
 
-func (d Damage) place() string {
+func (d Damage) location() string {
 	var b strings.Builder
 	b.WriteString(d.File)
 	if d.Offset >= 0 {
@@ -36,39 +42,35 @@ func (d Damage) place() string {
 	return b.String()
 }
 
-// damages collects what is found, so that one damaged place does not hide the others.
+// Report collects damage so that a scan can continue after the first problem.
 type Report []Damage
 
-func (d *Report) Add(file string, err error) {
+// Add records a problem with a whole file. It ignores a nil error.
+func (r *Report) Add(file string, err error) {
 	if err != nil {
-		*d = append(*d, Damage{File: file, Offset: -1, Problem: err.Error(), cause: err})
+		*r = append(*r, Damage{File: file, Offset: -1, Problem: err.Error(), cause: err})
 	}
 }
 
-func (d *Report) AddAt(file string, offset int64, index uint64, err error) {
+// AddAt records a problem at a byte offset and log index. It ignores a nil error.
+func (r *Report) AddAt(file string, offset int64, index uint64, err error) {
 	if err != nil {
-		*d = append(*d, Damage{File: file, Offset: offset, Index: index, Problem: err.Error(), cause: err})
+		*r = append(*r, Damage{File: file, Offset: offset, Index: index, Problem: err.Error(), cause: err})
 	}
 }
 
-// err is what keeps a server from starting, nil for no damage.
-func (d Report) Err() error {
-	switch len(d) {
+// Err returns the first problem and the number of further ones, or nil for an empty report.
+func (r Report) Err() error {
+	switch len(r) {
 	case 0:
 		return nil
 	case 1:
-		return d[0].error()
+		return r[0].error()
 	}
-	return fmt.Errorf("%w, and %d more: rowel raft verify lists them", d[0].error(), len(d)-1)
+	return fmt.Errorf("%w, and %d more: rowel raft verify lists them", r[0].error(), len(r)-1)
 }
 
-// ErrCorrupt is in the chain of every error that says stored bytes are not what was
-// written. Nothing is repaired or removed: an operator decides.
-var ErrCorrupt = errors.New("corrupt")
-
-var ErrMissing = fmt.Errorf("%w: the file is gone", ErrCorrupt)
-
-// bare returns the cause of a file's error without the path, which stands before it.
+// StripPath unwraps an fs.PathError, for messages that already name the file.
 func StripPath(err error) error {
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {
 		return path.Err

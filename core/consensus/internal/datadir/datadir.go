@@ -1,3 +1,5 @@
+// Package datadir provides the directory lock, file names and corruption reports that the log store and the
+// snapshot store share.
 package datadir
 
 import (
@@ -9,17 +11,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrLocked is in the chain of Open's error when another process uses the data
-// directory.
+// ErrLocked reports that another process uses the data directory.
 var ErrLocked = errors.New("another process holds it")
 
+// Names within a data directory.
 const (
 	StoreFile    = "raft.db"
-	SnapshotsDir = "snapshots" // the name that raft.FileSnapshotStore uses
-	LockTimeout  = time.Second // a predecessor that is just exiting gets this long
+	SnapshotsDir = "snapshots" // fixed by raft.FileSnapshotStore
 )
 
-// lockDir makes dir and takes it for this process until release is called.
+// LockTimeout is how long Lock waits for a previous process to exit.
+const LockTimeout = time.Second
+
+// CreateAndLock creates dir if necessary and locks it like Lock.
 func CreateAndLock(dir string) (release func(), err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create data directory: %w", err)
@@ -27,7 +31,8 @@ func CreateAndLock(dir string) (release func(), err error) {
 	return Lock(dir)
 }
 
-// lockExisting is lockDir for a directory that must be there.
+// Lock takes an exclusive flock on an existing directory until release is called or the process exits. If the lock
+// is still taken after LockTimeout, the error wraps ErrLocked.
 func Lock(dir string) (release func(), err error) {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -49,7 +54,7 @@ func Lock(dir string) (release func(), err error) {
 	return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
 }
 
-// syncDir makes the entries of dir durable.
+// Sync fsyncs a directory, making the creation and renaming of its files durable.
 func Sync(dir string) error {
 	f, err := os.Open(dir)
 	if err != nil {

@@ -6,32 +6,31 @@ import (
 	"time"
 )
 
-// checkpoint is what one replica's state is right after an entry. Two of the same index
-// and format that differ are of replicas that differ.
+// Checkpoint is the digest of a replica's state after a log entry.
 type Checkpoint struct {
 	Index  uint64 `json:"index"`
 	Format uint32 `json:"format,omitempty"`
-	Sum    string `json:"sum,omitempty"` // in hex; "" asks for it
+	Sum    string `json:"sum,omitempty"` // hex; empty in a request for the digest
 }
 
-// differs reports whether the two are of replicas that differ.
+// Differs reports state divergence: the same index and digest format, but different digests.
 func (c Checkpoint) Differs(other Checkpoint) bool {
 	return c.Index == other.Index && c.Format == other.Format && c.Sum != other.Sum
 }
 
-// short is the sum for a sentence.
+// ShortSum abbreviates the digest for messages.
 func (c Checkpoint) ShortSum() string { return c.Sum[:min(len(c.Sum), 16)] }
 
-// quarantine is the mark in a store that was set aside. It is in the file with the log, so
-// that no copy of that is without it.
+// Quarantine marks a store whose state diverged from the majority's. It is part of the identity record, so every
+// copy of the store has it.
 type Quarantine struct {
 	Local    Checkpoint `json:"mine"`
 	Majority Checkpoint `json:"theirs"`
-	Holders  []string   `json:"holders"` // server IDs of those whose state was Theirs
+	Holders  []string   `json:"holders"` // IDs of the servers that reported Majority
 	At       time.Time  `json:"at"`
 }
 
-// String says what was found.
+// String describes the divergence.
 func (q Quarantine) String() string {
 	var names []string
 	for _, id := range q.Holders {

@@ -1,3 +1,5 @@
+// Package identity defines the records that identify a server, its cluster and its state. The log store persists
+// them and the transport sends them as JSON, so their JSON names must not change.
 package identity
 
 import (
@@ -12,53 +14,53 @@ import (
 // MaxClusterIDBytes limits a cluster ID read from a peer or a file.
 const MaxClusterIDBytes = 256
 
-// identity says whose store this is. It lives in the same file as the log: an identity
-// that survives outside a wiped log would vouch for an empty store.
+// Record identifies the server that owns a store. It is kept inside the store: an identity that survived the loss
+// of the log would let an empty server vote as its former self.
 type Record struct {
 	Format      int    `json:"format"`
 	Name        string `json:"name"`
-	Incarnation string `json:"incarnation"`       // random, made with the store
+	Incarnation string `json:"incarnation"`       // random; generated with the store
 	Created     int64  `json:"created,omitempty"` // Unix milliseconds; 0 in stores of earlier versions
 
-	Cluster    string      `json:"cluster,omitempty"`    // random, made at bootstrap; empty: belongs to none
-	Pending    *Proposal   `json:"pending,omitempty"`    // a cluster that was prepared here and not joined yet
-	Quarantine *Quarantine `json:"quarantine,omitempty"` // set aside: it must not be opened again
+	Cluster    string      `json:"cluster,omitempty"`    // cluster ID; empty before bootstrap or join
+	Pending    *Proposal   `json:"pending,omitempty"`    // accepted, but not yet committed
+	Quarantine *Quarantine `json:"quarantine,omitempty"` // if set, the server must not start
 
-	RecoveredFrom []string `json:"recovered_from,omitempty"` // IDs of the clusters that this one took the place of, see recover.go
+	RecoveredFrom []string `json:"recovered_from,omitempty"` // IDs of the clusters replaced by recovery
 
-	InvitedAt uint64 `json:"since,omitempty"` // index of the configuration with which this server was invited; 0: it founded the cluster
+	InvitedAt uint64 `json:"since,omitempty"` // index of the configuration at the invitation; 0 for a founder
 
-	SnapshotIndex uint64 `json:"snapshot_index,omitempty"` // last entry of the newest snapshot; 0: none, or not recorded
+	SnapshotIndex uint64 `json:"snapshot_index,omitempty"` // last index of the newest snapshot; 0 if unknown
 }
 
-// proposed is a cluster about to be formed.
+// Proposal describes a cluster that is being bootstrapped.
 type Proposal struct {
 	Cluster  string   `json:"cluster"`
 	Proposer string   `json:"proposer"` // server ID
 	Servers  []Server `json:"servers"`
 }
 
-// server is one server of a proposed cluster.
+// Server is a member of a proposed cluster.
 type Server struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
 }
 
-// serverID names a store, not a machine: a wiped disk is a new server.
-func (i Record) ServerID() string { return i.Name + "#" + i.Incarnation }
+// ServerID returns name#incarnation. A wiped store gets a new incarnation and so becomes a new server.
+func (r Record) ServerID() string { return r.Name + "#" + r.Incarnation }
 
-// nameOf returns the server's name in a server ID.
+// NameOf returns the name part of a server ID.
 func NameOf(serverID string) string {
 	name, _, _ := strings.Cut(serverID, "#")
 	return name
 }
 
-// names reports whether the proposal has the server.
+// Includes reports whether the server is a member of the proposed cluster.
 func (p *Proposal) Includes(serverID string) bool {
 	return slices.ContainsFunc(p.Servers, func(s Server) bool { return s.ID == serverID })
 }
 
-// configuration is the first configuration of the proposed cluster: all voters.
+// Configuration returns the initial Raft configuration, in which all servers are voters.
 func (p *Proposal) Configuration() raft.Configuration {
 	var c raft.Configuration
 	for _, s := range p.Servers {
@@ -67,7 +69,7 @@ func (p *Proposal) Configuration() raft.Configuration {
 	return c
 }
 
-// randomID returns 128 random bits in hex.
+// RandomID returns 128 random bits in hex.
 func RandomID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails, see crypto/rand

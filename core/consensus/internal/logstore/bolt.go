@@ -19,47 +19,43 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-// store is Raft's log and stable store and the member's identity, in one bbolt file.
-// store_log.go, store_stable.go and store_identity.go have its three faces. The newest
-// entries of the log are in a write-ahead log first, and in memory; see settle.
+// boltStore is the Store of the Bolt backend. It keeps the log, term, vote and identity in one bbolt file. New
+// entries go to the WAL and to memory, and are flushed to bbolt in bulk.
 //
-// Two choices make it faster than raft-boltdb besides: the list of free pages is not
-// written with every commit (it is rebuilt on open), and log pages are filled to the
-// brim, because log keys only ever grow.
-type store struct {
+// For speed, the freelist is rebuilt on open instead of being written with each commit, and log pages are filled
+// completely.
+type boltStore struct {
 	db   *bolt.DB
 	path string
-	file fs.FileInfo // as opened, or as last seen by replaced: tells whether the path still leads to it
+	info fs.FileInfo // from open or the last CheckFiles
 
-	turn   chan struct{} // has room while nobody adds entries or settles them
-	wal    *wal          // only who has the turn writes to it; nil: there is none, entries go to the bbolt file at once
-	failed bool          // only who has the turn; a write failed, and nobody knows what is on disk
+	writeLock chan struct{} // one slot; held across appends and flushes, and taken before mu
+	wal       *wal          // guarded by writeLock; if nil, entries go directly to bbolt
+	failed    bool          // guarded by writeLock; a write failed, so the disk state is unknown
 
 	mu          sync.Mutex
 	first, last uint64   // guarded by mu; 0 for an empty log
-	ahead       [][]byte // guarded by mu; the records of the last entries, which are in the write-ahead log alone
+	unflushed   [][]byte // guarded by mu; the newest records, not yet in bbolt
 }
 
-func (s *store) logBucket(tx *bolt.Tx) *bolt.Bucket      { return tx.Bucket([]byte("log")) }
-func (s *store) stableBucket(tx *bolt.Tx) *bolt.Bucket   { return tx.Bucket([]byte("stable")) }
-func (s *store) identityBucket(tx *bolt.Tx) *bolt.Bucket { return tx.Bucket([]byte("identity")) }
+func (s *boltStore) logBucket(tx *bolt.Tx) *bolt.Bucket      { return tx.Bucket([]byte("log")) }
+func (s *boltStore) stableBucket(tx *bolt.Tx) *bolt.Bucket   { return tx.Bucket([]byte("stable")) }
+func (s *boltStore) identityBucket(tx *bolt.Tx) *bolt.Bucket { return tx.Bucket([]byte("identity")) }
 
-// openStore opens the store in dir, or makes one for the server if dir has none. The
-// caller holds the directory's lock. A file that cannot be trusted is refused with
-// ErrCorrupt before anything in it has been written.
-func openStore(dir, name string) (*store, error) {
-	s, found, err := openSettled(dir, name, Bolt)
+// openBoltStore opens or creates a store. It rejects a corrupt one before writing to it.
+func openBoltStore(dir, name string) (*boltStore, error) {
+	s, contents, err := openVerified(dir, name, Bolt)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.goAhead(dir, found); err != nil {
+	if err := s.attachWAL(dir, contents); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), s.Close())
 	}
 	return s, nil
 }
 
-// openSettled opens the bbolt file, for a store that is to keep its log in one of the two ways.
-func openSettled(dir, name, log string) (*store, Contents, error) {
+// openVerified opens or creates the bbolt file, after checking its integrity, owner and backend.
+func openVerified(dir, name, backend string) (*boltStore, Contents, error) {
 	path := filepath.Join(dir, datadir.StoreFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := createStore(dir, path, NewIdentity(name)); err != nil {
@@ -68,54 +64,57 @@ func openSettled(dir, name, log string) (*store, Contents, error) {
 	} else if err != nil {
 		return nil, Contents{}, err
 	}
-	found, err := inspectStore(path)
+	contents, err := verifyFiles(path)
 	if err != nil {
-		return nil, found, fmt.Errorf("open %s: %w", dir, err)
+		return nil, contents, fmt.Errorf("open %s: %w", dir, err)
 	}
-	if owner := found.Identity.Name; owner != name {
-		return nil, found, fmt.Errorf("%s belongs to server %q, this one is %q: use another data directory, or the old name", path, owner, name)
+	if owner := contents.Identity.Name; owner != name {
+		return nil, contents, fmt.Errorf("%s belongs to server %q, this one is %q: "+
+			"use another data directory, or the old name", path, owner, name)
 	}
-	if kept := found.keptBy(); kept != "" && kept != log {
-		return nil, found, core.Errorf(core.Invalid, "%s keeps its log by %s, the configuration says %s: set raft.log_store back, or start with an empty directory and let this controller join the others again", dir, kept, log)
+	if stored := contents.backend(); stored != "" && stored != backend {
+		return nil, contents, core.Errorf(core.Invalid, "%s keeps its log by %s, the configuration says %s: "+
+			"set raft.log_store back, or start with an empty directory and let this controller join the others again",
+			dir, stored, backend)
 	}
 	s, err := openFile(path, false)
 	if err != nil {
-		return nil, found, fmt.Errorf("open %s: %w", path, err)
+		return nil, contents, fmt.Errorf("open %s: %w", path, err)
 	}
-	return s, found, nil
+	return s, contents, nil
 }
 
-// goAhead opens the write-ahead log. A store that has none yet gets one: a new store, or
-// one of a version that had none, and that must not open it again.
-func (s *store) goAhead(dir string, found Contents) error {
-	id := *found.Identity
+// attachWAL opens and replays the WAL. If the store has none, it creates one and raises the format so that versions
+// without a WAL reject the store.
+func (s *boltStore) attachWAL(dir string, contents Contents) error {
+	id := *contents.Identity
 	if id.Format == formatWithoutWAL {
-		var problems datadir.Report
-		if err := makeWAL(dir, id.Incarnation); err != nil {
+		var report datadir.Report
+		if err := createWAL(dir, id.Incarnation); err != nil {
 			return err
 		}
-		ahead, err := readWAL(dir, id.Incarnation, &problems)
-		if err := errors.Join(err, problems.Err()); err != nil {
+		logged, err := readWAL(dir, id.Incarnation, &report)
+		if err := errors.Join(err, report.Err()); err != nil {
 			return err
 		}
-		id.Format = identityFormat
+		id.Format = formatBolt
 		if err := s.SaveIdentity(id); err != nil {
 			return err
 		}
-		found.ahead = ahead
+		contents.wal = logged
 	}
-	if err := s.load(found.ahead.records); err != nil {
+	if err := s.replayWAL(contents.wal.records); err != nil {
 		return err
 	}
-	w, err := openWAL(dir, found.ahead)
+	w, err := openWAL(dir, contents.wal)
 	if err == nil {
 		s.wal = w
 	}
 	return err
 }
 
-// load takes over the entries of the write-ahead log that the bbolt file has not got.
-func (s *store) load(records []Record) error {
+// replayWAL loads the WAL records that are not yet in bbolt.
+func (s *boltStore) replayWAL(records []Record) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range records {
@@ -123,55 +122,54 @@ func (s *store) load(records []Record) error {
 			continue
 		}
 		if s.last > 0 && r.Index != s.last+1 {
-			return datadir.Damage{File: r.File, Offset: r.Offset, Index: r.Index}.Wrap(fmt.Errorf("%w: the log ends at entry %d", datadir.ErrCorrupt, s.last))
+			return datadir.Damage{File: r.File, Offset: r.Offset, Index: r.Index}.Wrap(
+				fmt.Errorf("%w: the log ends at entry %d", datadir.ErrCorrupt, s.last))
 		}
 		if s.last == 0 {
 			s.first = r.Index
 		}
 		s.last = r.Index
-		s.ahead = append(s.ahead, r.Bytes)
+		s.unflushed = append(s.unflushed, r.Bytes)
 	}
 	return nil
 }
 
-// createStore makes the whole file under another name first: a raft.db is complete or
-// it is damaged, never half made.
+// createStore creates the bbolt file atomically, by renaming a temporary file.
 func createStore(dir, path string, id identity.Record) error {
-	if found, err := hasRemains(dir); err != nil {
+	if found, err := findLeftovers(dir); err != nil {
 		return err
 	} else if found != "" {
 		return fmt.Errorf("%w: %s there but %s is gone: restore it, or move %s away to start as a new server",
 			datadir.ErrCorrupt, found, datadir.StoreFile, dir)
 	}
-	unfinished := path + ".new"
-	if err := os.Remove(unfinished); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	tmp := path + ".new"
+	if err := os.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	s, err := openFile(unfinished, false)
+	s, err := openFile(tmp, false)
 	if err != nil {
 		return err
 	}
 	if err := errors.Join(s.SaveIdentity(id), s.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(unfinished, path); err != nil {
+	if err := os.Rename(tmp, path); err != nil {
 		return err
 	}
 	return datadir.Sync(dir)
 }
 
-// inspectStore looks through the file without the means to change it. bbolt reads all of
-// a file as it opens it, too, but ends the process over a damaged page.
-func inspectStore(path string) (Contents, error) {
-	var found datadir.Report
-	c, err := readStore(path, &found, func(Record) {})
-	return c, errors.Join(err, found.Err())
+// verifyFiles scans the store read-only. It must precede bolt.Open, which crashes the process on a corrupt page.
+func verifyFiles(path string) (Contents, error) {
+	var report datadir.Report
+	c, err := scanFiles(path, &report, func(Record) {})
+	return c, errors.Join(err, report.Err())
 }
 
-// openFile opens a bbolt file and, unless read only, makes sure of its buckets.
-func openFile(path string, readOnly bool) (*store, error) {
-	s := &store{path: path, turn: make(chan struct{}, 1)}
-	err := guard(func() (err error) {
+// openFile opens a bbolt file and, unless readOnly, creates any missing buckets.
+func openFile(path string, readOnly bool) (*boltStore, error) {
+	s := &boltStore{path: path, writeLock: make(chan struct{}, 1)}
+	err := catchFaults(func() (err error) {
 		s.db, err = bolt.Open(path, 0o600, &bolt.Options{
 			Timeout:         datadir.LockTimeout,
 			ReadOnly:        readOnly,
@@ -185,20 +183,21 @@ func openFile(path string, readOnly bool) (*store, error) {
 	switch {
 	case errors.Is(err, berrors.ErrTimeout):
 		return nil, datadir.ErrLocked
-	case errors.Is(err, berrors.ErrInvalid), errors.Is(err, berrors.ErrChecksum), errors.Is(err, berrors.ErrVersionMismatch):
+	case errors.Is(err, berrors.ErrInvalid), errors.Is(err, berrors.ErrChecksum),
+		errors.Is(err, berrors.ErrVersionMismatch):
 		return nil, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err)
 	case err != nil:
 		return nil, err
 	}
-	if err := guard(func() error { return s.begin(readOnly) }); err != nil {
+	if err := catchFaults(func() error { return s.init(readOnly) }); err != nil {
 		_ = s.Close()
 		return nil, err
 	}
 	return s, nil
 }
 
-func (s *store) begin(readOnly bool) (err error) {
-	if s.file, err = os.Stat(s.path); err != nil {
+func (s *boltStore) init(readOnly bool) (err error) {
+	if s.info, err = os.Stat(s.path); err != nil {
 		return err
 	}
 	if err := s.db.View(s.checkLength); err != nil {
@@ -217,17 +216,16 @@ func (s *store) begin(readOnly bool) (err error) {
 	})
 }
 
-// checkLength refuses a file that ends before its last page, which the map would answer
-// with SIGBUS.
-func (s *store) checkLength(tx *bolt.Tx) error {
-	if size := tx.Size(); size > s.file.Size() {
-		return fmt.Errorf("%w: the file was cut short: %d bytes of %d", datadir.ErrCorrupt, s.file.Size(), size)
+// checkLength rejects a truncated file. Reading it through the memory map would raise SIGBUS.
+func (s *boltStore) checkLength(tx *bolt.Tx) error {
+	if size := tx.Size(); size > s.info.Size() {
+		return fmt.Errorf("%w: the file was cut short: %d bytes of %d", datadir.ErrCorrupt, s.info.Size(), size)
 	}
 	return nil
 }
 
-// makeBuckets writes only if a bucket is missing: opening a store changes no byte.
-func (s *store) makeBuckets() error {
+// makeBuckets writes only if a bucket is missing, so that opening an existing store does not modify it.
+func (s *boltStore) makeBuckets() error {
 	missing := false
 	if err := s.db.View(func(tx *bolt.Tx) error {
 		missing = s.logBucket(tx) == nil || s.stableBucket(tx) == nil || s.identityBucket(tx) == nil
@@ -245,20 +243,18 @@ func (s *store) makeBuckets() error {
 	})
 }
 
-// replaced returns an error if the paths no longer lead to the open files, or to less
-// than there was: what is written now would be gone at the next start. It is for one
-// goroutine.
-func (s *store) CheckFiles() error {
-	info, err := unchanged(s.path, s.file)
+// CheckFiles checks the bbolt file and the WAL.
+func (s *boltStore) CheckFiles() error {
+	info, err := checkSameFile(s.path, s.info)
 	if err != nil {
 		return err
 	}
-	s.file = info
-	_, err = unchanged(filepath.Join(filepath.Dir(s.path), walFile), s.wal.opened)
+	s.info = info
+	_, err = checkSameFile(filepath.Join(filepath.Dir(s.path), walFile), s.wal.info)
 	return err
 }
 
-func unchanged(path string, before fs.FileInfo) (fs.FileInfo, error) {
+func checkSameFile(path string, before fs.FileInfo) (fs.FileInfo, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
@@ -271,12 +267,11 @@ func unchanged(path string, before fs.FileInfo) (fs.FileInfo, error) {
 	return info, nil
 }
 
-// close settles the log, so that all of it is in the bbolt file of a server that was
-// stopped, and waits for transactions under way.
-func (s *store) Close() error {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
-	err := s.settle()
+// Close flushes the WAL first, so that after a clean shutdown the whole log is in the bbolt file.
+func (s *boltStore) Close() error {
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
+	err := s.flush()
 	if s.wal != nil {
 		err = errors.Join(err, s.wal.file.Close())
 		s.wal = nil
@@ -284,9 +279,8 @@ func (s *store) Close() error {
 	return errors.Join(err, s.db.Close())
 }
 
-// guard turns bbolt's panics, and the fault of reading a mapped file that became
-// shorter, into errors.
-func guard(f func() error) (err error) {
+// catchFaults converts panics in f, including faults on a truncated memory-mapped file, to ErrCorrupt.
+func catchFaults(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
@@ -307,11 +301,10 @@ func bounds(c *bolt.Cursor) (first, last uint64) {
 	return first, last
 }
 
-// hasRemains says what dir holds of a server, "" for nothing: finished snapshots or a
-// write-ahead log.
-func hasRemains(dir string) (string, error) {
-	for _, log := range []string{walFile, segmentsDir} {
-		if _, err := os.Stat(filepath.Join(dir, log)); err == nil {
+// findLeftovers names any log or finished snapshots in dir for an error message, or returns "" if there are none.
+func findLeftovers(dir string) (string, error) {
+	for _, backend := range []string{walFile, segmentsDir} {
+		if _, err := os.Stat(filepath.Join(dir, backend)); err == nil {
 			return "a write-ahead log is", nil
 		}
 	}

@@ -14,16 +14,18 @@ import (
 
 var identityKey = []byte("record")
 
-// The versions of a store's layout. A store of a new server begins without a write-ahead log, as
-// those of versions that knew of none.
+// Store formats. A store is created as formatWithoutWAL, and the first Open raises it to its backend's format.
 const (
 	formatWithoutWAL = 1
-	identityFormat   = 2 // LogBolt
-	formatSegments   = 3 // LogRaftWAL
+	formatBolt       = 2
+	formatSegments   = 3
 )
 
+// NewIdentity returns the identity for a new store, with a random incarnation and no cluster.
 func NewIdentity(name string) identity.Record {
-	return identity.Record{Format: formatWithoutWAL, Name: name, Incarnation: identity.RandomID(), Created: time.Now().UnixMilli()}
+	return identity.Record{
+		Format: formatWithoutWAL, Name: name, Incarnation: identity.RandomID(), Created: time.Now().UnixMilli(),
+	}
 }
 
 func encodeIdentity(id identity.Record) ([]byte, error) {
@@ -31,12 +33,12 @@ func encodeIdentity(id identity.Record) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode identity: %w", err)
 	}
-	return seal(b), nil
+	return addChecksum(b), nil
 }
 
 func decodeIdentity(b []byte) (identity.Record, error) {
 	var id identity.Record
-	value, err := unseal("identity", b)
+	value, err := stripChecksum("identity", b)
 	if err != nil {
 		return id, err
 	}
@@ -44,7 +46,8 @@ func decodeIdentity(b []byte) (identity.Record, error) {
 		return id, fmt.Errorf("identity: %w: %w", datadir.ErrCorrupt, err)
 	}
 	if id.Format < formatWithoutWAL || id.Format > formatSegments {
-		return id, fmt.Errorf("identity: store format %d, this rowel reads %d to %d", id.Format, formatWithoutWAL, formatSegments)
+		return id,
+			fmt.Errorf("identity: store format %d, this rowel reads %d to %d", id.Format, formatWithoutWAL, formatSegments)
 	}
 	if id.Name == "" || id.Incarnation == "" {
 		return id, fmt.Errorf("identity: %w: no name or incarnation", datadir.ErrCorrupt)
@@ -52,8 +55,8 @@ func decodeIdentity(b []byte) (identity.Record, error) {
 	return id, nil
 }
 
-// identity reads whose store this is.
-func (s *store) Identity() (id identity.Record, err error) {
+// Identity implements Store.
+func (s *boltStore) Identity() (id identity.Record, err error) {
 	err = s.db.View(func(tx *bolt.Tx) error {
 		b := s.identityBucket(tx)
 		if b == nil {
@@ -65,26 +68,25 @@ func (s *store) Identity() (id identity.Record, err error) {
 	return id, err
 }
 
-// saveIdentity replaces the identity and returns when it is on disk.
-func (s *store) SaveIdentity(id identity.Record) error {
+// SaveIdentity implements Store.
+func (s *boltStore) SaveIdentity(id identity.Record) error {
 	record, err := encodeIdentity(id)
 	if err != nil {
 		return err
 	}
-	return guard(func() error {
+	return catchFaults(func() error {
 		return s.db.Update(func(tx *bolt.Tx) error { return s.identityBucket(tx).Put(identityKey, record) })
 	})
 }
 
-// bootstrap makes an empty store the first one of a cluster, in one transaction: its
-// identity, term 1 and the first entries. It is raft.BootstrapCluster without the moment
-// in which a crash leaves a store that is neither empty nor a member.
-func (s *store) Bootstrap(id identity.Record, entries []*raft.Log) error {
+// Bootstrap uses one transaction. raft.BootstrapCluster uses several, so a crash could leave a store that is
+// neither empty nor a cluster member.
+func (s *boltStore) Bootstrap(id identity.Record, entries []*raft.Log) error {
 	record, err := encodeIdentity(id)
 	if err != nil {
 		return err
 	}
-	err = guard(func() error {
+	err = catchFaults(func() error {
 		return s.db.Update(func(tx *bolt.Tx) error {
 			if k, _ := s.logBucket(tx).Cursor().First(); k != nil {
 				return raft.ErrCantBootstrap
@@ -92,7 +94,7 @@ func (s *store) Bootstrap(id identity.Record, entries []*raft.Log) error {
 			if k, _ := s.stableBucket(tx).Cursor().First(); k != nil {
 				return raft.ErrCantBootstrap
 			}
-			if err := s.stableBucket(tx).Put([]byte("CurrentTerm"), seal(encodeUint64(1))); err != nil {
+			if err := s.stableBucket(tx).Put([]byte("CurrentTerm"), addChecksum(encodeUint64(1))); err != nil {
 				return err
 			}
 			for _, entry := range entries {
@@ -112,8 +114,8 @@ func (s *store) Bootstrap(id identity.Record, entries []*raft.Log) error {
 	return nil
 }
 
-// empty reports whether the store has never been part of a cluster.
-func (s *store) IsEmpty() (bool, error) {
+// IsEmpty implements Store.
+func (s *boltStore) IsEmpty() (bool, error) {
 	empty := false
 	last, _ := s.LastIndex()
 	err := s.db.View(func(tx *bolt.Tx) error {

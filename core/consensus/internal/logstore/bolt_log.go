@@ -11,35 +11,34 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// deleteChunk is the number of entries that one transaction removes: a truncation of a
-// million entries must not hold up an append for longer than a few milliseconds.
+// deleteChunk limits the entries deleted per transaction, so that a large truncation delays an append by a few
+// milliseconds at most.
 const deleteChunk = 2048
 
-// IsMonotonic tells raft that the log has no gaps: after installing a snapshot it clears
-// what was before.
-func (s *store) IsMonotonic() bool { return true }
+// IsMonotonic tells raft that the log cannot have gaps, so raft clears it after installing a snapshot.
+func (s *boltStore) IsMonotonic() bool { return true }
 
 // FirstIndex returns the index of the oldest entry, 0 for an empty log.
-func (s *store) FirstIndex() (uint64, error) {
+func (s *boltStore) FirstIndex() (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.first, nil
 }
 
 // LastIndex returns the index of the newest entry, 0 for an empty log.
-func (s *store) LastIndex() (uint64, error) {
+func (s *boltStore) LastIndex() (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last, nil
 }
 
-// GetLog reads the entry at index: raft.ErrLogNotFound if there is none, ErrCorrupt in
-// the chain, with the place in the file, if it is not what was stored.
-func (s *store) GetLog(index uint64, entry *raft.Log) error {
-	if record := s.newest(index); record != nil {
+// GetLog reads an entry. It returns raft.ErrLogNotFound for a missing entry, and ErrCorrupt with the file offset
+// for a corrupt one.
+func (s *boltStore) GetLog(index uint64, entry *raft.Log) error {
+	if record := s.unflushedRecord(index); record != nil {
 		return decodeRecord(index, record, entry)
 	}
-	return guard(func() error {
+	return catchFaults(func() error {
 		return s.db.View(func(tx *bolt.Tx) error {
 			record := s.logBucket(tx).Get(logKey(index))
 			if record == nil {
@@ -53,27 +52,25 @@ func (s *store) GetLog(index uint64, entry *raft.Log) error {
 	})
 }
 
-// newest returns the record of an entry that the bbolt file has not got yet, nil for any
-// other.
-func (s *store) newest(index uint64) []byte {
+// unflushedRecord returns the record at index if it is not yet in bbolt, and nil otherwise.
+func (s *boltStore) unflushedRecord(index uint64) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if settled := s.last - uint64(len(s.ahead)); index > settled && index <= s.last {
-		return s.ahead[index-settled-1]
+	if flushed := s.last - uint64(len(s.unflushed)); index > flushed && index <= s.last {
+		return s.unflushed[index-flushed-1]
 	}
 	return nil
 }
 
 // StoreLog appends one entry.
-func (s *store) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
+func (s *boltStore) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs appends entries, all or none, and returns when they are on disk. They must
-// continue the log without a gap.
-func (s *store) StoreLogs(entries []*raft.Log) error {
+// StoreLogs appends entries atomically and durably. They must continue the log without a gap.
+func (s *boltStore) StoreLogs(entries []*raft.Log) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	if err := s.checkContinues(entries); err != nil {
+	if err := s.checkContiguous(entries); err != nil {
 		return err
 	}
 	first, last := entries[0].Index, entries[len(entries)-1].Index
@@ -81,8 +78,8 @@ func (s *store) StoreLogs(entries []*raft.Log) error {
 	for i, entry := range entries {
 		records[i] = encodeRecord(entry)
 	}
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
 	if err := s.append(first, records); err != nil {
 		s.failed = true
 		return fmt.Errorf("store log entries %d to %d: %w", first, last, err)
@@ -90,7 +87,7 @@ func (s *store) StoreLogs(entries []*raft.Log) error {
 	return nil
 }
 
-func (s *store) checkContinues(entries []*raft.Log) error {
+func (s *boltStore) checkContiguous(entries []*raft.Log) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next := s.last + 1
@@ -106,9 +103,9 @@ func (s *store) checkContinues(entries []*raft.Log) error {
 	return nil
 }
 
-// DeleteRange removes the entries from lowest to highest, both included, in chunks. At
-// every moment, and after a crash, what is left has no gap.
-func (s *store) DeleteRange(lowest, highest uint64) error {
+// DeleteRange deletes a prefix or suffix of the log; both bounds are inclusive. It deletes in chunks from the
+// outside in, so a crash leaves no gap.
+func (s *boltStore) DeleteRange(lowest, highest uint64) error {
 	s.mu.Lock()
 	first, last := s.first, s.last
 	s.mu.Unlock()
@@ -120,7 +117,7 @@ func (s *store) DeleteRange(lowest, highest uint64) error {
 	if !prefix && highest != last {
 		return fmt.Errorf("delete log entries %d to %d: would leave a gap in %d to %d", lowest, highest, first, last)
 	}
-	if err := s.settleUpTo(highest); err != nil {
+	if err := s.flushThrough(highest); err != nil {
 		return fmt.Errorf("delete log entries %d to %d: %w", lowest, highest, err)
 	}
 	for lowest <= highest {
@@ -138,9 +135,9 @@ func (s *store) DeleteRange(lowest, highest uint64) error {
 	return nil
 }
 
-// deleteChunk removes one end of the log.
-func (s *store) deleteChunk(from, to uint64, prefix bool) error {
-	err := guard(func() error {
+// deleteChunk deletes a prefix or suffix in one transaction.
+func (s *boltStore) deleteChunk(from, to uint64, prefix bool) error {
+	err := catchFaults(func() error {
 		return s.db.Update(func(tx *bolt.Tx) error {
 			b := s.logBucket(tx)
 			b.FillPercent = 1.0
@@ -168,12 +165,11 @@ func (s *store) deleteChunk(from, to uint64, prefix bool) error {
 	return nil
 }
 
-// logKey orders entries by index.
+// logKey is big-endian so that keys sort by index.
 func logKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }
 
-// offset returns where in the file a value stands that the transaction returned, -1 for
-// unknown: bbolt copies a bucket that is small enough to stand inside another.
-func (s *store) offset(tx *bolt.Tx, value []byte) int64 {
+// offset returns the file offset of a value read in tx, or -1 if bbolt copied the value from an inline bucket.
+func (s *boltStore) offset(tx *bolt.Tx, value []byte) int64 {
 	at := int64(uintptr(unsafe.Pointer(unsafe.SliceData(value))) - s.db.Info().Data)
 	if len(value) == 0 || at < 0 || at >= tx.Size() {
 		return -1

@@ -7,20 +7,21 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-func (s *store) SizeFrom(index uint64) (bytes int64, last uint64, err error) {
-	settled, ahead := s.parted()
-	err = guard(func() error {
+func (s *boltStore) SizeFrom(index uint64) (bytes int64, last uint64, err error) {
+	flushed, unflushed := s.splitAtFlush()
+	err = catchFaults(func() error {
 		return s.db.View(func(tx *bolt.Tx) error {
 			c := s.logBucket(tx).Cursor()
-			for k, record := c.Seek(logKey(index)); k != nil && binary.BigEndian.Uint64(k) <= settled; k, record = c.Next() {
+			k, record := c.Seek(logKey(index))
+			for ; k != nil && binary.BigEndian.Uint64(k) <= flushed; k, record = c.Next() {
 				bytes += int64(len(record))
 				last = binary.BigEndian.Uint64(k)
 			}
 			return nil
 		})
 	})
-	for i, record := range ahead {
-		if at := settled + 1 + uint64(i); at >= index {
+	for i, record := range unflushed {
+		if at := flushed + 1 + uint64(i); at >= index {
 			bytes += int64(len(record))
 			last = at
 		}
@@ -28,26 +29,26 @@ func (s *store) SizeFrom(index uint64) (bytes int64, last uint64, err error) {
 	return bytes, last, err
 }
 
-func (s *store) TailCount(most uint64, limit int64) (uint64, error) {
-	settled, ahead := s.parted()
+func (s *boltStore) TailCount(maxEntries uint64, maxBytes int64) (uint64, error) {
+	flushed, unflushed := s.splitAtFlush()
 	var entries uint64
 	fits := func(record []byte) bool {
-		limit -= int64(len(record))
-		if limit < 0 || entries == most {
+		maxBytes -= int64(len(record))
+		if maxBytes < 0 || entries == maxEntries {
 			return false
 		}
 		entries++
 		return true
 	}
-	for _, record := range slices.Backward(ahead) {
+	for _, record := range slices.Backward(unflushed) {
 		if !fits(record) {
 			return entries, nil
 		}
 	}
-	err := guard(func() error {
+	err := catchFaults(func() error {
 		return s.db.View(func(tx *bolt.Tx) error {
 			c := s.logBucket(tx).Cursor()
-			k, record := c.Seek(logKey(settled))
+			k, record := c.Seek(logKey(flushed))
 			for ; k != nil && fits(record); k, record = c.Prev() {
 			}
 			return nil
@@ -56,9 +57,9 @@ func (s *store) TailCount(most uint64, limit int64) (uint64, error) {
 	return entries, err
 }
 
-// parted returns the last entry that the bbolt file has, and the records after it.
-func (s *store) parted() (settled uint64, ahead [][]byte) {
+// splitAtFlush returns the last index that is in bbolt and the records after it.
+func (s *boltStore) splitAtFlush() (flushed uint64, unflushed [][]byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.last - uint64(len(s.ahead)), s.ahead
+	return s.last - uint64(len(s.unflushed)), s.unflushed
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// errKeyNotFound is compared by its text inside raft.
+// ErrKeyNotFound is returned by Get and GetUint64 for a missing key. raft matches its exact text.
 var ErrKeyNotFound = errors.New("not found")
 
 // Set stores a value and returns when it is on disk.
-func (s *store) Set(key, value []byte) error {
-	err := guard(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error { return s.stableBucket(tx).Put(key, seal(value)) })
+func (s *boltStore) Set(key, value []byte) error {
+	err := catchFaults(func() error {
+		return s.db.Update(func(tx *bolt.Tx) error { return s.stableBucket(tx).Put(key, addChecksum(value)) })
 	})
 	if err != nil {
 		return fmt.Errorf("store %s: %w", key, err)
@@ -24,33 +24,32 @@ func (s *store) Set(key, value []byte) error {
 	return nil
 }
 
-// Get returns a value, or an error that says "not found".
-func (s *store) Get(key []byte) (value []byte, err error) {
-	err = guard(func() error {
+// Get returns a value or ErrKeyNotFound.
+func (s *boltStore) Get(key []byte) (value []byte, err error) {
+	err = catchFaults(func() error {
 		return s.db.View(func(tx *bolt.Tx) error {
-			sealed := s.stableBucket(tx).Get(key)
-			if sealed == nil {
+			stored := s.stableBucket(tx).Get(key)
+			if stored == nil {
 				return ErrKeyNotFound
 			}
-			value, err = unseal(string(key), sealed)
+			value, err = stripChecksum(string(key), stored)
 			return err
 		})
 	})
 	return value, err
 }
 
-// SetUint64 stores a number and returns when it is on disk. A number that is there
-// already is not written: raft stores the term again at every start, before it has read
-// the log, and a start that fails must leave the file as it was.
-func (s *store) SetUint64(key []byte, value uint64) error {
+// SetUint64 durably stores a number unless it is unchanged. raft rewrites the term at each start before reading the
+// log, and a failed start must not modify the file.
+func (s *boltStore) SetUint64(key []byte, value uint64) error {
 	if current, err := s.GetUint64(key); err == nil && current == value {
 		return nil
 	}
 	return s.Set(key, encodeUint64(value))
 }
 
-// GetUint64 returns a number, or an error that says "not found".
-func (s *store) GetUint64(key []byte) (uint64, error) {
+// GetUint64 returns a number or ErrKeyNotFound.
+func (s *boltStore) GetUint64(key []byte) (uint64, error) {
 	value, err := s.Get(key)
 	if err != nil {
 		return 0, err

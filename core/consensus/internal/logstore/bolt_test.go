@@ -13,9 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
-func newStore(t testing.TB) *store {
+func newStore(t testing.TB) *boltStore {
 	t.Helper()
-	s, err := openStore(t.TempDir(), "a")
+	s, err := openBoltStore(t.TempDir(), "a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func newStore(t testing.TB) *store {
 	return s
 }
 
-func (s *store) mustHold(t testing.TB, first, last uint64) {
+func (s *boltStore) mustHold(t testing.TB, first, last uint64) {
 	t.Helper()
 	gotFirst, _ := s.FirstIndex()
 	gotLast, _ := s.LastIndex()
@@ -57,7 +57,7 @@ func TestStoreStartsEmpty(t *testing.T) {
 
 func TestStoreRefusesAGap(t *testing.T) {
 	s := newStore(t)
-	if err := s.StoreLogs(storetest.Entries(5, 8)); err != nil { // after a snapshot a log begins anywhere
+	if err := s.StoreLogs(storetest.Entries(5, 8)); err != nil { // after a snapshot, the log can start at any index
 		t.Fatal(err)
 	}
 	if err := s.StoreLogs(storetest.Entries(10, 11)); err == nil {
@@ -102,7 +102,7 @@ func TestStoreTruncatesEitherEndAcrossChunks(t *testing.T) {
 
 func TestStoreKeepsEverythingAcrossReopening(t *testing.T) {
 	dir := t.TempDir()
-	s, err := openStore(dir, "a")
+	s, err := openBoltStore(dir, "a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestStoreKeepsEverythingAcrossReopening(t *testing.T) {
 			t.Fatal(step)
 		}
 	}
-	s, err = openStore(dir, "a")
+	s, err = openBoltStore(dir, "a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestMissingStoreBesideSnapshotsIsRefused(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, datadir.SnapshotsDir, "1-2-3"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openStore(dir, "a"); !errors.Is(err, datadir.ErrCorrupt) || !strings.Contains(err.Error(), "is gone") {
+	if _, err := openBoltStore(dir, "a"); !errors.Is(err, datadir.ErrCorrupt) || !strings.Contains(err.Error(), "is gone") {
 		t.Fatalf("error %v", err)
 	}
 }
@@ -180,19 +180,19 @@ func BenchmarkDeleteRange(b *testing.B) {
 
 func TestEntriesThatFitAreCountedFromTheNewest(t *testing.T) {
 	s := newStore(t)
-	if err := s.StoreLogs(storetest.Entries(1, 9)); err != nil { // each of 26 and 7 bytes
+	if err := s.StoreLogs(storetest.Entries(1, 9)); err != nil { // 33 bytes each
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		most  uint64
-		limit int64
-		want  uint64
+		maxEntries uint64
+		maxBytes   int64
+		want       uint64
 	}{{100, 1 << 20, 9}, {4, 1 << 20, 4}, {100, 3 * 33, 3}, {100, 3*33 - 1, 2}, {100, 0, 0}} {
-		if got, err := s.TailCount(c.most, c.limit); err != nil || got != c.want {
-			t.Errorf("fitting(%d, %d) = %d, %v, want %d", c.most, c.limit, got, err, c.want)
+		if got, err := s.TailCount(c.maxEntries, c.maxBytes); err != nil || got != c.want {
+			t.Errorf("TailCount(%d, %d) = %d, %v, want %d", c.maxEntries, c.maxBytes, got, err, c.want)
 		}
 	}
 	if bytes, last, err := s.SizeFrom(7); err != nil || bytes != 3*33 || last != 9 {
-		t.Errorf("sizeFrom(7) = %d, %d, %v, want %d, 9", bytes, last, err, 3*33)
+		t.Errorf("SizeFrom(7) = %d, %d, %v, want %d, 9", bytes, last, err, 3*33)
 	}
 }

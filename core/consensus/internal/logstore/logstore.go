@@ -1,3 +1,7 @@
+// Package logstore stores a server's Raft log, term, vote and identity on disk, with checksums.
+//
+// Package consensus calls Open for a running server, and Scan, Check and Create for the offline tools. Log entries
+// are opaque here. Corruption is reported and never repaired. See docs/consensus.md for the files.
 package logstore
 
 import (
@@ -13,10 +17,10 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-// Where a store keeps its log.
+// Log backends.
 const (
-	Bolt    = "bbolt"    // in its bbolt file, behind a write-ahead log of its own
-	RaftWAL = "raft-wal" // in the segment files of hashicorp/raft-wal
+	Bolt    = "bbolt"    // the bbolt file, behind a write-ahead log (WAL)
+	RaftWAL = "raft-wal" // the segment files of hashicorp/raft-wal
 )
 
 // Store holds a server's Raft log, term, vote and identity. Every write is durable when it returns.
@@ -51,9 +55,9 @@ type Store interface {
 // rejects a store of another server or backend. For a corrupt store the error wraps datadir.ErrCorrupt.
 func Open(dir, name, backend string, logger hclog.Logger) (Store, error) {
 	if backend == RaftWAL {
-		return openSegments(dir, name, logger)
+		return openSegmentStore(dir, name, logger)
 	}
-	return openStore(dir, name)
+	return openBoltStore(dir, name)
 }
 
 // Create writes a store with the given identity and term, and no log, to an empty directory.
@@ -70,20 +74,23 @@ func Create(dir string, id identity.Record, term uint64) error {
 	return errors.Join(s.SetUint64([]byte(keyTerm), term), s.Close())
 }
 
-// readStore is readStore for a store that keeps its log in either way.
-func Scan(dir string, found *datadir.Report, show func(Record)) (Contents, error) {
-	c, err := readStore(filepath.Join(dir, datadir.StoreFile), found, show)
+// Scan reads a closed store of either backend without modifying it. It calls visit for each log record in index
+// order; visit must decode a record to verify it. Corruption is added to the report. The error is for files that
+// cannot be opened, and wraps fs.ErrNotExist if the store is missing.
+func Scan(dir string, report *datadir.Report, visit func(Record)) (Contents, error) {
+	c, err := scanFiles(filepath.Join(dir, datadir.StoreFile), report, visit)
 	if err == nil && c.Identity != nil && c.Identity.Format == formatSegments {
-		c.First, c.Last, err = readSegments(dir, found, show)
+		c.First, c.Last, err = scanSegments(dir, report, visit)
 	}
 	return c, err
 }
 
-// checkByBolt has bbolt look at the file too.
-func Check(dir string, found *datadir.Report) error {
+// Check runs bbolt's own consistency check on a closed store. Call it only after Scan has found no damage, because
+// bbolt can crash on a corrupt page.
+func Check(dir string, report *datadir.Report) error {
 	s, err := openFile(filepath.Join(dir, datadir.StoreFile), true)
 	if errors.Is(err, datadir.ErrCorrupt) {
-		found.Add(datadir.StoreFile, err)
+		report.Add(datadir.StoreFile, err)
 		return nil
 	}
 	if err != nil {
@@ -92,7 +99,7 @@ func Check(dir string, found *datadir.Report) error {
 	defer s.Close() //nolint:errcheck // read only
 	return s.db.View(func(tx *bolt.Tx) error {
 		for err := range tx.Check() {
-			found.Add(datadir.StoreFile, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err))
+			report.Add(datadir.StoreFile, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err))
 		}
 		return nil
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// A log record is, little-endian:
+// Log record layout (little-endian, sizes in bytes):
 //
 //	crc32c    4  over the entry's index and all that follows
 //	version   1
@@ -21,8 +21,8 @@ import (
 //	data len  4
 //	data, then extensions to the end
 //
-// The index is the key. bbolt does not checksum its pages, so each record vouches for
-// itself, and for the place it is found at.
+// bbolt does not checksum data pages. The record's checksum includes its key, the index, and so also detects a
+// record under the wrong key.
 const (
 	recordVersion    = 1
 	recordHeaderSize = 4 + 1 + 1 + 8 + 8 + 4
@@ -42,17 +42,16 @@ func encodeRecord(entry *raft.Log) []byte {
 	binary.LittleEndian.PutUint32(b[22:], uint32(len(entry.Data)))
 	b = append(b, entry.Data...)
 	b = append(b, entry.Extensions...)
-	binary.LittleEndian.PutUint32(b, recordSum(entry.Index, b))
+	binary.LittleEndian.PutUint32(b, recordChecksum(entry.Index, b))
 	return b
 }
 
-// decodeRecord fills entry from the record found under index. It keeps nothing of b. Its
-// error does not say where the record is.
+// decodeRecord verifies the record stored under index and copies it into entry.
 func decodeRecord(index uint64, b []byte, entry *raft.Log) error {
 	if len(b) < recordHeaderSize {
 		return fmt.Errorf("%w: record of %d bytes is cut short", datadir.ErrCorrupt, len(b))
 	}
-	if sum := recordSum(index, b); sum != binary.LittleEndian.Uint32(b) {
+	if sum := recordChecksum(index, b); sum != binary.LittleEndian.Uint32(b) {
 		return fmt.Errorf("%w: checksum does not match", datadir.ErrCorrupt)
 	}
 	if b[4] != recordVersion {
@@ -74,31 +73,31 @@ func decodeRecord(index uint64, b []byte, entry *raft.Log) error {
 	return nil
 }
 
-func recordSum(index uint64, record []byte) uint32 {
+func recordChecksum(index uint64, record []byte) uint32 {
 	var key [8]byte
 	binary.BigEndian.PutUint64(key[:], index)
 	return crc32.Update(crc32.Checksum(key[:], castagnoli), castagnoli, record[4:])
 }
 
-// seal puts a checksum before a small value.
-func seal(value []byte) []byte {
+// addChecksum prefixes a value with its CRC-32C.
+func addChecksum(value []byte) []byte {
 	b := binary.LittleEndian.AppendUint32(make([]byte, 0, 4+len(value)), crc32.Checksum(value, castagnoli))
 	return append(b, value...)
 }
 
-// unseal returns a copy of the value that seal was given. what names it in errors.
-func unseal(what string, b []byte) ([]byte, error) {
+// stripChecksum verifies the output of addChecksum and returns a copy of the value. name is used in errors.
+func stripChecksum(name string, b []byte) ([]byte, error) {
 	if len(b) < 4 || binary.LittleEndian.Uint32(b) != crc32.Checksum(b[4:], castagnoli) {
-		return nil, fmt.Errorf("%s: %w: checksum does not match", what, datadir.ErrCorrupt)
+		return nil, fmt.Errorf("%s: %w: checksum does not match", name, datadir.ErrCorrupt)
 	}
 	return append([]byte{}, b[4:]...), nil
 }
 
-// record is an entry of the log as it stands in a file. The bytes are the reader's own.
+// Record is an encoded log entry and its location. Bytes stays valid after the scan.
 type Record struct {
 	Index  uint64
 	Bytes  []byte
-	File   string // in the data directory
+	File   string // relative to the data directory
 	Offset int64
 }
 

@@ -52,7 +52,7 @@ func TestRecordNoticesEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestRecordNoticesAnotherPlace(t *testing.T) {
+func TestRecordUnderWrongIndexIsCorrupt(t *testing.T) {
 	entry := sampleEntries()[2]
 	var got raft.Log
 	if err := decodeRecord(entry.Index+1, encodeRecord(entry), &got); !errors.Is(err, datadir.ErrCorrupt) {
@@ -86,8 +86,8 @@ func FuzzDecodeIdentity(f *testing.F) {
 	f.Add(b[4:])
 	f.Add([]byte(`{"format":1}`))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		id, err := decodeIdentity(seal(value))
-		if err == nil && (id.Name == "" || id.Incarnation == "" || id.Format < formatWithoutWAL || id.Format > identityFormat) {
+		id, err := decodeIdentity(addChecksum(value))
+		if err == nil && (id.Name == "" || id.Incarnation == "" || id.Format < formatWithoutWAL || id.Format > formatBolt) {
 			t.Errorf("accepted %+v", id)
 		}
 		_, _ = decodeIdentity(value)

@@ -11,45 +11,41 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// pageScan reads a bbolt file page by page and says where it is not what bbolt wrote. It
-// trusts no number in it. bbolt cannot be asked: opening a file whose pages are damaged
-// panics in a goroutine of bbolt's own, and a page that refers to itself overflows the
-// stack.
+// pageScan parses and validates a bbolt file page by page. The bbolt library cannot do this safely: a corrupt page
+// panics in one of its goroutines, and a page cycle overflows the stack.
 //
-// The layout, in the machine's byte order: a page begins with id 8, flags 2, count 2,
-// overflow 4 (further pages that belong to it). Pages 0 and 1 are metas, the newer of
-// which is the file; a branch page has for each child pos 4, key size 4, page 8; a leaf
-// page for each pair flags 4, pos 4, key size 4, value size 4, pos being relative to where
-// it stands. Keys and values follow without a gap, in the same order. A bucket is a value: root page 8, sequence 8, and with root 0 a leaf page
-// right there.
+// The file is in native byte order; sizes are in bytes. A page header has id 8, flags 2, count 2 and overflow 4
+// (the number of continuation pages). Pages 0 and 1 are meta pages, and the newer one is current. A branch element
+// has pos 4, key size 4 and child page 8. A leaf element has flags 4, pos 4, key size 4 and value size 4. pos is
+// relative to the element. Keys and values follow the elements contiguously, in the same order. A bucket is a value
+// with root page 8 and sequence 8; if the root is 0, an inline leaf page follows.
 type pageScan struct {
 	file     io.ReaderAt
 	size     int64
 	pageSize int64
-	end      uint64 // pages from here on were never used
-	found    *datadir.Report
+	end      uint64 // ID of the first unallocated page
+	report   *datadir.Report
 	visit    visitor
 
-	referred []bool          // by page: some page refers to it
-	pages    int             // that were read
-	buckets  map[string]bool // that were read
+	referenced []bool          // by page ID
+	pages      int             // number of pages read
+	buckets    map[string]bool // names of the buckets found
 }
 
-// visitor is shown each pair in a bucket, in the order of keys. Key and value are the
-// scan's own; offset is where the value stands in the file.
+// visitor is called for each key of a bucket, in key order, with the value's file offset. It may keep the slices.
 type visitor func(bucket string, key, value []byte, offset int64)
 
 const (
 	pageHeaderSize  = 16
 	pageElementSize = 16
 	bucketHeader    = 16
-	maxTreeDepth    = 64 // with two children a page, more than a disk holds
+	maxTreeDepth    = 64 // a binary tree this deep exceeds any disk
 
 	branchPage = 1
 	leafPage   = 2
 	metaPage   = 4
 
-	bucketElement = 1 // flag of a leaf's element
+	bucketElement = 1 // leaf element flag
 
 	boltMagic     = 0xED0CDAED
 	boltVersion   = 2
@@ -59,17 +55,16 @@ const (
 	metaBodyBytes = 64
 )
 
-// scanPages shows every pair in the file, and collects what is damaged in it. What a
-// damaged page would have held is left out.
-func scanPages(file io.ReaderAt, size int64, found *datadir.Report, visit visitor) *pageScan {
-	s := &pageScan{file: file, size: size, visit: visit, found: found, buckets: make(map[string]bool)}
+// scanPages visits every key in the file. It reports and skips corrupt pages.
+func scanPages(file io.ReaderAt, size int64, report *datadir.Report, visit visitor) *pageScan {
+	s := &pageScan{file: file, size: size, visit: visit, report: report, buckets: make(map[string]bool)}
 	s.run()
 	return s
 }
 
 func (s *pageScan) run() {
 	if s.size == 0 {
-		s.damaged(-1, "the file is empty")
+		s.corrupt(-1, "the file is empty")
 		return
 	}
 	root, ok := s.readMetas()
@@ -77,17 +72,17 @@ func (s *pageScan) run() {
 		return
 	}
 	if length := int64(s.end) * s.pageSize; length > s.size {
-		s.damaged(s.size, "the file was cut short: %d bytes of %d", s.size, length)
+		s.corrupt(s.size, "the file was cut short: %d bytes of %d", s.size, length)
 	}
-	s.referred = make([]bool, min(s.end, uint64(s.size/s.pageSize)+1))
-	s.walk(root, span{}, "", 0)
+	s.referenced = make([]bool, min(s.end, uint64(s.size/s.pageSize)+1))
+	s.walk(root, keyRange{}, "", 0)
 }
 
-func (s *pageScan) damaged(offset int64, format string, args ...any) {
-	s.found.AddAt(datadir.StoreFile, offset, 0, fmt.Errorf("%w: "+format, append([]any{datadir.ErrCorrupt}, args...)...))
+func (s *pageScan) corrupt(offset int64, format string, args ...any) {
+	s.report.AddAt(datadir.StoreFile, offset, 0, fmt.Errorf("%w: "+format, append([]any{datadir.ErrCorrupt}, args...)...))
 }
 
-// meta is one of the two roots of the file.
+// meta is a decoded meta page.
 type meta struct {
 	pageSize int64
 	root     uint64
@@ -95,8 +90,8 @@ type meta struct {
 	txid     uint64
 }
 
-// readMetas finds the newer meta. One that is damaged is reported even if the other can
-// be used: bbolt would use the other without a word, and with it an older state.
+// readMetas selects the newer meta page. It reports a corrupt one even if the other is intact, because bbolt would
+// silently fall back to an older state.
 func (s *pageScan) readMetas() (root uint64, ok bool) {
 	first, err0 := s.readMeta(0, 0)
 	second, err1 := first, errors.New("no page size to find it by")
@@ -113,12 +108,12 @@ func (s *pageScan) readMetas() (root uint64, ok bool) {
 	}
 	switch {
 	case err0 != nil && err1 != nil:
-		s.damaged(0, "this is no store: its first page is none (%w), and neither is its second", err0)
+		s.corrupt(0, "this is no store: its first page is none (%w), and neither is its second", err0)
 		return 0, false
 	case err0 != nil:
-		s.damaged(0, "first meta page: %w: the newest write may be missing", err0)
+		s.corrupt(0, "first meta page: %w: the newest write may be missing", err0)
 	case err1 != nil:
-		s.damaged(at, "second meta page: %w: the newest write may be missing", err1)
+		s.corrupt(at, "second meta page: %w: the newest write may be missing", err1)
 	}
 	m := first
 	if err0 != nil || err1 == nil && second.txid > first.txid {
@@ -159,33 +154,33 @@ func (s *pageScan) readMeta(at int64, id uint64) (m meta, err error) {
 
 var native = binary.NativeEndian
 
-// span is the keys that a page may hold: from low, below high. nil: no limit.
-type span struct{ low, high []byte }
+// keyRange is the range [low, high) of keys allowed on a page. A nil bound is open.
+type keyRange struct{ low, high []byte }
 
-// walk reads a page and all below it. bucket is "" for the bucket of buckets.
-func (s *pageScan) walk(id uint64, keys span, bucket string, depth int) {
+// walk scans the subtree of a page. bucket is "" for the root bucket.
+func (s *pageScan) walk(id uint64, keys keyRange, bucket string, depth int) {
 	at := int64(id) * s.pageSize
 	switch {
 	case id < 2 || id >= s.end:
-		s.damaged(-1, "a page refers to page %d, which is none of %d", id, s.end)
+		s.corrupt(-1, "a page refers to page %d, which is none of %d", id, s.end)
 		return
-	case id >= uint64(len(s.referred)):
-		return // behind the end of a file that was cut, which is told
-	case s.referred[id]:
-		s.damaged(at, "page %d: two pages refer to it", id)
+	case id >= uint64(len(s.referenced)):
+		return // beyond the end of a truncated file, which is already reported
+	case s.referenced[id]:
+		s.corrupt(at, "page %d: two pages refer to it", id)
 		return
 	case depth > maxTreeDepth:
-		s.damaged(at, "page %d: it is %d levels deep", id, depth)
+		s.corrupt(at, "page %d: it is %d levels deep", id, depth)
 		return
 	}
-	s.referred[id] = true
+	s.referenced[id] = true
 	page, err := s.readPage(id, at)
 	if err != nil {
-		s.damaged(at, "page %d: %w", id, err)
+		s.corrupt(at, "page %d: %w", id, err)
 		return
 	}
 	s.pages++
-	s.readElements(image{bytes: page, at: at, name: fmt.Sprintf("page %d", id), keys: keys}, bucket, depth)
+	s.readElements(pageData{bytes: page, at: at, name: fmt.Sprintf("page %d", id), keys: keys}, bucket, depth)
 }
 
 func (s *pageScan) readPage(id uint64, at int64) ([]byte, error) {
@@ -200,41 +195,41 @@ func (s *pageScan) readPage(id uint64, at int64) ([]byte, error) {
 	if overflow == 0 {
 		return page, nil
 	}
-	if id+overflow >= uint64(len(s.referred)) {
+	if id+overflow >= uint64(len(s.referenced)) {
 		return nil, fmt.Errorf("it claims %d more pages than the file has", id+overflow+1-s.end)
 	}
 	for i := id + 1; i <= id+overflow; i++ {
-		if s.referred[i] {
+		if s.referenced[i] {
 			return nil, fmt.Errorf("it claims page %d, which is another's", i)
 		}
-		s.referred[i] = true
+		s.referenced[i] = true
 	}
 	page = make([]byte, int64(overflow+1)*s.pageSize)
 	_, err := s.file.ReadAt(page, at)
 	return page, datadir.StripPath(err)
 }
 
-// image is the bytes of a page, or of a bucket that stands in one.
-type image struct {
+// pageData is a page or an inline bucket.
+type pageData struct {
 	bytes []byte
-	at    int64 // in the file
+	at    int64 // file offset
 	name  string
-	keys  span
+	keys  keyRange
 }
 
-func (s *pageScan) readElements(page image, bucket string, depth int) {
+func (s *pageScan) readElements(page pageData, bucket string, depth int) {
 	b := page.bytes
 	flags, count := native.Uint16(b[8:]), int(native.Uint16(b[10:]))
 	switch {
 	case flags != branchPage && flags != leafPage, flags == branchPage && count == 0:
-		s.damaged(page.at, "%s: %d elements of type %#x", page.name, count, flags)
+		s.corrupt(page.at, "%s: %d elements of type %#x", page.name, count, flags)
 		return
 	case pageHeaderSize+count*pageElementSize > len(b):
-		s.damaged(page.at, "%s: %d elements do not fit it", page.name, count)
+		s.corrupt(page.at, "%s: %d elements do not fit it", page.name, count)
 		return
 	}
 	if count == 0 && len(bytes.Trim(b[pageHeaderSize:min(len(b), pageHeaderSize+pageElementSize)], "\x00")) > 0 {
-		s.damaged(page.at, "%s: no element, but something is where the first would be", page.name)
+		s.corrupt(page.at, "%s: no element, but something is where the first would be", page.name)
 	}
 	previous, start := page.keys.low, pageHeaderSize+count*pageElementSize
 	for i := range count {
@@ -248,7 +243,7 @@ func (s *pageScan) readElements(page image, bucket string, depth int) {
 			err = fmt.Errorf("key %x is out of order", e.key)
 		}
 		if err != nil {
-			s.damaged(page.at+int64(pageHeaderSize+i*pageElementSize), "%s, element %d: %w", page.name, i, err)
+			s.corrupt(page.at+int64(pageHeaderSize+i*pageElementSize), "%s, element %d: %w", page.name, i, err)
 			return
 		}
 		previous = e.key
@@ -256,7 +251,7 @@ func (s *pageScan) readElements(page image, bucket string, depth int) {
 			s.readPair(page, e, bucket, depth)
 			continue
 		}
-		child := span{low: e.key, high: page.keys.high}
+		child := keyRange{low: e.key, high: page.keys.high}
 		if i+1 < count {
 			if next, err := page.element(i+1, flags); err == nil {
 				child.high = next.key
@@ -266,16 +261,16 @@ func (s *pageScan) readElements(page image, bucket string, depth int) {
 	}
 }
 
-// element is one of a page's: a child of a branch, a pair of a leaf.
+// element is a child reference on a branch page, or a key and value on a leaf page.
 type element struct {
 	key      []byte
 	child    uint64
 	value    []byte
-	start    int // of the key in the page; the value follows
+	start    int // offset of the key in the page; the value follows it
 	isBucket bool
 }
 
-func (page image) element(i int, flags uint16) (e element, err error) {
+func (page pageData) element(i int, flags uint16) (e element, err error) {
 	at := pageHeaderSize + i*pageElementSize
 	b := page.bytes[at:]
 	var pos, keySize, valueSize uint64
@@ -303,33 +298,33 @@ func (page image) element(i int, flags uint16) (e element, err error) {
 	return e, nil
 }
 
-// readPair shows a pair, or goes into the bucket that it is.
-func (s *pageScan) readPair(page image, e element, bucket string, depth int) {
+// readPair visits a leaf element, or descends into it if it is a bucket.
+func (s *pageScan) readPair(page pageData, e element, bucket string, depth int) {
 	at := page.at + int64(e.start+len(e.key))
 	isTop := bucket == ""
 	switch {
 	case isTop != e.isBucket:
-		s.damaged(at, "%s: %q is a bucket among values, or a value among buckets", page.name, e.key)
+		s.corrupt(at, "%s: %q is a bucket among values, or a value among buckets", page.name, e.key)
 	case !isTop:
 		s.visit(bucket, e.key, e.value, at)
 	case len(e.value) < bucketHeader:
-		s.damaged(at, "%s: bucket %q has %d bytes", page.name, e.key, len(e.value))
+		s.corrupt(at, "%s: bucket %q has %d bytes", page.name, e.key, len(e.value))
 	default:
 		s.readBucket(page, e, at, depth)
 	}
 }
 
-func (s *pageScan) readBucket(page image, e element, at int64, depth int) {
+func (s *pageScan) readBucket(page pageData, e element, at int64, depth int) {
 	name := string(e.key)
 	s.buckets[name] = true
 	if root := native.Uint64(e.value); root != 0 {
-		s.walk(root, span{}, name, depth+1)
+		s.walk(root, keyRange{}, name, depth+1)
 		return
 	}
 	inside := e.value[bucketHeader:]
 	if len(inside) < pageHeaderSize || native.Uint16(inside[8:]) != leafPage {
-		s.damaged(at, "%s: bucket %q is cut short", page.name, name)
+		s.corrupt(at, "%s: bucket %q is cut short", page.name, name)
 		return
 	}
-	s.readElements(image{bytes: inside, at: at + bucketHeader, name: fmt.Sprintf("bucket %q", name)}, name, depth+1)
+	s.readElements(pageData{bytes: inside, at: at + bucketHeader, name: fmt.Sprintf("bucket %q", name)}, name, depth+1)
 }

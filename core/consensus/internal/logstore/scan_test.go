@@ -18,12 +18,11 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
-// bigStore returns the bytes of a store with every kind of page: branches, leaves, one
-// that goes on in others, buckets in their place and in pages, and pages that are free.
+// bigStore returns a bbolt file with branch, leaf, overflow and free pages, and with inline and regular buckets.
 func bigStore(t testing.TB) []byte {
 	t.Helper()
 	dir := t.TempDir()
-	s, err := openStore(dir, "a")
+	s, err := openBoltStore(dir, "a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,53 +47,53 @@ func bigStore(t testing.TB) []byte {
 		t.Fatal(err)
 	}
 	scan := scanPages(bytes.NewReader(b), int64(len(b)), &datadir.Report{}, func(string, []byte, []byte, int64) {})
-	return b[:int64(scan.end)*scan.pageSize] // without what was never used
+	return b[:int64(scan.end)*scan.pageSize] // without unallocated pages
 }
 
-// digest reads a store and returns what is in it, one way or another, and the damage.
-func digest(b []byte) (content string, found datadir.Report) {
+// digest scans a bbolt file and returns a fingerprint of its contents and the damage found.
+func digest(b []byte) (content string, report datadir.Report) {
 	sum := fnv.New128a()
-	c := readContents(bytes.NewReader(b), int64(len(b)), &found, func(r Record) {
+	c := scanBolt(bytes.NewReader(b), int64(len(b)), &report, func(r Record) {
 		_ = binary.Write(sum, binary.LittleEndian, r.Index)
 		_, _ = sum.Write(r.Bytes)
 		var entry raft.Log
-		found.AddAt(datadir.StoreFile, r.Offset, r.Index, decodeRecord(r.Index, r.Bytes, &entry))
+		report.AddAt(datadir.StoreFile, r.Offset, r.Index, decodeRecord(r.Index, r.Bytes, &entry))
 	})
-	return fmt.Sprint(c.Identity, c.stable, c.First, c.Last, sum.Sum(nil)), found
+	return fmt.Sprint(c.Identity, c.stable, c.First, c.Last, sum.Sum(nil)), report
 }
 
-// Whatever byte of a store changes, it is told, or it is one that nothing reads.
-func TestNoChangedByteOfAStoreGoesUnnoticed(t *testing.T) {
-	whole := bigStore(t)
-	content, found := digest(whole)
-	if len(found) > 0 {
-		t.Fatal(found)
+// A flipped bit must either be reported or leave the contents unchanged.
+func TestScanDetectsBitFlips(t *testing.T) {
+	intact := bigStore(t)
+	content, report := digest(intact)
+	if len(report) > 0 {
+		t.Fatal(report)
 	}
 	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d, %d bytes", seed, len(whole))
+	t.Logf("seed %d, %d bytes", seed, len(intact))
 	random := rand.New(rand.NewPCG(seed, 0))
-	told := 0
+	detected := 0
 	const changes = 1000
 	for range changes {
-		at, bit := random.IntN(len(whole)), random.IntN(8)
-		whole[at] ^= 1 << bit
-		now, found := digest(whole)
-		if len(found) > 0 {
-			told++
+		at, bit := random.IntN(len(intact)), random.IntN(8)
+		intact[at] ^= 1 << bit
+		now, report := digest(intact)
+		if len(report) > 0 {
+			detected++
 		} else if now != content {
-			t.Fatalf("bit %d of byte %d changes what is read, and is not told", bit, at)
+			t.Fatalf("bit %d of byte %d changes what is read, and is not detected", bit, at)
 		} else if random.IntN(20) == 0 {
-			mustOpen(t, whole)
+			mustOpen(t, intact)
 		}
-		whole[at] ^= 1 << bit
+		intact[at] ^= 1 << bit
 	}
-	if told < changes/10 {
-		t.Errorf("%d of %d changes were told", told, changes)
+	if detected < changes/10 {
+		t.Errorf("%d of %d changes were detected", detected, changes)
 	}
-	t.Logf("%d of %d told", told, changes)
+	t.Logf("%d of %d detected", detected, changes)
 }
 
-// mustOpen has bbolt open the file, which ends the process over a page that it cannot use.
+// mustOpen opens the file with bbolt, which crashes on a corrupt page.
 func mustOpen(t *testing.T, b []byte) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), datadir.StoreFile)
@@ -110,10 +109,10 @@ func mustOpen(t *testing.T, b []byte) {
 	}
 }
 
-// BenchmarkReadStore is what a start pays to have its pages looked at before bbolt does.
+// BenchmarkReadStore measures the integrity scan at startup.
 func BenchmarkReadStore(b *testing.B) {
 	dir := b.TempDir()
-	s, err := openStore(dir, "a")
+	s, err := openBoltStore(dir, "a")
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -131,22 +130,22 @@ func BenchmarkReadStore(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		var found datadir.Report
-		if _, err := readStore(filepath.Join(dir, datadir.StoreFile), &found, func(Record) {}); err != nil || len(found) > 0 {
-			b.Fatal(err, found)
+		var report datadir.Report
+		if _, err := scanFiles(filepath.Join(dir, datadir.StoreFile), &report, func(Record) {}); err != nil || len(report) > 0 {
+			b.Fatal(err, report)
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed().Milliseconds())/float64(b.N), "ms/100k-entries")
 }
 
 func FuzzReadStore(f *testing.F) {
-	whole := bigStore(f)
+	intact := bigStore(f)
 	f.Add(uint32(0), []byte{})
 	f.Add(uint32(16), []byte{1, 2, 3})
 	f.Add(uint32(4096*3+8), []byte{2, 0, 255, 255})
 	f.Fuzz(func(_ *testing.T, at uint32, patch []byte) {
-		b := slices.Clone(whole)
+		b := slices.Clone(intact)
 		copy(b[int(at)%len(b):], patch)
-		digest(b) // must end, and not panic
+		digest(b) // must not hang or panic
 	})
 }

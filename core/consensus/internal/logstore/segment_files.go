@@ -18,8 +18,9 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// openWALFiles refuses a directory without an index: raft-wal would begin an empty log there.
-func openWALFiles(path string, logger hclog.Logger) (log *raftwal.WAL, err error) {
+// openSegmentFiles opens raft-wal's files. It rejects segments without an index, which raft-wal would treat as an
+// empty log.
+func openSegmentFiles(path string, logger hclog.Logger) (log *raftwal.WAL, err error) {
 	entries, err := os.ReadDir(path)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err)
@@ -27,13 +28,13 @@ func openWALFiles(path string, logger hclog.Logger) (log *raftwal.WAL, err error
 	if _, err := os.Stat(filepath.Join(path, segmentsIndex)); err != nil && len(entries) > 0 {
 		return nil, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err)
 	}
-	err = guard(func() (err error) {
+	err = catchFaults(func() (err error) {
 		if len(entries) > 0 {
 			err = finishRotation(path)
 		}
 		if err == nil {
 			log, err = raftwal.Open(path, raftwal.WithLogger(logger), raftwal.WithSegmentSize(segmentBytes),
-				raftwal.WithSegmentFiler(segment.NewFiler(path, writtenFiles{walfs.New()})))
+				raftwal.WithSegmentFiler(segment.NewFiler(path, zeroFilledFS{walfs.New()})))
 		}
 		return err
 	})
@@ -43,13 +44,13 @@ func openWALFiles(path string, logger hclog.Logger) (log *raftwal.WAL, err error
 	return log, nil
 }
 
-// segmentBytes is what a file has room for: it is written once before it is used, which holds up who appends.
+// segmentBytes is the size of a segment file. Appends wait while a new one is zero-filled. Tests lower it.
 var segmentBytes = 8 << 20
 
-// writtenFiles makes files whose room is written and not only reserved, as raft-wal has it: see makeWAL.
-type writtenFiles struct{ *walfs.FS }
+// zeroFilledFS fills new files with zeros instead of using fallocate; see createWAL for the reason.
+type zeroFilledFS struct{ *walfs.FS }
 
-func (w writtenFiles) Create(dir, name string, size uint64) (types.WritableFile, error) {
+func (w zeroFilledFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	file, err := w.FS.Create(dir, name, 0)
 	if err != nil {
 		return nil, err
@@ -63,8 +64,8 @@ func (w writtenFiles) Create(dir, name string, size uint64) (types.WritableFile,
 	return file, nil
 }
 
-// finishRotation does what is left to do if the process ended between the last write to a full file and the
-// note that there is a next one. raft-wal 0.4.1 opens such a log, and refuses to add anything to it.
+// finishRotation completes a segment rotation that a crash interrupted. raft-wal 0.4.1 opens a log whose last
+// segment is sealed, but rejects all appends to it.
 func finishRotation(path string) (err error) {
 	var index metadb.BoltMetaDB
 	defer func() { err = errors.Join(err, index.Close()) }()
@@ -87,15 +88,15 @@ func finishRotation(path string) (err error) {
 	}
 	next := *full
 	full.IndexStart, full.MaxIndex, full.SealTime = at, file.LastIndex(), time.Now()
-	next.ID, next.BaseIndex, next.MinIndex, next.CreateTime = state.NextSegmentID, full.MaxIndex+1, full.MaxIndex+1, time.Now()
+	next.ID, next.BaseIndex, next.MinIndex = state.NextSegmentID, full.MaxIndex+1, full.MaxIndex+1
+	next.CreateTime = time.Now()
 	state.NextSegmentID++
 	state.Segments = append(state.Segments, next)
 	return index.CommitState(state)
 }
 
-// readSegments shows the records of the log of a server that does not run, from a copy: raft-wal
-// cannot open its files without the means to change them.
-func readSegments(dir string, found *datadir.Report, show func(Record)) (first, last uint64, err error) {
+// scanSegments visits the records of a closed log. It works on a copy because raft-wal has no read-only mode.
+func scanSegments(dir string, report *datadir.Report, visit func(Record)) (first, last uint64, err error) {
 	path, err := os.MkdirTemp("", "rowel-log-")
 	if err != nil {
 		return 0, 0, err
@@ -104,21 +105,21 @@ func readSegments(dir string, found *datadir.Report, show func(Record)) (first, 
 	if err := os.CopyFS(path, os.DirFS(filepath.Join(dir, segmentsDir))); err != nil {
 		return 0, 0, err
 	}
-	log, err := openWALFiles(path, hclog.NewNullLogger())
+	log, err := openSegmentFiles(path, hclog.NewNullLogger())
 	if err != nil {
-		found.Add(segmentsDir, err)
+		report.Add(segmentsDir, err)
 		return 0, 0, nil
 	}
-	l := &segments{log: log}
+	s := &segmentStore{log: log}
 	defer log.Close() //nolint:errcheck // a copy
-	first, last, err = l.ends()
+	first, last, err = s.bounds()
 	for at := max(first, 1); at <= last && err == nil; at++ {
-		bytes, problem := l.record(at)
+		bytes, problem := s.record(at)
 		if problem != nil {
-			found.Add(segmentsDir, problem)
+			report.Add(segmentsDir, problem)
 			continue
 		}
-		show(Record{Index: at, Bytes: bytes, File: segmentsDir, Offset: -1})
+		visit(Record{Index: at, Bytes: bytes, File: segmentsDir, Offset: -1})
 	}
 	return first, last, err
 }

@@ -17,122 +17,125 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-// segments is a store whose log is in the files of hashicorp/raft-wal. Its identity, its term and its
-// votes stay in the bbolt file, and how far the log had come, now and then: raft-wal takes
-// what is damaged or missing at the end of a log for a write that was interrupted. An entry is there as
-// the record that the bbolt file would have, with its checksum: raft-wal looks at none when it reads.
-type segments struct {
-	*store
-	log     *raftwal.WAL
-	opened  fs.FileInfo // of segmentsIndex
-	reached uint64      // guarded by mu; what reachedKey says
+// segmentStore is the Store of the RaftWAL backend. The identity, term and vote stay in the bbolt file.
+//
+// raft-wal treats a corrupt or missing log tail as a torn write, so the bbolt file also has a high-water mark that
+// the log must reach. raft-wal verifies no checksum on reads, so entries are stored as checksummed records.
+type segmentStore struct {
+	*boltStore
+	log       *raftwal.WAL
+	indexInfo fs.FileInfo // segmentsIndex as opened
+	highWater uint64      // guarded by mu; the stored high-water mark
 }
 
-// reachedKey is beside the identity: the log is to end there or later.
-const reachedKey = "reached"
+// highWaterKey is the key of the high-water mark in the identity bucket.
+const highWaterKey = "reached"
 
-// reachedEvery is how many entries may be added before that is written again.
-const reachedEvery = 1024
+// highWaterInterval is the number of entries between updates of the high-water mark.
+const highWaterInterval = 1024
 
 const (
 	segmentsDir   = "log"
-	segmentsIndex = "wal-meta.db" // the file of raft-wal that says which others count
+	segmentsIndex = "wal-meta.db" // raft-wal's list of live segments
 )
 
-// openSegments is openStore for a log in segments.
-func openSegments(dir, name string, logger hclog.Logger) (*segments, error) {
-	s, found, err := openSettled(dir, name, RaftWAL)
+// openSegmentStore opens or creates a store.
+func openSegmentStore(dir, name string, logger hclog.Logger) (*segmentStore, error) {
+	base, contents, err := openVerified(dir, name, RaftWAL)
 	if err != nil {
 		return nil, err
 	}
-	l := &segments{store: s}
-	if err := l.open(dir, *found.Identity, logger); err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), s.Close())
+	s := &segmentStore{boltStore: base}
+	if err := s.open(dir, *contents.Identity, logger); err != nil {
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), base.Close())
 	}
-	return l, nil
+	return s, nil
 }
 
-// open opens the log. A store that has none yet gets one.
-func (l *segments) open(dir string, id identity.Record, logger hclog.Logger) (err error) {
+// open opens the log, creating it for a new store.
+func (s *segmentStore) open(dir string, id identity.Record, logger hclog.Logger) (err error) {
 	path := filepath.Join(dir, segmentsDir)
 	if id.Format != formatSegments {
-		if err := os.RemoveAll(path); err != nil { // of a first start that was interrupted: nothing was ever kept there
+		if err := os.RemoveAll(path); err != nil { // left by an interrupted first start; holds no entries
 			return err
 		}
 		if err := os.Mkdir(path, 0o700); err != nil {
 			return err
 		}
 	}
-	if l.log, err = openWALFiles(path, logger); err != nil {
+	if s.log, err = openSegmentFiles(path, logger); err != nil {
 		return err
 	}
-	if l.opened, err = os.Stat(filepath.Join(path, segmentsIndex)); err == nil {
-		err = l.begin(dir, id)
+	if s.indexInfo, err = os.Stat(filepath.Join(path, segmentsIndex)); err == nil {
+		err = s.init(dir, id)
 	}
 	if err != nil {
-		return errors.Join(err, l.log.Close())
+		return errors.Join(err, s.log.Close())
 	}
 	return nil
 }
 
-// begin notes that the log is here from now on, and clears what a crash left of the first entries of a
-// cluster: a store without one has promised nothing to anybody.
-func (l *segments) begin(dir string, id identity.Record) error {
+// init records the backend in a new store. In an existing one it deletes the entries of an interrupted bootstrap,
+// which were never acknowledged, or checks the high-water mark.
+func (s *segmentStore) init(dir string, id identity.Record) error {
 	if id.Format != formatSegments {
 		id.Format = formatSegments
-		return errors.Join(datadir.Sync(dir), l.SaveIdentity(id))
+		return errors.Join(datadir.Sync(dir), s.SaveIdentity(id))
 	}
-	first, last, err := l.ends()
+	first, last, err := s.bounds()
 	if err != nil {
 		return err
 	}
 	if id.Cluster == "" && last > 0 {
-		return l.log.DeleteRange(first, last)
+		return s.log.DeleteRange(first, last)
 	}
-	err = l.db.View(func(tx *bolt.Tx) error {
-		if value := l.identityBucket(tx).Get([]byte(reachedKey)); len(value) == 8 {
-			l.reached = binary.BigEndian.Uint64(value)
+	err = s.db.View(func(tx *bolt.Tx) error {
+		if value := s.identityBucket(tx).Get([]byte(highWaterKey)); len(value) == 8 {
+			s.highWater = binary.BigEndian.Uint64(value)
 		}
 		return nil
 	})
-	if err == nil && last < l.reached {
-		err = datadir.Damage{File: segmentsDir, Offset: -1}.Wrap(fmt.Errorf("%w: it ends at entry %d, it had come to entry %d", datadir.ErrCorrupt, last, l.reached))
+	if err == nil && last < s.highWater {
+		err = datadir.Damage{File: segmentsDir, Offset: -1}.Wrap(
+			fmt.Errorf("%w: it ends at entry %d, it had come to entry %d", datadir.ErrCorrupt, last, s.highWater))
 	}
 	return err
 }
 
-// reach notes that the log ends at an entry or later.
-func (l *segments) reach(index uint64) error {
-	err := guard(func() error {
-		return l.db.Update(func(tx *bolt.Tx) error { return l.identityBucket(tx).Put([]byte(reachedKey), encodeUint64(index)) })
+// setHighWater durably records that the log ends at or after index.
+func (s *segmentStore) setHighWater(index uint64) error {
+	err := catchFaults(func() error {
+		return s.db.Update(func(tx *bolt.Tx) error {
+			return s.identityBucket(tx).Put([]byte(highWaterKey), encodeUint64(index))
+		})
 	})
 	if err == nil {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.reached = index
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.highWater = index
 	}
 	return err
 }
 
-func (l *segments) hasReached() uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.reached
+func (s *segmentStore) getHighWater() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.highWater
 }
 
-func (l *segments) ends() (first, last uint64, err error) {
-	if first, err = l.log.FirstIndex(); err == nil {
-		last, err = l.log.LastIndex()
+func (s *segmentStore) bounds() (first, last uint64, err error) {
+	if first, err = s.log.FirstIndex(); err == nil {
+		last, err = s.log.LastIndex()
 	}
 	return first, last, err
 }
 
-func (l *segments) FirstIndex() (uint64, error) { return l.log.FirstIndex() }
+func (s *segmentStore) FirstIndex() (uint64, error) { return s.log.FirstIndex() }
 
-func (l *segments) LastIndex() (uint64, error) { return l.log.LastIndex() }
+func (s *segmentStore) LastIndex() (uint64, error) { return s.log.LastIndex() }
 
-func (l *segments) GetLog(index uint64, entry *raft.Log) error {
-	record, err := l.record(index)
+func (s *segmentStore) GetLog(index uint64, entry *raft.Log) error {
+	record, err := s.record(index)
 	if err != nil {
 		return err
 	}
@@ -142,9 +145,9 @@ func (l *segments) GetLog(index uint64, entry *raft.Log) error {
 	return nil
 }
 
-func (l *segments) record(index uint64) ([]byte, error) {
+func (s *segmentStore) record(index uint64) ([]byte, error) {
 	var stored raft.Log
-	err := guard(func() error { return l.log.GetLog(index, &stored) })
+	err := catchFaults(func() error { return s.log.GetLog(index, &stored) })
 	switch {
 	case errors.Is(err, raftwal.ErrNotFound):
 		return nil, raft.ErrLogNotFound
@@ -154,103 +157,103 @@ func (l *segments) record(index uint64) ([]byte, error) {
 	return stored.Data, nil
 }
 
-func (l *segments) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+func (s *segmentStore) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
 
-func (l *segments) StoreLogs(entries []*raft.Log) error {
+func (s *segmentStore) StoreLogs(entries []*raft.Log) error {
 	stored := make([]*raft.Log, len(entries))
 	for i, entry := range entries {
 		stored[i] = &raft.Log{Index: entry.Index, Data: encodeRecord(entry)}
 	}
-	if err := l.log.StoreLogs(stored); err != nil || len(entries) == 0 {
+	if err := s.log.StoreLogs(stored); err != nil || len(entries) == 0 {
 		return err
 	}
-	if last := entries[len(entries)-1].Index; last >= l.hasReached()+reachedEvery {
-		return l.reach(last)
+	if last := entries[len(entries)-1].Index; last >= s.getHighWater()+highWaterInterval {
+		return s.setHighWater(last)
 	}
 	return nil
 }
 
-func (l *segments) DeleteRange(lowest, highest uint64) error {
-	first, last, err := l.ends()
+func (s *segmentStore) DeleteRange(lowest, highest uint64) error {
+	first, last, err := s.bounds()
 	if err != nil {
 		return err
 	}
-	remains := last
+	newLast := last
 	if highest >= last {
-		if remains = lowest - min(lowest, 1); lowest <= first {
-			remains = 0
+		if newLast = lowest - min(lowest, 1); lowest <= first {
+			newLast = 0
 		}
 	}
-	if remains < l.hasReached() {
-		if err := l.reach(remains); err != nil {
+	if newLast < s.getHighWater() {
+		if err := s.setHighWater(newLast); err != nil {
 			return err
 		}
 	}
-	return l.log.DeleteRange(lowest, highest)
+	return s.log.DeleteRange(lowest, highest)
 }
 
-// bootstrap writes the entries first: begin clears them if the identity does not follow.
-func (l *segments) Bootstrap(id identity.Record, entries []*raft.Log) error {
-	empty, err := l.IsEmpty()
+// Bootstrap writes the entries before the identity. After a crash in between, init deletes them.
+func (s *segmentStore) Bootstrap(id identity.Record, entries []*raft.Log) error {
+	empty, err := s.IsEmpty()
 	if err != nil {
 		return err
 	}
 	if !empty {
 		return fmt.Errorf("bootstrap cluster %s: %w", id.Cluster, raft.ErrCantBootstrap)
 	}
-	if err := l.StoreLogs(entries); err != nil {
+	if err := s.StoreLogs(entries); err != nil {
 		return fmt.Errorf("bootstrap cluster %s: %w", id.Cluster, err)
 	}
-	return l.store.Bootstrap(id, nil)
+	return s.boltStore.Bootstrap(id, nil)
 }
 
-func (l *segments) IsEmpty() (bool, error) {
-	last, err := l.log.LastIndex()
+func (s *segmentStore) IsEmpty() (bool, error) {
+	last, err := s.log.LastIndex()
 	if err != nil || last > 0 {
 		return false, err
 	}
-	return l.store.IsEmpty()
+	return s.boltStore.IsEmpty()
 }
 
-func (l *segments) CheckFiles() error {
-	info, err := unchanged(l.path, l.file)
+func (s *segmentStore) CheckFiles() error {
+	info, err := checkSameFile(s.path, s.info)
 	if err != nil {
 		return err
 	}
-	l.file = info
-	_, err = unchanged(filepath.Join(filepath.Dir(l.path), segmentsDir, segmentsIndex), l.opened)
+	s.info = info
+	_, err = checkSameFile(filepath.Join(filepath.Dir(s.path), segmentsDir, segmentsIndex), s.indexInfo)
 	return err
 }
 
-func (l *segments) Close() error {
-	last, err := l.log.LastIndex()
+func (s *segmentStore) Close() error {
+	last, err := s.log.LastIndex()
 	if errors.Is(err, raftwal.ErrClosed) {
 		return nil
 	}
-	if err == nil && last > l.hasReached() {
-		err = l.reach(last)
+	if err == nil && last > s.getHighWater() {
+		err = s.setHighWater(last)
 	}
-	return errors.Join(err, l.log.Close(), l.store.Close())
+	return errors.Join(err, s.log.Close(), s.boltStore.Close())
 }
 
-func (l *segments) SizeFrom(index uint64) (bytes int64, last uint64, err error) {
-	first, end, err := l.ends()
+func (s *segmentStore) SizeFrom(index uint64) (bytes int64, last uint64, err error) {
+	first, end, err := s.bounds()
 	for at := max(index, first, 1); at <= end && err == nil; at++ {
 		var record []byte
-		record, err = l.record(at)
+		record, err = s.record(at)
 		bytes, last = bytes+int64(len(record)), at
 	}
 	return bytes, last, err
 }
 
-func (l *segments) TailCount(most uint64, limit int64) (entries uint64, err error) {
-	first, last, err := l.ends()
-	for at := last; at >= max(first, 1) && entries < most && err == nil; at-- {
+func (s *segmentStore) TailCount(maxEntries uint64, maxBytes int64) (entries uint64, err error) {
+	first, last, err := s.bounds()
+	for at := last; at >= max(first, 1) && entries < maxEntries && err == nil; at-- {
 		var record []byte
-		if record, err = l.record(at); int64(len(record)) > limit {
+		if record, err = s.record(at); int64(len(record)) > maxBytes {
 			break
 		}
-		limit -= int64(len(record))
+		maxBytes -= int64(len(record))
 		entries++
 	}
 	return entries, err

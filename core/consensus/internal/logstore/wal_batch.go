@@ -5,26 +5,26 @@ import (
 	"hash/crc32"
 )
 
-// A batch is what one append wrote, little-endian:
+// Each append writes one batch. Layout (little-endian, sizes in bytes):
 //
 //	crc32c  4  over all that follows
 //	size    4  of the entries, in bytes
-//	token   8  of the round
+//	salt    8  from the header
 //	first   8  index of the first entry
 //	entries    for each: size 4, record (see record.go)
 //
-// and zeros to the end of the page.
+// The batch is padded with zeros to a page boundary.
 const walBatchHeader = 4 + 4 + 8 + 8
 
-// batch returns records that follow each other in the log as one batch.
-func (h walHeader) batch(first uint64, records [][]byte) []byte {
+// encodeBatch encodes consecutive records, starting at index first.
+func (h walHeader) encodeBatch(first uint64, records [][]byte) []byte {
 	size := 0
 	for _, record := range records {
 		size += 4 + len(record)
 	}
 	b := make([]byte, walBatchHeader, (walBatchHeader+size+walPage-1)/walPage*walPage)
 	binary.LittleEndian.PutUint32(b[4:], uint32(size))
-	binary.LittleEndian.PutUint64(b[8:], h.token)
+	binary.LittleEndian.PutUint64(b[8:], h.salt)
 	binary.LittleEndian.PutUint64(b[16:], first)
 	for _, record := range records {
 		b = binary.LittleEndian.AppendUint32(b, uint32(len(record)))
@@ -34,11 +34,11 @@ func (h walHeader) batch(first uint64, records [][]byte) []byte {
 	return b[:cap(b)]
 }
 
-// readBatch returns the entries of the whole batch of this round that stands at a place
-// in the file, and where the next one would. There is none if ok is false.
-func (h walHeader) readBatch(file []byte, at int64) (entries []Record, next int64, ok bool) {
+// decodeBatch returns the records of the batch at a file offset, and the offset of the next batch. ok is false
+// unless the batch is intact and of this generation.
+func (h walHeader) decodeBatch(file []byte, at int64) (entries []Record, next int64, ok bool) {
 	b := file[at:]
-	if len(b) < walBatchHeader || binary.LittleEndian.Uint64(b[8:]) != h.token {
+	if len(b) < walBatchHeader || binary.LittleEndian.Uint64(b[8:]) != h.salt {
 		return nil, at, false
 	}
 	size := uint64(binary.LittleEndian.Uint32(b[4:]))
@@ -50,16 +50,18 @@ func (h walHeader) readBatch(file []byte, at int64) (entries []Record, next int6
 		return nil, at, false
 	}
 	index := binary.LittleEndian.Uint64(b[16:])
-	for place := uint64(walBatchHeader); place < uint64(len(b)); index++ {
-		if place+4 > uint64(len(b)) {
+	for offset := uint64(walBatchHeader); offset < uint64(len(b)); index++ {
+		if offset+4 > uint64(len(b)) {
 			return nil, at, false
 		}
-		length := uint64(binary.LittleEndian.Uint32(b[place:]))
-		if place += 4; place+length > uint64(len(b)) {
+		length := uint64(binary.LittleEndian.Uint32(b[offset:]))
+		if offset += 4; offset+length > uint64(len(b)) {
 			return nil, at, false
 		}
-		entries = append(entries, Record{Index: index, Bytes: b[place:][:length:length], File: walFile, Offset: at + int64(place)})
-		place += length
+		entries = append(entries, Record{
+			Index: index, Bytes: b[offset:][:length:length], File: walFile, Offset: at + int64(offset),
+		})
+		offset += length
 	}
 	return entries, at + (int64(len(b))+walPage-1)/walPage*walPage, true
 }

@@ -20,17 +20,16 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
-// killed returns a copy of the directory of a store that is open: what a process leaves
-// that is killed now.
-func killed(t *testing.T, s *store) string {
+// crashCopy copies the directory of an open store, as a crash would leave it.
+func crashCopy(t *testing.T, s *boltStore) string {
 	t.Helper()
 	return storetest.CopyDir(t, filepath.Dir(s.path))
 }
 
-// reopened opens a store until the test ends.
-func reopened(t *testing.T, dir string) *store {
+// reopen opens a store until the test ends.
+func reopen(t *testing.T, dir string) *boltStore {
 	t.Helper()
-	s, err := openStore(dir, "a")
+	s, err := openBoltStore(dir, "a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,14 +40,14 @@ func reopened(t *testing.T, dir string) *store {
 func TestKilledStoreHasEveryEntry(t *testing.T) {
 	s := newStore(t)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(1, 3)), s.StoreLogs(storetest.Entries(4, 4)))
-	again := reopened(t, killed(t, s))
+	again := reopen(t, crashCopy(t, s))
 	again.mustHold(t, 1, 4)
 	storetest.Must(t, again.StoreLogs(storetest.Entries(5, 9)))
-	reopened(t, killed(t, again)).mustHold(t, 1, 9)
+	reopen(t, crashCopy(t, again)).mustHold(t, 1, 9)
 }
 
-// The bbolt file gets what fills the write-ahead log, and a batch that is larger than that.
-func TestStoreSettlesWhenItsWriteAheadLogIsFull(t *testing.T) {
+// This also covers a batch that is larger than the WAL.
+func TestFullWALIsFlushed(t *testing.T) {
 	s := newStore(t)
 	next := uint64(1)
 	add := func(size int) {
@@ -61,11 +60,11 @@ func TestStoreSettlesWhenItsWriteAheadLogIsFull(t *testing.T) {
 	}
 	add(walBytes)
 	add(10)
-	if settled, ahead := s.parted(); settled != next-2 || len(ahead) != 1 {
-		t.Errorf("settled up to %d, %d ahead", settled, len(ahead))
+	if flushed, unflushed := s.splitAtFlush(); flushed != next-2 || len(unflushed) != 1 {
+		t.Errorf("flushed up to %d, %d unflushed", flushed, len(unflushed))
 	}
 	s.mustHold(t, 1, next-1)
-	reopened(t, killed(t, s)).mustHold(t, 1, next-1)
+	reopen(t, crashCopy(t, s)).mustHold(t, 1, next-1)
 	if bytes, last, err := s.SizeFrom(next - 2); err != nil || last != next-1 || bytes != walBytes+10+2*recordHeaderSize {
 		t.Errorf("%d bytes up to %d: %v", bytes, last, err)
 	}
@@ -74,17 +73,17 @@ func TestStoreSettlesWhenItsWriteAheadLogIsFull(t *testing.T) {
 	}
 }
 
-// What was cut off must not come back from the write-ahead log.
-func TestKilledStoreKeepsWhatWasDeletedDeleted(t *testing.T) {
+// Replaying the WAL must not restore deleted entries.
+func TestDeletionsSurviveCrash(t *testing.T) {
 	s := newStore(t)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(1, 100)), s.DeleteRange(51, 100))
-	reopened(t, killed(t, s)).mustHold(t, 1, 50)
+	reopen(t, crashCopy(t, s)).mustHold(t, 1, 50)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(51, 60)), s.DeleteRange(1, 55))
-	reopened(t, killed(t, s)).mustHold(t, 56, 60)
+	reopen(t, crashCopy(t, s)).mustHold(t, 56, 60)
 	storetest.Must(t, s.DeleteRange(56, 60))
-	reopened(t, killed(t, s)).mustHold(t, 0, 0)
-	storetest.Must(t, s.StoreLogs(storetest.Entries(1000, 1001))) // behind a snapshot
-	reopened(t, killed(t, s)).mustHold(t, 1000, 1001)
+	reopen(t, crashCopy(t, s)).mustHold(t, 0, 0)
+	storetest.Must(t, s.StoreLogs(storetest.Entries(1000, 1001))) // as after installing a snapshot
+	reopen(t, crashCopy(t, s)).mustHold(t, 1000, 1001)
 }
 
 func TestStoreOfAVersionWithoutWriteAheadLogGetsOne(t *testing.T) {
@@ -96,28 +95,27 @@ func TestStoreOfAVersionWithoutWriteAheadLogGetsOne(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, walFile)); !errors.Is(err, os.ErrNotExist) {
 		t.Fatalf("the old store has a write-ahead log: %v", err)
 	}
-	s := reopened(t, dir)
+	s := reopen(t, dir)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(6, 6)))
 	s.mustHold(t, 1, 6)
-	if id, err := s.Identity(); err != nil || id.Format != identityFormat {
+	if id, err := s.Identity(); err != nil || id.Format != formatBolt {
 		t.Errorf("identity %+v: %v", id, err)
 	}
 }
 
-// A write that was interrupted was acknowledged to nobody: it is left out, and the log
-// goes on from there.
-func TestTornWriteIsLeftOut(t *testing.T) {
+// A torn write was never acknowledged, so the log continues from the entry before it.
+func TestTornWriteIsDiscarded(t *testing.T) {
 	s := newStore(t)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(1, 5)))
 	end := s.wal.end
 	storetest.Must(t, s.StoreLog(&raft.Log{Index: 6, Term: 1, Type: raft.LogCommand, Data: bytes.Repeat([]byte("torn"), 5*walPage/4)}))
 	for page := end; page < s.wal.end; page += walPage {
-		dir := killed(t, s)
+		dir := crashCopy(t, s)
 		storetest.Rewrite(walFile, func(b []byte) []byte { clear(b[page:][:512]); return b })(t, dir)
-		again := reopened(t, dir)
+		again := reopen(t, dir)
 		again.mustHold(t, 1, 5)
 		storetest.Must(t, again.StoreLogs(storetest.Entries(6, 6)), again.StoreLogs(storetest.Entries(7, 7)))
-		reopened(t, killed(t, again)).mustHold(t, 1, 7)
+		reopen(t, crashCopy(t, again)).mustHold(t, 1, 7)
 	}
 }
 
@@ -126,7 +124,7 @@ func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
 	for i := range uint64(5) {
 		storetest.Must(t, s.StoreLogs(storetest.Entries(2*i+1, 2*i+2)))
 	}
-	whole := killed(t, s)
+	intact := crashCopy(t, s)
 	for name, c := range map[string]struct {
 		damage func(*testing.T, string)
 		want   string
@@ -138,15 +136,15 @@ func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
 		"first batch":         {storetest.FlipAt(walFile, walStart+9), "raft.wal at byte 8192: corrupt: the entries before entry 3 cannot be read"},
 		"entry in the middle": {storetest.Flip(walFile, "entry 5"), "raft.wal at byte 16384: corrupt: the entries before entry 7 cannot be read"},
 		"of another store": {func(t *testing.T, dir string) {
-			storetest.Must(t, makeWAL(dir, identity.RandomID()))
+			storetest.Must(t, createWAL(dir, identity.RandomID()))
 		}, "it is the write-ahead log of another store"},
 		"store gone": {storetest.Remove(datadir.StoreFile), "a write-ahead log is there but raft.db is gone"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := storetest.CopyDir(t, whole)
+			dir := storetest.CopyDir(t, intact)
 			c.damage(t, dir)
 			before := storetest.ReadFiles(t, dir)
-			_, err := openStore(dir, "a")
+			_, err := openBoltStore(dir, "a")
 			if !errors.Is(err, datadir.ErrCorrupt) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want %q", err, c.want)
 			}
@@ -159,9 +157,8 @@ func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
 	}
 }
 
-// TestPowerCutsHarmNoWriteButTheLast does random things to a store and cuts the power in the
-// middle of an append: any part of the sectors that it wrote is on disk, in any order.
-func TestPowerCutsHarmNoWriteButTheLast(t *testing.T) {
+// Each simulated power cut keeps a random subset of the sectors of the last append.
+func TestPowerCutLosesOnlyUnacknowledgedWrite(t *testing.T) {
 	const cuts = 200
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -184,9 +181,9 @@ func TestPowerCutsHarmNoWriteButTheLast(t *testing.T) {
 			last = last/2 - 1
 			add(1)
 		}
-		before, acknowledged, round := image(), last, s.wal.header.round
+		before, acknowledged, generation := image(), last, s.wal.header.generation
 		add(1 + random.IntN(300))
-		if s.wal.header.round != round {
+		if s.wal.header.generation != generation {
 			continue
 		}
 		cut := image()
@@ -195,9 +192,9 @@ func TestPowerCutsHarmNoWriteButTheLast(t *testing.T) {
 				copy(cut[sector:][:512], before[sector:])
 			}
 		}
-		var found datadir.Report
-		c := decodeWAL(cut, s.wal.header.owner, &found)
-		storetest.Must(t, found.Err())
+		var report datadir.Report
+		c := decodeWAL(cut, s.wal.header.owner, &report)
+		storetest.Must(t, report.Err())
 		switch got := c.records[len(c.records)-1].Index; got {
 		case acknowledged:
 			torn++
@@ -207,7 +204,7 @@ func TestPowerCutsHarmNoWriteButTheLast(t *testing.T) {
 		}
 	}
 	t.Logf("%d of %d cuts tore the last write", torn, cuts)
-	reopened(t, killed(t, s)).mustHold(t, 1, last)
+	reopen(t, crashCopy(t, s)).mustHold(t, 1, last)
 }
 
 func FuzzReadWAL(f *testing.F) {
@@ -216,27 +213,27 @@ func FuzzReadWAL(f *testing.F) {
 	for _, entry := range sampleEntries() {
 		records = append(records, encodeRecord(entry))
 	}
-	whole := append(header.batch(1, records), header.batch(5, records[:1])...)
+	intact := append(header.encodeBatch(1, records), header.encodeBatch(5, records[:1])...)
 	f.Add(uint32(0), []byte{})
 	f.Add(uint32(4), []byte{255, 255, 255, 255})
 	f.Add(uint32(walBatchHeader), []byte{255})
 	f.Fuzz(func(t *testing.T, at uint32, patch []byte) {
-		b := slices.Clone(whole)
+		b := slices.Clone(intact)
 		copy(b[int(at)%len(b):], patch)
-		for place := int64(0); place < int64(len(b)); {
-			found, next, ok := header.readBatch(b, place)
-			if ok != (next > place) || !ok && len(found) > 0 {
-				t.Fatalf("at %d: %d entries, next at %d, %v", place, len(found), next, ok)
+		for offset := int64(0); offset < int64(len(b)); {
+			found, next, ok := header.decodeBatch(b, offset)
+			if ok != (next > offset) || !ok && len(found) > 0 {
+				t.Fatalf("at %d: %d entries, next at %d, %v", offset, len(found), next, ok)
 			}
 			if !ok {
 				break
 			}
-			place = next
+			offset = next
 		}
 	})
 }
 
-// BenchmarkStoreLogs compares appends with the disk's own rate of writes that are synced, one after the other.
+// BenchmarkStoreLogs compares appends with plain sequential writes and fdatasync on the same disk.
 func BenchmarkStoreLogs(b *testing.B) {
 	for _, size := range []int{300, 40 << 10} {
 		b.Run(fmt.Sprint("bytes=", size), func(b *testing.B) {

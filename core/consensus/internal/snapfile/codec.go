@@ -12,19 +12,19 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// A snapshot of format 2 is its header, the machine's bytes compressed with DEFLATE, and
-// the SHA-256 of everything before. Of format 1: the header and the machine's bytes.
+// A format 2 snapshot consists of the header, the DEFLATE-compressed state, and the SHA-256 of both. A format 1
+// snapshot consists of the header and the uncompressed state.
 
-// snapshotWriter writes a snapshot. Close completes it, and does not close what is below.
-type snapshotWriter struct {
-	out  io.Writer // what is below, and sum
+// writer compresses the state. Close appends the checksum and leaves the destination open.
+type writer struct {
+	out  io.Writer // writes to the destination and to sum
 	sum  hash.Hash
 	body *flate.Writer
 }
 
-// newSnapshotWriter writes the header to w and returns where the machine's bytes go.
-func newSnapshotWriter(w io.Writer, header SnapshotHeader) (*snapshotWriter, error) {
-	s := &snapshotWriter{sum: sha256.New()}
+// newWriter writes the header to w and returns a writer for the state.
+func newWriter(w io.Writer, header SnapshotHeader) (*writer, error) {
+	s := &writer{sum: sha256.New()}
 	s.out = io.MultiWriter(w, s.sum)
 	encoded, err := header.encode()
 	if err != nil {
@@ -39,9 +39,9 @@ func newSnapshotWriter(w io.Writer, header SnapshotHeader) (*snapshotWriter, err
 	return s, nil
 }
 
-func (s *snapshotWriter) Write(b []byte) (int, error) { return s.body.Write(b) }
+func (s *writer) Write(b []byte) (int, error) { return s.body.Write(b) }
 
-func (s *snapshotWriter) Close() error {
+func (s *writer) Close() error {
 	if err := s.body.Close(); err != nil {
 		return err
 	}
@@ -49,72 +49,71 @@ func (s *snapshotWriter) Close() error {
 	return err
 }
 
-// SnapshotReader reads the machine's bytes in a snapshot of any format. It answers
-// io.EOF only once it has found the checksum to be right, so that who reads to the end
-// before using anything uses nothing that is damaged.
+// SnapshotReader reads the state from a snapshot of any format. It returns io.EOF only after verifying the
+// checksum, so callers must read to the end before using the state.
 type SnapshotReader struct {
 	Header SnapshotHeader
 
-	body   io.Reader     // the machine's bytes
-	behind *bufio.Reader // what is behind them; nil in format 1
-	sealed *sealedReader // nil in format 1
+	body       io.Reader       // the uncompressed state
+	compressed *bufio.Reader   // input of body; nil in format 1
+	checked    *checksumReader // nil in format 1
 }
 
-// OpenSnapshot reads the header of a snapshot. Errors, also those of Read, have
-// ErrCorrupt in their chain if the bytes are not what was written.
+// NewReader reads a snapshot's header. Its errors, and those of Read, wrap datadir.ErrCorrupt if the snapshot is
+// corrupt.
 func NewReader(r io.Reader) (*SnapshotReader, error) {
 	in := bufio.NewReaderSize(r, 64<<10)
 	sum := sha256.New()
-	header, err := readSnapshotHeader(io.TeeReader(in, sum))
+	header, err := readHeader(io.TeeReader(in, sum))
 	if err != nil {
 		return nil, err
 	}
 	if header.Format == 1 {
 		return &SnapshotReader{Header: header, body: in}, nil
 	}
-	sealed := &sealedReader{in: in, sum: sum}
-	behind := bufio.NewReaderSize(sealed, 32<<10) // flate reads a byte of it at a time
-	return &SnapshotReader{Header: header, body: flate.NewReader(behind), behind: behind, sealed: sealed}, nil
+	checked := &checksumReader{in: in, sum: sum}
+	compressed := bufio.NewReaderSize(checked, 32<<10) // flate reads one byte at a time
+	return &SnapshotReader{Header: header, body: flate.NewReader(compressed), compressed: compressed, checked: checked}, nil
 }
 
+// Read implements io.Reader.
 func (s *SnapshotReader) Read(b []byte) (int, error) {
 	n, err := s.body.Read(b)
 	var damaged flate.CorruptInputError
 	switch {
-	case err == nil || s.sealed == nil:
+	case err == nil || s.checked == nil:
 		return n, err
 	case err == io.EOF:
-		if _, err := s.behind.ReadByte(); err == nil {
+		if _, err := s.compressed.ReadByte(); err == nil {
 			return n, fmt.Errorf("snapshot: %w: bytes follow the state", datadir.ErrCorrupt)
 		} else if err != io.EOF {
 			return n, err
 		}
 		return n, io.EOF
-	case s.sealed.err != nil && s.sealed.err != io.EOF:
-		return n, s.sealed.err
+	case s.checked.err != nil && s.checked.err != io.EOF:
+		return n, s.checked.err
 	case errors.As(err, &damaged), errors.Is(err, io.ErrUnexpectedEOF):
 		return n, fmt.Errorf("snapshot: %w: %w", datadir.ErrCorrupt, err)
 	}
 	return n, err
 }
 
-// SHA256 returns the checksum of the whole snapshot once Read has answered io.EOF; nil
-// in format 1, which has none.
+// SHA256 returns the snapshot's checksum, or nil in format 1. It is valid once Read has returned io.EOF.
 func (s *SnapshotReader) SHA256() []byte {
-	if s.sealed == nil {
+	if s.checked == nil {
 		return nil
 	}
-	return s.sealed.sum.Sum(nil)
+	return s.checked.sum.Sum(nil)
 }
 
-// sealedReader reads what stands before a SHA-256, which it compares at the end.
-type sealedReader struct {
+// checksumReader reads its input except for the trailing SHA-256, which it verifies.
+type checksumReader struct {
 	in  *bufio.Reader
 	sum hash.Hash
-	err error // the first; io.EOF if the sum was right
+	err error // sticky; io.EOF if the checksum matched
 }
 
-func (s *sealedReader) Read(b []byte) (int, error) {
+func (s *checksumReader) Read(b []byte) (int, error) {
 	if s.err != nil || len(b) == 0 {
 		return 0, s.err
 	}
@@ -127,7 +126,7 @@ func (s *sealedReader) Read(b []byte) (int, error) {
 	if n > 0 {
 		copy(b, window[:n])
 		s.sum.Write(window[:n]) // a hash never fails
-		_, _ = s.in.Discard(n)  // what was peeked at is there
+		_, _ = s.in.Discard(n)  // cannot fail after Peek
 		return n, nil
 	}
 	s.err = io.EOF
@@ -139,10 +138,10 @@ func (s *sealedReader) Read(b []byte) (int, error) {
 	return 0, s.err
 }
 
-// writeSnapshot writes a whole snapshot.
+// Write writes a snapshot in the current format. It ignores header.Format.
 func Write(w io.Writer, header SnapshotHeader, state io.WriterTo) error {
 	buffered := bufio.NewWriterSize(w, 1<<20)
-	snapshot, err := newSnapshotWriter(buffered, header)
+	snapshot, err := newWriter(buffered, header)
 	if err != nil {
 		return err
 	}

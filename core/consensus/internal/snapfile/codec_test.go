@@ -18,7 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-var update = flag.Bool("update", false, "write the fixture of the newest snapshot format anew; never for one that was released")
+var update = flag.Bool("update", false, "rewrite the fixture of the newest snapshot format; not for released formats")
 
 var testHeader = SnapshotHeader{
 	Format: 2, Index: 9, Term: 3, At: time.Unix(1_800_000_000, 123), ClusterID: "5d0c3f", Cluster: "test", Version: "1.2.3", Level: 1,
@@ -28,7 +28,7 @@ var testHeader = SnapshotHeader{
 func snapshotOf(t testing.TB, state string) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	w, err := newSnapshotWriter(&b, testHeader)
+	w, err := newWriter(&b, testHeader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,37 +94,37 @@ func TestSnapshotIsReadInAnyPortions(t *testing.T) {
 }
 
 func TestChangedSnapshotIsNoticedBeforeItsEnd(t *testing.T) {
-	whole := snapshotOf(t, strings.Repeat("some state ", 50))
-	for i := range whole {
-		changed := bytes.Clone(whole)
+	intact := snapshotOf(t, strings.Repeat("some state ", 50))
+	for i := range intact {
+		changed := bytes.Clone(intact)
 		changed[i] ^= 0x10
-		if _, _, err := readSnapshot(bytes.NewReader(changed)); !errors.Is(err, datadir.ErrCorrupt) && i >= len(snapshotMagic) || err == nil {
-			t.Errorf("byte %d of %d changed: %v", i, len(whole), err)
+		if _, _, err := readSnapshot(bytes.NewReader(changed)); !errors.Is(err, datadir.ErrCorrupt) && i >= len(magicV2) || err == nil {
+			t.Errorf("byte %d of %d changed: %v", i, len(intact), err)
 		}
-		if _, _, err := readSnapshot(bytes.NewReader(whole[:i])); !errors.Is(err, datadir.ErrCorrupt) {
-			t.Errorf("cut at byte %d of %d: %v", i, len(whole), err)
+		if _, _, err := readSnapshot(bytes.NewReader(intact[:i])); !errors.Is(err, datadir.ErrCorrupt) {
+			t.Errorf("cut at byte %d of %d: %v", i, len(intact), err)
 		}
 	}
-	if _, _, err := readSnapshot(bytes.NewReader(append(whole, 0))); !errors.Is(err, datadir.ErrCorrupt) {
+	if _, _, err := readSnapshot(bytes.NewReader(append(intact, 0))); !errors.Is(err, datadir.ErrCorrupt) {
 		t.Errorf("a byte more: %v", err)
 	}
 }
 
 func TestSnapshotReaderPassesOnTheDisksError(t *testing.T) {
 	errDisk := errors.New("input/output error")
-	whole := snapshotOf(t, strings.Repeat("some state ", 50))
-	for i := range whole {
-		r := io.MultiReader(bytes.NewReader(whole[:i]), iotest.ErrReader(errDisk))
+	intact := snapshotOf(t, strings.Repeat("some state ", 50))
+	for i := range intact {
+		r := io.MultiReader(bytes.NewReader(intact[:i]), iotest.ErrReader(errDisk))
 		if _, _, err := readSnapshot(r); !errors.Is(err, errDisk) {
 			t.Fatalf("after %d bytes: %v", i, err)
 		}
 	}
 }
 
-func FuzzOpenSnapshot(f *testing.F) {
+func FuzzNewReader(f *testing.F) {
 	f.Add(snapshotOf(f, "some state"))
-	f.Add([]byte(snapshotMagic))
-	f.Add([]byte(snapshotMagic1))
+	f.Add([]byte(magicV2))
+	f.Add([]byte(magicV1))
 	if written, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.bin")); err == nil {
 		f.Add(written)
 	}

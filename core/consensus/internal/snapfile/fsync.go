@@ -11,26 +11,25 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// durableSnapshots is raft's FileSnapshotStore with a gap closed. That one fsyncs a
-// snapshot's two files, renames their directory and fsyncs the one above, but never the
-// directory that holds the two: POSIX allows a power cut to leave it empty.
-type durableSnapshots struct {
+// durableStore adds a missing fsync to raft.FileSnapshotStore. raft syncs a snapshot's files and the snapshots
+// directory, but not the snapshot's own directory, which a power cut could therefore leave empty.
+type durableStore struct {
 	raft.SnapshotStore
-	dir string // where snapshots are
+	dir string // the snapshots directory
 }
 
-func openSnapshots(dir string, logger hclog.Logger) (*durableSnapshots, error) {
-	files, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, logger)
+func openDurableStore(dir string, logger hclog.Logger) (*durableStore, error) {
+	files, err := raft.NewFileSnapshotStoreWithLogger(dir, retained, logger)
 	if err != nil {
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
-	if err := datadir.Sync(dir); err != nil { // it may just have got its snapshots directory
+	if err := datadir.Sync(dir); err != nil { // the snapshots directory may be new
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
-	return &durableSnapshots{SnapshotStore: files, dir: filepath.Join(dir, datadir.SnapshotsDir)}, nil
+	return &durableStore{SnapshotStore: files, dir: filepath.Join(dir, datadir.SnapshotsDir)}, nil
 }
 
-func (s *durableSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
+func (s *durableStore) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, trans raft.Transport,
 ) (raft.SnapshotSink, error) {
 	sink, err := s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
@@ -42,7 +41,7 @@ func (s *durableSnapshots) Create(version raft.SnapshotVersion, index, term uint
 
 type durableSink struct {
 	raft.SnapshotSink
-	dir  string // of the unfinished snapshot
+	dir  string // the snapshot's temporary directory
 	done bool
 }
 

@@ -14,28 +14,25 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// SnapshotHeader is what a snapshot says of itself.
+// SnapshotHeader describes the state in a snapshot.
 type SnapshotHeader struct {
 	Format    int       // 1 or 2
-	Index     uint64    // of the last entry in the state
-	Term      uint64    // of that entry; 0 in format 1
-	At        time.Time // of the last command in the state; zero for none
+	Index     uint64    // last applied log index
+	Term      uint64    // term at Index; 0 in format 1
+	At        time.Time // time of the last command; zero for none
 	ClusterID string
-	Cluster   string // the human name; "" in format 1
-	Version   string // of the Rowel that wrote it; "" in format 1
+	Cluster   string // cluster name; "" in format 1
+	Version   string // Rowel version of the writer; "" in format 1
 	Level     uint32 // feature level of the cluster, from 1
 }
 
-// A header is, little-endian, in format 2:
+// Header layouts (little-endian, sizes in bytes). Format 1 is no longer written but must stay readable.
 //
-//	magic "RWLSNAP2", length 4, wire.SnapshotLabel, crc32c 4 over all of that
-//
-// and in format 1, which is read for ever and no longer written:
-//
-//	magic "RWLSNAP1", index 8, time 8 (Unix nanoseconds), cluster ID length 2, cluster ID
+//	2: magic "RWLSNAP2", length 4, wire.SnapshotLabel, crc32c 4 over all of that
+//	1: magic "RWLSNAP1", index 8, time 8 (Unix nanoseconds), cluster ID length 2, cluster ID
 const (
-	snapshotMagic  = "RWLSNAP2"
-	snapshotMagic1 = "RWLSNAP1"
+	magicV2 = "RWLSNAP2"
+	magicV1 = "RWLSNAP1"
 
 	maxLabelBytes = 4096
 )
@@ -43,7 +40,9 @@ const (
 var crcTable = crc32.MakeTable(crc32.Castagnoli)
 
 func (h SnapshotHeader) encode() ([]byte, error) {
-	label := &wire.SnapshotLabel{Index: h.Index, Term: h.Term, ClusterId: h.ClusterID, Cluster: h.Cluster, Version: h.Version}
+	label := &wire.SnapshotLabel{
+		Index: h.Index, Term: h.Term, ClusterId: h.ClusterID, Cluster: h.Cluster, Version: h.Version,
+	}
 	if h.Level > 1 {
 		label.FeatureLevel = h.Level
 	}
@@ -54,30 +53,31 @@ func (h SnapshotHeader) encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("snapshot header: %w", err)
 	}
-	b := append([]byte{}, snapshotMagic...)
+	b := append([]byte{}, magicV2...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(encoded)))
 	b = append(b, encoded...)
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, crcTable)), nil
 }
 
-// readSnapshotHeader takes the header of either format from r, and nothing behind it.
-func readSnapshotHeader(r io.Reader) (SnapshotHeader, error) {
-	magic := make([]byte, len(snapshotMagic))
-	if err := readWhole(r, magic); err != nil {
+// readHeader reads a header of either format without reading past it.
+func readHeader(r io.Reader) (SnapshotHeader, error) {
+	magic := make([]byte, len(magicV2))
+	if err := readFull(r, magic); err != nil {
 		return SnapshotHeader{}, err
 	}
 	switch string(magic) {
-	case snapshotMagic:
-		return readLabel(r)
-	case snapshotMagic1:
-		return readHeader1(r)
+	case magicV2:
+		return readHeaderV2(r)
+	case magicV1:
+		return readHeaderV1(r)
 	}
-	return SnapshotHeader{}, fmt.Errorf("snapshot header: starts with %q: it is no snapshot, or of a newer version than this one", magic)
+	return SnapshotHeader{},
+		fmt.Errorf("snapshot header: starts with %q: it is no snapshot, or of a newer version than this one", magic)
 }
 
-func readLabel(r io.Reader) (SnapshotHeader, error) {
+func readHeaderV2(r io.Reader) (SnapshotHeader, error) {
 	var length [4]byte
-	if err := readWhole(r, length[:]); err != nil {
+	if err := readFull(r, length[:]); err != nil {
 		return SnapshotHeader{}, err
 	}
 	size := binary.LittleEndian.Uint32(length[:])
@@ -85,13 +85,13 @@ func readLabel(r io.Reader) (SnapshotHeader, error) {
 		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: it claims %d bytes", datadir.ErrCorrupt, size)
 	}
 	b := make([]byte, size+4)
-	if err := readWhole(r, b); err != nil {
+	if err := readFull(r, b); err != nil {
 		return SnapshotHeader{}, err
 	}
-	encoded, told := b[:size], binary.LittleEndian.Uint32(b[size:])
-	sum := crc32.Checksum([]byte(snapshotMagic), crcTable)
+	encoded, stored := b[:size], binary.LittleEndian.Uint32(b[size:])
+	sum := crc32.Checksum([]byte(magicV2), crcTable)
 	sum = crc32.Update(crc32.Update(sum, crcTable, length[:]), crcTable, encoded)
-	if sum != told {
+	if sum != stored {
 		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: checksum does not match", datadir.ErrCorrupt)
 	}
 	var label wire.SnapshotLabel
@@ -99,41 +99,42 @@ func readLabel(r io.Reader) (SnapshotHeader, error) {
 		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: %w", datadir.ErrCorrupt, err)
 	}
 	return SnapshotHeader{
-		Format: 2, Index: label.GetIndex(), Term: label.GetTerm(), At: timeOf(label.GetTimeUnixNano()),
+		Format: 2, Index: label.GetIndex(), Term: label.GetTerm(), At: fromUnixNano(label.GetTimeUnixNano()),
 		ClusterID: label.GetClusterId(), Cluster: label.GetCluster(), Version: label.GetVersion(),
 		Level: max(label.GetFeatureLevel(), 1),
 	}, nil
 }
 
-func readHeader1(r io.Reader) (SnapshotHeader, error) {
+func readHeaderV1(r io.Reader) (SnapshotHeader, error) {
 	var b [18]byte
-	if err := readWhole(r, b[:]); err != nil {
+	if err := readFull(r, b[:]); err != nil {
 		return SnapshotHeader{}, err
 	}
 	h := SnapshotHeader{
-		Format: 1, Level: 1, Index: binary.LittleEndian.Uint64(b[:]), At: timeOf(int64(binary.LittleEndian.Uint64(b[8:]))),
+		Format: 1, Level: 1, Index: binary.LittleEndian.Uint64(b[:]),
+		At: fromUnixNano(int64(binary.LittleEndian.Uint64(b[8:]))),
 	}
 	size := binary.LittleEndian.Uint16(b[16:])
 	if size > identity.MaxClusterIDBytes {
 		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: cluster ID of %d bytes", datadir.ErrCorrupt, size)
 	}
 	cluster := make([]byte, size)
-	if err := readWhole(r, cluster); err != nil {
+	if err := readFull(r, cluster); err != nil {
 		return SnapshotHeader{}, err
 	}
 	h.ClusterID = string(cluster)
 	return h, nil
 }
 
-func readWhole(r io.Reader, b []byte) error {
+func readFull(r io.Reader, b []byte) error {
 	if _, err := io.ReadFull(r, b); err != nil {
 		return fmt.Errorf("snapshot header: %w: %w", datadir.ErrCorrupt, err)
 	}
 	return nil
 }
 
-// timeOf is the time of Unix nanoseconds, zero for 0.
-func timeOf(nanoseconds int64) time.Time {
+// fromUnixNano converts Unix nanoseconds to a time, mapping 0 to the zero time.
+func fromUnixNano(nanoseconds int64) time.Time {
 	if nanoseconds == 0 {
 		return time.Time{}
 	}

@@ -20,30 +20,28 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// This file reads the directories that raft.FileSnapshotStore writes, without what that
-// store does when it is opened: it makes the directory and tries to write in it.
+// This file reads snapshots without raft.FileSnapshotStore, whose constructor writes to the directory.
 
 const (
-	snapshotMetaFile  = "meta.json"
-	snapshotStateFile = "state.bin"
-	unfinishedSuffix  = ".tmp"
+	metaFile         = "meta.json"
+	stateFile        = "state.bin"
+	unfinishedSuffix = ".tmp"
 )
 
-// snapshotMeta is meta.json.
-type snapshotMeta struct {
+// metadata is the content of meta.json.
+type metadata struct {
 	raft.SnapshotMeta
 	CRC []byte // CRC-64 (ECMA) of state.bin, big-endian
 }
 
-// snapshotNames returns the finished snapshots, the newest first, and what was half
-// written or half removed when a process ended. The snapshot store removes a snapshot's
-// files one by one, but only while newer ones are there.
+// List returns the names of the finished snapshots in a data directory, newest first, and of those that a crash
+// left partly written or partly removed. Only a snapshot older than the retained ones can be partly removed.
 func List(dir string) (finished, unfinished []string, err error) {
-	found, err := os.ReadDir(filepath.Join(dir, datadir.SnapshotsDir))
+	entries, err := os.ReadDir(filepath.Join(dir, datadir.SnapshotsDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
 	}
-	for _, entry := range found {
+	for _, entry := range entries {
 		switch {
 		case !entry.IsDir():
 		case strings.HasSuffix(entry.Name(), unfinishedSuffix):
@@ -52,9 +50,9 @@ func List(dir string) (finished, unfinished []string, err error) {
 			finished = append(finished, entry.Name())
 		}
 	}
-	slices.SortFunc(finished, func(a, b string) int { return slices.Compare(nameNumbers(b), nameNumbers(a)) })
-	for i := len(finished) - 1; i >= snapshotsKept; i-- {
-		if isHalfRemoved(dir, finished[i]) {
+	slices.SortFunc(finished, func(a, b string) int { return slices.Compare(parseName(b), parseName(a)) })
+	for i := len(finished) - 1; i >= retained; i-- {
+		if isPartlyRemoved(dir, finished[i]) {
 			unfinished = append(unfinished, finished[i])
 			finished = slices.Delete(finished, i, i+1)
 		}
@@ -63,16 +61,15 @@ func List(dir string) (finished, unfinished []string, err error) {
 	return finished, unfinished, err
 }
 
-func isHalfRemoved(dir, name string) bool {
-	return slices.ContainsFunc([]string{snapshotMetaFile, snapshotStateFile}, func(file string) bool {
-		_, err := os.Stat(filepath.Join(dir, snapshotFile(name, file)))
+func isPartlyRemoved(dir, name string) bool {
+	return slices.ContainsFunc([]string{metaFile, stateFile}, func(file string) bool {
+		_, err := os.Stat(filepath.Join(dir, relativePath(name, file)))
 		return errors.Is(err, fs.ErrNotExist)
 	})
 }
 
-// nameNumbers returns the term, index and milliseconds in a snapshot's name, nothing for
-// another name.
-func nameNumbers(name string) []int64 {
+// parseName returns the term, index and Unix milliseconds in a snapshot's name, or nil if it is not numeric.
+func parseName(name string) []int64 {
 	var numbers []int64
 	for part := range strings.SplitSeq(name, "-") {
 		n, err := strconv.ParseInt(part, 10, 64)
@@ -93,31 +90,31 @@ type Info struct {
 
 // Stat reads a snapshot's metadata and header and checks its size, adding any damage to the report.
 // It returns false if the metadata is unreadable.
-func Stat(dir, name string, found *datadir.Report) (Info, bool) {
-	meta, err := readSnapshotMeta(dir, name)
+func Stat(dir, name string, report *datadir.Report) (Info, bool) {
+	meta, err := readMeta(dir, name)
 	if err != nil {
-		found.Add(snapshotFile(name, snapshotMetaFile), err)
+		report.Add(relativePath(name, metaFile), err)
 		return Info{}, false
 	}
-	header, err := readSnapshotState(dir, name, meta.Size)
-	found.Add(StatePath(name), err)
+	header, err := readStateHeader(dir, name, meta.Size)
+	report.Add(StatePath(name), err)
 	return Info{SnapshotMeta: meta.SnapshotMeta, Header: header, WrittenAt: writtenAt(name)}, true
 }
 
 // Verify checks the size and checksum of a snapshot's state file and then passes the file to restore.
 // On any failure, including that of restore, it adds to the report and returns false.
-func Verify(dir, name string, found *datadir.Report, restore func(io.Reader) error) (raft.SnapshotMeta, bool) {
-	meta, err := readSnapshotMeta(dir, name)
+func Verify(dir, name string, report *datadir.Report, restore func(io.Reader) error) (raft.SnapshotMeta, bool) {
+	meta, err := readMeta(dir, name)
 	if err != nil {
-		found.Add(snapshotFile(name, snapshotMetaFile), err)
+		report.Add(relativePath(name, metaFile), err)
 		return raft.SnapshotMeta{}, false
 	}
 	err = verifyState(filepath.Join(dir, StatePath(name)), meta, restore)
-	found.Add(StatePath(name), err)
+	report.Add(StatePath(name), err)
 	return meta.SnapshotMeta, err == nil
 }
 
-func verifyState(path string, meta snapshotMeta, restore func(io.Reader) error) error {
+func verifyState(path string, meta metadata, restore func(io.Reader) error) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return datadir.StripPath(err)
@@ -131,7 +128,7 @@ func verifyState(path string, meta snapshotMeta, restore func(io.Reader) error) 
 	case size != meta.Size:
 		return fmt.Errorf("%w: %d bytes, %d were written", datadir.ErrCorrupt, size, meta.Size)
 	case string(sum.Sum(nil)) != string(meta.CRC):
-		return fmt.Errorf("%w: checksum does not match that in %s", datadir.ErrCorrupt, snapshotMetaFile)
+		return fmt.Errorf("%w: checksum does not match that in %s", datadir.ErrCorrupt, metaFile)
 	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return datadir.StripPath(err)
@@ -140,10 +137,10 @@ func verifyState(path string, meta snapshotMeta, restore func(io.Reader) error) 
 }
 
 // StatePath returns the path of a snapshot's state file, relative to the data directory.
-func StatePath(name string) string { return snapshotFile(name, snapshotStateFile) }
+func StatePath(name string) string { return relativePath(name, stateFile) }
 
-func readSnapshotMeta(dir, name string) (meta snapshotMeta, err error) {
-	b, err := os.ReadFile(filepath.Join(dir, snapshotFile(name, snapshotMetaFile)))
+func readMeta(dir, name string) (meta metadata, err error) {
+	b, err := os.ReadFile(filepath.Join(dir, relativePath(name, metaFile)))
 	if err != nil {
 		return meta, datadir.StripPath(err)
 	}
@@ -154,14 +151,14 @@ func readSnapshotMeta(dir, name string) (meta snapshotMeta, err error) {
 		return meta, fmt.Errorf("%w: it is of snapshot %q", datadir.ErrCorrupt, meta.ID)
 	}
 	if meta.Version < raft.SnapshotVersionMin || meta.Version > raft.SnapshotVersionMax {
-		return meta, fmt.Errorf("snapshot version %d, this rowel reads %d to %d", meta.Version, raft.SnapshotVersionMin, raft.SnapshotVersionMax)
+		return meta,
+			fmt.Errorf("snapshot version %d, this rowel reads %d to %d", meta.Version, raft.SnapshotVersionMin, raft.SnapshotVersionMax)
 	}
 	return meta, nil
 }
 
-// readSnapshotState reads how the state begins, and compares its length with what it
-// should be.
-func readSnapshotState(dir, name string, size int64) (header SnapshotHeader, err error) {
+// readStateHeader checks the size of a state file and reads its header.
+func readStateHeader(dir, name string, size int64) (header SnapshotHeader, err error) {
 	file, err := os.Open(filepath.Join(dir, StatePath(name)))
 	if err != nil {
 		return header, datadir.StripPath(err)
@@ -174,15 +171,15 @@ func readSnapshotState(dir, name string, size int64) (header SnapshotHeader, err
 	if info.Size() != size {
 		return header, fmt.Errorf("%w: %d bytes, %d were written", datadir.ErrCorrupt, info.Size(), size)
 	}
-	return readSnapshotHeader(bufio.NewReader(file))
+	return readHeader(bufio.NewReader(file))
 }
 
-// snapshotFile returns the path of a snapshot's file in the data directory.
-func snapshotFile(name, file string) string { return filepath.Join(datadir.SnapshotsDir, name, file) }
+// relativePath returns the path of a snapshot's file, relative to the data directory.
+func relativePath(name, file string) string { return filepath.Join(datadir.SnapshotsDir, name, file) }
 
-// writtenAt reads the time in a snapshot's name.
+// writtenAt returns the timestamp in a snapshot's name.
 func writtenAt(name string) time.Time {
-	numbers := nameNumbers(name)
+	numbers := parseName(name)
 	if len(numbers) != 3 {
 		return time.Time{}
 	}

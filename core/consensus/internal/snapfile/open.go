@@ -1,3 +1,8 @@
+// Package snapfile encodes, stores and verifies Raft snapshots. The state inside them is opaque here.
+//
+// Write and NewReader implement the format, which backups use too. Open returns the store of a running server.
+// List, Stat and Verify read a data directory without modifying it. Package consensus decides when to take
+// snapshots.
 package snapfile
 
 import (
@@ -10,37 +15,36 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// snapshotsKept is how many snapshots stay on disk: the newest, and one to look at.
-const snapshotsKept = 2
+// retained is the number of snapshots kept: the newest, and the previous one for diagnosis.
+const retained = 2
 
 // Open opens the snapshots of a data directory that the caller has locked. It removes unfinished snapshots, and
 // fails if the newest one has corrupt metadata or the wrong size. The caller closes the store.
 func Open(dir string, logger hclog.Logger) (*Store, error) {
-	if err := reapUnfinished(dir, logger); err != nil {
+	if err := removeUnfinished(dir, logger); err != nil {
 		return nil, err
 	}
-	files, err := openSnapshots(dir, logger.Named("snapshot"))
+	files, err := openDurableStore(dir, logger.Named("snapshot"))
 	if err != nil {
 		return nil, err
 	}
 	if err := checkSnapshots(dir, logger); err != nil {
 		return nil, err
 	}
-	return keepSnapshots(files, logger)
+	return newStore(files, logger)
 }
 
-// checkSnapshots refuses a directory in which the newest snapshot's description or length
-// is not what was written: raft passes over the snapshots it cannot read, and would start
-// from an older state, or none, as if whole. An older one is only told.
+// checkSnapshots fails if the newest snapshot is corrupt, and only warns about older ones. raft skips unreadable
+// snapshots and would silently start from an older or empty state.
 func checkSnapshots(dir string, logger hclog.Logger) error {
 	names, _, err := List(dir)
 	if err != nil {
 		return fmt.Errorf("list snapshots: %w", err)
 	}
 	for i, name := range names {
-		var found datadir.Report
-		Stat(dir, name, &found)
-		switch err := found.Err(); {
+		var report datadir.Report
+		Stat(dir, name, &report)
+		switch err := report.Err(); {
 		case err != nil && i == 0:
 			return fmt.Errorf("open %s: %w", dir, err)
 		case err != nil:
@@ -50,9 +54,8 @@ func checkSnapshots(dir string, logger hclog.Logger) error {
 	return nil
 }
 
-// reapUnfinished removes what a crash left of snapshots that were being written: they
-// were never complete, and raft only warns about them.
-func reapUnfinished(dir string, logger hclog.Logger) error {
+// removeUnfinished deletes snapshots that a crash left partly written. raft only warns about them.
+func removeUnfinished(dir string, logger hclog.Logger) error {
 	unfinished, err := filepath.Glob(filepath.Join(dir, datadir.SnapshotsDir, "*.tmp"))
 	if err != nil {
 		return err

@@ -17,119 +17,124 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
 
-// snapshotKeeper holds the newest snapshot's file open and writes the snapshot back if it is deleted. The log
-// before a snapshot is gone, so without it a leader cannot catch a follower up and no member can restart.
-// Taking a new snapshot is no substitute: raft refuses one until an entry commits, which may need that follower.
+// Store is a raft.SnapshotStore that keeps the newest snapshot open and rewrites its files if they are deleted.
+//
+// The log before that snapshot is compacted, so followers need it to catch up and the server needs it to restart. A
+// new snapshot is not always possible: raft takes none until an entry commits, which may need that follower.
 type Store struct {
 	raft.SnapshotStore
 	dir    string // the snapshots directory
 	logger hclog.Logger
 
 	repairing atomic.Bool
-	truncated atomic.Bool // the open file itself changed size: only a new snapshot helps
+	truncated atomic.Bool
 
-	turn   sync.Mutex    // serializes repairs
-	newest *openSnapshot // guarded by turn; nil for none
+	mu     sync.Mutex      // serializes repairs
+	newest *pinnedSnapshot // guarded by mu; nil for none
 }
 
-// openSnapshot is a snapshot that outlives the deletion of its files.
-type openSnapshot struct {
+// pinnedSnapshot is an open snapshot, which stays readable after its files are deleted.
+type pinnedSnapshot struct {
 	id    string
 	meta  []byte
 	state *os.File
 	size  int64
 }
 
-// keepSnapshots wraps the snapshot store of a data directory. The caller releases the keeper.
-func keepSnapshots(store *durableSnapshots, logger hclog.Logger) (*Store, error) {
-	k := &Store{SnapshotStore: store, dir: store.dir, logger: logger}
+// newStore pins the newest snapshot, if there is one.
+func newStore(store *durableStore, logger hclog.Logger) (*Store, error) {
+	s := &Store{SnapshotStore: store, dir: store.dir, logger: logger}
 	list, err := store.List()
 	if err == nil && len(list) > 0 {
-		err = k.hold(list[0].ID)
+		err = s.pin(list[0].ID)
 	}
-	return k, err
+	return s, err
 }
 
-// hold opens a finished snapshot, unless a newer one is held.
-func (k *Store) hold(id string) (err error) {
-	k.turn.Lock()
-	defer k.turn.Unlock()
-	if k.newest != nil && slices.Compare(nameNumbers(id), nameNumbers(k.newest.id)) <= 0 {
+// pin opens a finished snapshot, unless a newer one is pinned.
+func (s *Store) pin(id string) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.newest != nil && slices.Compare(parseName(id), parseName(s.newest.id)) <= 0 {
 		return nil
 	}
-	next := &openSnapshot{id: id}
-	if next.meta, err = os.ReadFile(filepath.Join(k.dir, id, snapshotMetaFile)); err != nil {
+	next := &pinnedSnapshot{id: id}
+	if next.meta, err = os.ReadFile(filepath.Join(s.dir, id, metaFile)); err != nil {
 		return err
 	}
-	if next.state, err = os.Open(filepath.Join(k.dir, id, snapshotStateFile)); err != nil {
+	if next.state, err = os.Open(filepath.Join(s.dir, id, stateFile)); err != nil {
 		return err
 	}
 	if next.size, err = next.state.Seek(0, io.SeekEnd); err != nil {
 		return errors.Join(err, next.state.Close())
 	}
-	k.replace(next)
+	s.replace(next)
 	return nil
 }
 
-// replace closes the held snapshot. The caller holds turn.
-func (k *Store) replace(next *openSnapshot) {
-	if k.newest != nil {
-		_ = k.newest.state.Close() // read only
+// replace closes the pinned snapshot and pins next. The caller holds mu.
+func (s *Store) replace(next *pinnedSnapshot) {
+	if s.newest != nil {
+		_ = s.newest.state.Close() // read only
 	}
-	k.newest = next
-	k.truncated.Store(false)
+	s.newest = next
+	s.truncated.Store(false)
 }
 
-// release repairs the snapshot a last time and closes it.
-func (k *Store) Close() error {
-	err := k.Repair()
-	k.turn.Lock()
-	defer k.turn.Unlock()
-	k.replace(nil)
+// Close runs a final Repair and closes the pinned snapshot.
+func (s *Store) Close() error {
+	err := s.Repair()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.replace(nil)
 	return err
 }
 
-// isRepairing and isTruncated accept the nil keeper of a member without a disk.
-func (k *Store) IsRepairing() bool { return k != nil && k.repairing.Load() }
-func (k *Store) IsTruncated() bool { return k != nil && k.truncated.Load() }
+// IsRepairing reports whether Repair is writing a snapshot. It is false for a nil Store.
+func (s *Store) IsRepairing() bool { return s != nil && s.repairing.Load() }
 
-// repair writes the newest snapshot back if its files are not in place.
-func (k *Store) Repair() error {
-	k.turn.Lock()
-	defer k.turn.Unlock()
-	s := k.newest
-	if s == nil || s.isIn(k.dir) || k.isStoreGone() {
+// IsTruncated reports whether Repair found that the pinned file itself changed size, so that a new snapshot is
+// needed. It is false for a nil Store.
+func (s *Store) IsTruncated() bool { return s != nil && s.truncated.Load() }
+
+// Repair rewrites the newest snapshot if its files are missing or were replaced.
+func (s *Store) Repair() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.newest
+	if p == nil || p.isIn(s.dir) || s.isLogStoreMissing() {
 		return nil
 	}
-	if info, err := s.state.Stat(); err != nil || info.Size() != s.size {
-		k.truncated.Store(true)
+	if info, err := p.state.Stat(); err != nil || info.Size() != p.size {
+		s.truncated.Store(true)
 		return err
 	}
-	k.repairing.Store(true)
-	defer k.repairing.Store(false)
-	path := filepath.Join(k.dir, s.id)
-	if err := s.writeTo(path); err != nil {
+	s.repairing.Store(true)
+	defer s.repairing.Store(false)
+	path := filepath.Join(s.dir, p.id)
+	if err := p.writeTo(path); err != nil {
 		return fmt.Errorf("write deleted snapshot %s back: %w", path, err)
 	}
-	k.logger.Warn("snapshot files were deleted and have been written back: exclude data_dir from cleanup jobs", "path", path)
+	s.logger.Warn("snapshot files were deleted and have been written back: exclude data_dir from cleanup jobs",
+		"path", path)
 	return nil
 }
 
-// isStoreGone reports whether the log store is deleted too. A snapshot without it would block the next start.
-func (k *Store) isStoreGone() bool {
-	_, err := os.Stat(filepath.Join(filepath.Dir(k.dir), datadir.StoreFile))
+// isLogStoreMissing reports whether the log store was deleted too. A snapshot without it blocks the next start.
+func (s *Store) isLogStoreMissing() bool {
+	_, err := os.Stat(filepath.Join(filepath.Dir(s.dir), datadir.StoreFile))
 	return err != nil
 }
 
 // isIn reports whether the snapshots directory has both of the snapshot's files.
-func (s *openSnapshot) isIn(dir string) bool {
-	meta, _ := os.ReadFile(filepath.Join(dir, s.id, snapshotMetaFile))
-	info, err := os.Stat(filepath.Join(dir, s.id, snapshotStateFile))
-	return err == nil && info.Size() == s.size && bytes.Equal(meta, s.meta)
+func (p *pinnedSnapshot) isIn(dir string) bool {
+	meta, _ := os.ReadFile(filepath.Join(dir, p.id, metaFile))
+	info, err := os.Stat(filepath.Join(dir, p.id, stateFile))
+	return err == nil && info.Size() == p.size && bytes.Equal(meta, p.meta)
 }
 
 // writeTo durably creates the snapshot's directory. It never recreates a deleted data directory.
-func (s *openSnapshot) writeTo(path string) error {
+func (p *pinnedSnapshot) writeTo(path string) error {
 	parent, unfinished := filepath.Dir(path), path+unfinishedSuffix
 	for _, dir := range []string{parent, unfinished} {
 		if err := os.Mkdir(dir, 0o755); err != nil && !os.IsExist(err) {
@@ -137,13 +142,14 @@ func (s *openSnapshot) writeTo(path string) error {
 		}
 	}
 	err := errors.Join(
-		writeSynced(filepath.Join(unfinished, snapshotStateFile), io.NewSectionReader(s.state, 0, s.size)),
-		writeSynced(filepath.Join(unfinished, snapshotMetaFile), bytes.NewReader(s.meta)),
+		writeSynced(filepath.Join(unfinished, stateFile), io.NewSectionReader(p.state, 0, p.size)),
+		writeSynced(filepath.Join(unfinished, metaFile), bytes.NewReader(p.meta)),
 		datadir.Sync(unfinished))
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.RemoveAll(path), os.Rename(unfinished, path), datadir.Sync(parent), datadir.Sync(filepath.Dir(parent)))
+	return errors.Join(os.RemoveAll(path), os.Rename(unfinished, path),
+		datadir.Sync(parent), datadir.Sync(filepath.Dir(parent)))
 }
 
 // writeSynced writes a file and flushes it to disk.
@@ -156,34 +162,34 @@ func writeSynced(path string, content io.Reader) error {
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// List repairs first: raft would send a follower an older snapshot, which the log does not continue.
-func (k *Store) List() ([]*raft.SnapshotMeta, error) {
-	if err := k.Repair(); err != nil {
+// List runs Repair first. Otherwise raft could send a follower an older snapshot, which the log does not continue.
+func (s *Store) List() ([]*raft.SnapshotMeta, error) {
+	if err := s.Repair(); err != nil {
 		return nil, err
 	}
-	return k.SnapshotStore.List()
+	return s.SnapshotStore.List()
 }
 
-// Create begins a snapshot that is held once it is finished.
-func (k *Store) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
+// Create starts a snapshot, which is pinned when its sink is closed.
+func (s *Store) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, trans raft.Transport,
 ) (raft.SnapshotSink, error) {
-	sink, err := k.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
+	sink, err := s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
 	if err != nil {
 		return nil, err
 	}
-	return keptSink{sink, k}, nil
+	return pinningSink{sink, s}, nil
 }
 
-type keptSink struct {
+type pinningSink struct {
 	raft.SnapshotSink
-	keeper *Store
+	store *Store
 }
 
-// Close fails, and so keeps raft from compacting the log, unless the snapshot is held.
-func (s keptSink) Close() error {
+// Close fails if the snapshot cannot be pinned, which stops raft from compacting the log.
+func (s pinningSink) Close() error {
 	if err := s.SnapshotSink.Close(); err != nil {
 		return err
 	}
-	return s.keeper.hold(s.ID())
+	return s.store.pin(s.ID())
 }

@@ -1,3 +1,5 @@
+// Package storetest provides log entries and file faults for the tests of package consensus and its log store. A
+// fault is a function that corrupts a file, given by its base name, below a directory.
 package storetest
 
 import (
@@ -12,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// Must fails the test if any error is not nil.
 func Must(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
@@ -19,6 +22,7 @@ func Must(t *testing.T, errs ...error) {
 	}
 }
 
+// Entries returns commands of term 1 with the data "entry N", for an inclusive range of indexes.
 func Entries(from, to uint64) []*raft.Log {
 	var list []*raft.Log
 	for i := from; i <= to; i++ {
@@ -27,12 +31,14 @@ func Entries(from, to uint64) []*raft.Log {
 	return list
 }
 
-// firstEntry is the log of a cluster without servers.
+// FirstEntry returns a log with one entry, an empty configuration.
 func FirstEntry() []*raft.Log {
-	return []*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{})}}
+	return []*raft.Log{{
+		Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{}),
+	}}
 }
 
-// copied returns a copy of a data directory.
+// CopyDir returns a temporary copy of a directory.
 func CopyDir(t *testing.T, dir string) string {
 	t.Helper()
 	to := t.TempDir()
@@ -42,7 +48,7 @@ func CopyDir(t *testing.T, dir string) string {
 	return to
 }
 
-// files returns every file below dir, to compare before and after.
+// ReadFiles returns the content of every file below dir, by path.
 func ReadFiles(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
@@ -61,7 +67,7 @@ func ReadFiles(t *testing.T, dir string) map[string]string {
 	return found
 }
 
-// find returns the one file with the name below dir.
+// find returns the path of the first file with this name below dir.
 func find(t *testing.T, dir, name string) string {
 	t.Helper()
 	for path := range ReadFiles(t, dir) {
@@ -73,6 +79,7 @@ func find(t *testing.T, dir, name string) string {
 	return ""
 }
 
+// Rewrite returns a fault that passes a file's content through change.
 func Rewrite(file string, change func([]byte) []byte) func(*testing.T, string) {
 	return func(t *testing.T, dir string) {
 		t.Helper()
@@ -87,10 +94,12 @@ func Rewrite(file string, change func([]byte) []byte) func(*testing.T, string) {
 	}
 }
 
+// Truncate returns a fault that empties a file.
 func Truncate(file string) func(*testing.T, string) {
 	return Rewrite(file, func([]byte) []byte { return nil })
 }
 
+// Remove returns a fault that deletes a file.
 func Remove(file string) func(*testing.T, string) {
 	return func(t *testing.T, dir string) {
 		t.Helper()
@@ -100,7 +109,7 @@ func Remove(file string) func(*testing.T, string) {
 	}
 }
 
-// flip changes a bit wherever the file has the text.
+// Flip returns a fault that applies FlipAll to a file, which must contain the text.
 func Flip(file, text string) func(*testing.T, string) {
 	return Rewrite(file, func(b []byte) []byte {
 		if !bytes.Contains(b, []byte(text)) {
@@ -111,7 +120,7 @@ func Flip(file, text string) func(*testing.T, string) {
 	})
 }
 
-// flipAt changes a bit of the byte at an offset.
+// FlipAt returns a fault that flips one bit at a file offset.
 func FlipAt(file string, offset int) func(*testing.T, string) {
 	return Rewrite(file, func(b []byte) []byte {
 		b[offset] ^= 1
@@ -119,7 +128,7 @@ func FlipAt(file string, offset int) func(*testing.T, string) {
 	})
 }
 
-// flipAll changes one bit right after each occurrence of text.
+// FlipAll flips one bit in the last byte of each occurrence of text.
 func FlipAll(b []byte, text string) {
 	for at := 0; ; {
 		i := bytes.Index(b[at:], []byte(text))

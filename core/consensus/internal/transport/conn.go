@@ -8,18 +8,18 @@ import (
 	"time"
 )
 
-// tracked is a connection that the stream can close.
-type tracked struct {
+// trackedConn is a connection that Stream.Disconnect can close.
+type trackedConn struct {
 	net.Conn
 	stream *Stream
 }
 
-// track registers a connection, or closes it if the stream was cut.
+// track registers a connection, or closes it and returns false if the stream is isolated.
 func (s *Stream) track(raw net.Conn) (net.Conn, bool) {
-	conn := &tracked{Conn: raw, stream: s}
+	conn := &trackedConn{Conn: raw, stream: s}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isCut {
+	if s.isolated {
 		_ = raw.Close()
 		return nil, false
 	}
@@ -27,47 +27,46 @@ func (s *Stream) track(raw net.Conn) (net.Conn, bool) {
 	return conn, true
 }
 
-// Read says io.EOF on a connection that this side has closed: raft logs any other end of
-// one as an error, and stopping is none.
-func (t *tracked) Read(p []byte) (int, error) {
-	n, err := t.Conn.Read(p)
+// Read returns io.EOF after a local Close. raft would log any other result as an error during shutdown.
+func (c *trackedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
 	if errors.Is(err, net.ErrClosed) {
 		err = io.EOF
 	}
 	return n, err
 }
 
-// Close closes the connection and forgets it.
-func (t *tracked) Close() error {
-	t.stream.mu.Lock()
-	delete(t.stream.conns, t)
-	t.stream.mu.Unlock()
-	return t.Conn.Close()
+// Close closes and unregisters the connection.
+func (c *trackedConn) Close() error {
+	c.stream.mu.Lock()
+	delete(c.stream.conns, c)
+	c.stream.mu.Unlock()
+	return c.Conn.Close()
 }
 
-// answering is a connection on which raft answers: a peer that does not read is not waited for, nor is a leader that falls silent
-// in the middle of a snapshot.
-type answering struct {
+// inboundConn adds deadlines to an accepted Raft connection, so that a peer cannot block raft by not reading
+// replies or by stalling in the middle of a snapshot.
+type inboundConn struct {
 	net.Conn
 	stream *Stream
 }
 
-// Read waits for the next request as long as it takes.
-func (a answering) Read(p []byte) (int, error) {
-	if !a.stream.ReceivingSnapshot.Load() {
-		_ = a.SetReadDeadline(time.Time{})
-		return a.Conn.Read(p)
+// Read has a deadline only while a snapshot is being received.
+func (c inboundConn) Read(p []byte) (int, error) {
+	if !c.stream.ReceivingSnapshot.Load() {
+		_ = c.SetReadDeadline(time.Time{})
+		return c.Conn.Read(p)
 	}
-	_ = a.SetReadDeadline(time.Now().Add(a.stream.cfg.SnapshotTimeout))
-	n, err := a.Conn.Read(p)
+	_ = c.SetReadDeadline(time.Now().Add(c.stream.cfg.SnapshotTimeout))
+	n, err := c.Conn.Read(p)
 	if os.IsTimeout(err) {
-		_ = a.Close() // raft would read what is left, to pass over it
+		_ = c.Close() // raft would otherwise try to drain the rest of the snapshot
 	}
 	return n, err
 }
 
-// Write sends a part of an answer.
-func (a answering) Write(p []byte) (int, error) {
-	_ = a.SetWriteDeadline(time.Now().Add(a.stream.cfg.Timeout))
-	return a.Conn.Write(p)
+// Write has a deadline of Config.Timeout.
+func (c inboundConn) Write(p []byte) (int, error) {
+	_ = c.SetWriteDeadline(time.Now().Add(c.stream.cfg.Timeout))
+	return c.Conn.Write(p)
 }

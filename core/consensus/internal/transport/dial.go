@@ -10,29 +10,27 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Dial connects to a server for raft and introduces this member. The address is what
-// qualify made: the ID of the server that is meant, and where it is. A server that was
-// found elsewhere is tried there as well: the log can be behind the world, and only who
-// reaches a quorum can change it.
+// Dial implements raft.StreamLayer for a target made by joinTarget. It also tries the server's alternate address,
+// because a stale address in the Raft configuration cannot be corrected without a quorum.
 func (s *Stream) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	id, address := unqualify(target)
-	elsewhere := s.Peers.AltAddress(id)
-	if elsewhere == "" || elsewhere == address {
+	id, address := splitTarget(target)
+	alternate := s.Peers.AltAddress(id)
+	if alternate == "" || alternate == address {
 		return s.dialServer(id, address, timeout)
 	}
-	return s.dialEither(id, address, elsewhere, timeout)
+	return s.dialEither(id, address, alternate, timeout)
 }
 
-// dialEither connects to the server at the first of two addresses that is its.
-func (s *Stream) dialEither(id, home, elsewhere string, timeout time.Duration) (net.Conn, error) {
+// dialEither dials both addresses and returns the first connection that reaches the server.
+func (s *Stream) dialEither(id, configured, alternate string, timeout time.Duration) (net.Conn, error) {
 	type dialled struct {
 		address string
 		conn    net.Conn
 		err     error
 	}
 	results := make(chan dialled, 2)
-	for _, address := range []string{home, elsewhere} {
-		go func() { // ends with the stream at the latest
+	for _, address := range []string{configured, alternate} {
+		go func() { // bounded by timeout
 			conn, err := s.dialServer(id, address, timeout)
 			results <- dialled{address, conn, err}
 		}()
@@ -42,7 +40,7 @@ func (s *Stream) dialEither(id, home, elsewhere string, timeout time.Duration) (
 		first = <-results
 		return first.conn, first.err
 	}
-	if first.address == home {
+	if first.address == configured {
 		s.Peers.ClearAltAddress(id)
 	}
 	go func() {
@@ -53,13 +51,13 @@ func (s *Stream) dialEither(id, home, elsewhere string, timeout time.Duration) (
 	return first.conn, nil
 }
 
-// dialServer connects to the server with the ID at one address.
+// dialServer opens a Raft connection and verifies the peer's server and cluster IDs.
 func (s *Stream) dialServer(id, address string, timeout time.Duration) (net.Conn, error) {
 	h, err := s.cfg.Greet(id, address)
 	if err != nil {
 		return nil, err
 	}
-	conn, reply, err := s.introduce(address, PurposeRaft, h, timeout)
+	conn, reply, err := s.handshake(address, PurposeRaft, h, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -71,10 +69,9 @@ func (s *Stream) dialServer(id, address string, timeout time.Duration) (net.Conn
 	return conn, nil
 }
 
-// ask does a handshake that is not for raft and closes the connection. A refusal is an
-// error; the answer then still says who refused.
+// Call performs a handshake and closes the connection. If the peer refuses, it returns an error and the reply.
 func (s *Stream) Call(address string, p Purpose, h Hello) (Reply, error) {
-	conn, reply, err := s.introduce(address, p, h, s.cfg.Timeout)
+	conn, reply, err := s.handshake(address, p, h, s.cfg.Timeout)
 	if err != nil {
 		return reply, err
 	}
@@ -82,7 +79,7 @@ func (s *Stream) Call(address string, p Purpose, h Hello) (Reply, error) {
 	return reply, nil
 }
 
-func (s *Stream) introduce(address string, p Purpose, h Hello, timeout time.Duration) (net.Conn, Reply, error) {
+func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Duration) (net.Conn, Reply, error) {
 	var reply Reply
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
@@ -103,7 +100,7 @@ func (s *Stream) introduce(address string, p Purpose, h Hello, timeout time.Dura
 		err = s.checkName(raw, reply.ServerID)
 	}
 	if err == nil {
-		s.Peers.answered(reply)
+		s.Peers.recordReply(reply)
 		s.cfg.OnReply(address, reply)
 	}
 	if err == nil && reply.Refusal != "" {
@@ -117,13 +114,13 @@ func (s *Stream) introduce(address string, p Purpose, h Hello, timeout time.Dura
 	return conn, reply, nil
 }
 
-// askWho does the handshake that asks who is there.
-func Identify(ctx context.Context, conn net.Conn, h Hello) (a Reply, err error) {
+// Identify performs a PurposeIdentity handshake on conn within ctx's deadline, for callers that have no Stream.
+func Identify(ctx context.Context, conn net.Conn, h Hello) (reply Reply, err error) {
 	deadline, _ := ctx.Deadline()
 	_ = conn.SetDeadline(deadline)
 	if err := writeFrame(conn, PurposeIdentity, h); err != nil {
-		return a, err
+		return reply, err
 	}
-	_, err = readFrame(conn, &a)
-	return a, err
+	_, err = readFrame(conn, &reply)
+	return reply, err
 }

@@ -7,17 +7,16 @@ import (
 	"io"
 )
 
-// Every connection to the Raft port starts with one frame from the dialler and one back:
+// Every connection starts with one frame in each direction. Layout (sizes in bytes):
 //
 //	magic "RWLR", version 1, purpose 1, length 4 (big-endian), JSON
 //
-// Nothing is read beyond the frame, so that what follows belongs to Raft. JSON because
-// it happens once a connection and must evolve: unknown fields are ignored.
+// The payload is JSON so that versions can add fields: unknown ones are ignored.
 const (
-	helloMagic   = "RWLR"
-	helloVersion = 1
-	helloHeader  = len(helloMagic) + 1 + 1 + 4
-	maxHello     = 64 << 10
+	frameMagic      = "RWLR"
+	frameVersion    = 1
+	frameHeaderSize = len(frameMagic) + 1 + 1 + 4
+	maxPayload      = 64 << 10
 )
 
 // writeFrame sends one frame in one write.
@@ -26,32 +25,32 @@ func writeFrame(w io.Writer, p Purpose, body any) error {
 	if err != nil {
 		return fmt.Errorf("encode hello: %w", err)
 	}
-	if len(payload) > maxHello {
-		return fmt.Errorf("hello of %d bytes is above the limit of %d", len(payload), maxHello)
+	if len(payload) > maxPayload {
+		return fmt.Errorf("hello of %d bytes is above the limit of %d", len(payload), maxPayload)
 	}
-	b := append(make([]byte, 0, helloHeader+len(payload)), helloMagic...)
-	b = append(b, helloVersion, byte(p))
+	b := append(make([]byte, 0, frameHeaderSize+len(payload)), frameMagic...)
+	b = append(b, frameVersion, byte(p))
 	b = binary.BigEndian.AppendUint32(b, uint32(len(payload)))
 	_, err = w.Write(append(b, payload...))
 	return err
 }
 
-// readFrame reads one frame into body and returns its purpose. It takes no byte more
-// than the frame has and allocates no more than maxHello.
+// readFrame decodes one frame into body. It does not read past the frame, because the following bytes belong to
+// raft, and it rejects a payload larger than maxPayload.
 func readFrame(r io.Reader, body any) (Purpose, error) {
-	var header [helloHeader]byte
+	var header [frameHeaderSize]byte
 	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return 0, fmt.Errorf("read hello: %w", err)
 	}
-	if magic := string(header[:len(helloMagic)]); magic != helloMagic {
+	if magic := string(header[:len(frameMagic)]); magic != frameMagic {
 		return 0, fmt.Errorf("not a rowel raft connection: it starts with %q", magic)
 	}
-	if version := header[len(helloMagic)]; version != helloVersion {
-		return 0, fmt.Errorf("hello version %d, this rowel speaks %d", version, helloVersion)
+	if version := header[len(frameMagic)]; version != frameVersion {
+		return 0, fmt.Errorf("hello version %d, this rowel speaks %d", version, frameVersion)
 	}
-	size := binary.BigEndian.Uint32(header[helloHeader-4:])
-	if size > maxHello {
-		return 0, fmt.Errorf("hello of %d bytes is above the limit of %d", size, maxHello)
+	size := binary.BigEndian.Uint32(header[frameHeaderSize-4:])
+	if size > maxPayload {
+		return 0, fmt.Errorf("hello of %d bytes is above the limit of %d", size, maxPayload)
 	}
 	payload := make([]byte, size)
 	if _, err := io.ReadFull(r, payload); err != nil {
@@ -60,5 +59,5 @@ func readFrame(r io.Reader, body any) (Purpose, error) {
 	if err := json.Unmarshal(payload, body); err != nil {
 		return 0, fmt.Errorf("decode hello: %w", err)
 	}
-	return Purpose(header[len(helloMagic)+1]), nil
+	return Purpose(header[len(frameMagic)+1]), nil
 }

@@ -17,14 +17,14 @@ func FuzzReadFrame(f *testing.F) {
 		r := bytes.NewReader(data)
 		var h Hello
 		if _, err := readFrame(r, &h); err == nil {
-			if taken := len(data) - r.Len(); taken > helloHeader+maxHello {
+			if taken := len(data) - r.Len(); taken > frameHeaderSize+maxPayload {
 				t.Errorf("took %d bytes", taken)
 			}
 		}
 	})
 }
 
-func TestFrameLeavesWhatFollowsForRaft(t *testing.T) {
+func TestReadFrameDoesNotReadAhead(t *testing.T) {
 	var b bytes.Buffer
 	if err := writeFrame(&b, PurposeRaft, Hello{SenderID: "a#1"}); err != nil {
 		t.Fatal(err)

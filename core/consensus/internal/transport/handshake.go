@@ -2,56 +2,57 @@ package transport
 
 import "github.com/rowelhq/rowel/core/consensus/internal/identity"
 
-// purpose is what a connection is for.
+// Purpose is the request type of a handshake.
 type Purpose byte
 
+// The values are part of the wire format. Only PurposeRaft keeps the connection open after the reply.
 const (
-	PurposeRaft     Purpose = 1 // carries Raft RPCs once it is accepted
-	PurposeIdentity Purpose = 2 // asks who is there; closed after the answer
-	PurposePrepare  Purpose = 3 // proposes a new cluster; closed after the answer
-	purposeAnswer   Purpose = 4 // the frame back
-	PurposeJoin     Purpose = 5 // asks the leader to take the sender in, or to note its new address
-	PurposeInvite   Purpose = 6 // tells a server without a cluster that it is a member of this one
-	PurposeDelegate Purpose = 7 // asks a new leader to do to its predecessor what that one was asked for
-	PurposeCompare  Purpose = 8 // asks for the state at a checkpoint, or says what most voters hold there
+	PurposeRaft     Purpose = 1 // carry Raft RPCs
+	PurposeIdentity Purpose = 2 // ask for the peer's identity and status
+	PurposePrepare  Purpose = 3 // propose a new cluster
+	purposeReply    Purpose = 4 // marks the reply frame
+	PurposeJoin     Purpose = 5 // ask the leader to add the sender or update its address
+	PurposeInvite   Purpose = 6 // tell a server that it was added to the cluster
+	PurposeDelegate Purpose = 7 // ask the new leader to remove or demote the previous one
+	PurposeCompare  Purpose = 8 // request a state digest, or announce the majority's
 )
 
-// hello is what the dialler says.
+// Hello is the handshake request. Unless noted, its fields describe the sender.
 type Hello struct {
-	Cluster       string             `json:"cluster,omitempty"` // cluster ID of the sender
+	Cluster       string             `json:"cluster,omitempty"` // cluster ID
 	ClusterName   string             `json:"cluster_name,omitempty"`
 	SenderID      string             `json:"sender_id"`
 	SenderAddress string             `json:"sender_address"`
-	TargetID      string             `json:"target_id,omitempty"` // whom the sender means to reach
+	TargetID      string             `json:"target_id,omitempty"` // intended recipient
 	TargetAddress string             `json:"target_address"`
 	Propose       *identity.Proposal `json:"propose,omitempty"`
-	Nonce         string             `json:"nonce,omitempty"` // of the sender's process
+	Nonce         string             `json:"nonce,omitempty"` // random per process
 	APIAddress    string             `json:"api_address,omitempty"`
 	Version       string             `json:"version,omitempty"`
 	Level         uint32             `json:"feature_level,omitempty"`
 	Members       *Members           `json:"members,omitempty"`
-	Probes        bool               `json:"commit_probes,omitempty"` // the sender commits probes while it leads
-	Operation     string             `json:"errand,omitempty"`
-	RecoveredFrom []string           `json:"recovered_from,omitempty"` // clusters that the sender's took the place of
+	Probes        bool               `json:"commit_probes,omitempty"`  // commits probes while leader
+	Operation     string             `json:"errand,omitempty"`         // for PurposeDelegate
+	RecoveredFrom []string           `json:"recovered_from,omitempty"` // see identity.Record
 
-	Expects         bool  `json:"expects,omitempty"`      // TargetAddress is in the sender's peers or Raft configuration
-	Serving         bool  `json:"serving,omitempty"`      // the sender is ready
-	BootstrapsAlone bool  `json:"founds_alone,omitempty"` // with an empty store, the sender would form a cluster by itself
-	Created         int64 `json:"created,omitempty"`      // see identity
+	Expects         bool  `json:"expects,omitempty"`      // TargetAddress is in its peers or Raft configuration
+	Serving         bool  `json:"serving,omitempty"`      // is ready
+	BootstrapsAlone bool  `json:"founds_alone,omitempty"` // would form its own cluster with an empty store
+	Created         int64 `json:"created,omitempty"`      // see identity.Record
 
 	Checkpoint *identity.Checkpoint `json:"checkpoint,omitempty"`
-	Holders    []string             `json:"holders,omitempty"` // IDs of the servers that hold it
+	Holders    []string             `json:"holders,omitempty"` // IDs of the servers that reported Checkpoint
 }
 
-// answer is what the other side says of itself. With a Refusal the connection ends.
+// Reply is the handshake response and describes the responder. Fields shared with Hello have the same meaning.
 type Reply struct {
-	Refusal       string   `json:"refusal,omitempty"`
+	Refusal       string   `json:"refusal,omitempty"` // reason for rejecting the request; "" if accepted
 	ServerID      string   `json:"server_id"`
 	Address       string   `json:"address"`
-	Nonce         string   `json:"nonce"` // of the process: two processes with one server ID are a cloned disk
+	Nonce         string   `json:"nonce"` // two nonces for one server ID reveal a cloned disk
 	Cluster       string   `json:"cluster,omitempty"`
 	Pending       string   `json:"pending,omitempty"`
-	RecoveredFrom []string `json:"recovered_from,omitempty"` // clusters that Cluster took the place of
+	RecoveredFrom []string `json:"recovered_from,omitempty"`
 	ClusterName   string   `json:"cluster_name,omitempty"`
 	Peers         []string `json:"peers,omitempty"`
 
@@ -59,22 +60,22 @@ type Reply struct {
 	Version         string   `json:"version,omitempty"`
 	Level           uint32   `json:"feature_level,omitempty"`
 	Leading         bool     `json:"leading,omitempty"`
-	LeaderAddress   string   `json:"leader_address,omitempty"` // "" for no leader known
+	LeaderAddress   string   `json:"leader_address,omitempty"` // "" if unknown
 	Ready           string   `json:"ready,omitempty"`
 	Term            uint64   `json:"term,omitempty"`
 	LastIndex       uint64   `json:"last_index,omitempty"`
 	AppliedIndex    uint64   `json:"applied_index,omitempty"`
 	Members         *Members `json:"members,omitempty"`
-	Short           bool     `json:"short,omitempty"`         // see Config.Short
-	Probes          bool     `json:"commit_probes,omitempty"` // see hello
-	BootstrapsAlone bool     `json:"founds_alone,omitempty"`  // likewise
-	Created         int64    `json:"created,omitempty"`       // likewise
+	Short           bool     `json:"short,omitempty"` // too low on resources to lead
+	Probes          bool     `json:"commit_probes,omitempty"`
+	BootstrapsAlone bool     `json:"founds_alone,omitempty"`
+	Created         int64    `json:"created,omitempty"`
 
-	Checkpoint *identity.Checkpoint `json:"checkpoint,omitempty"` // what was asked for, nil if this server has not, or no longer, got it
+	Checkpoint *identity.Checkpoint `json:"checkpoint,omitempty"` // the requested one; nil if unavailable
 }
 
-// members says who belongs to a cluster, as committed at an index of its log. Whoever
-// hears of a newer one than its own without itself in it has been removed.
+// Members lists the servers of the Raft configuration committed at Index. A server that is missing from a list
+// newer than its own has been removed.
 type Members struct {
 	Index   uint64   `json:"index"`
 	Servers []string `json:"servers"` // IDs

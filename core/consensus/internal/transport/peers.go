@@ -2,18 +2,18 @@ package transport
 
 import "sync"
 
-// maxAcquaintances bounds what strangers can make a member remember.
-const maxAcquaintances = 1024
+// maxCachedPeers bounds the memory that callers with arbitrary server IDs can use.
+const maxCachedPeers = 1024
 
-// directory keeps what servers say of themselves, and where those were found that do not
-// answer at the address that the cluster's configuration has for them.
+// PeerCache holds each server's profile, and its alternate address if the one in the Raft configuration is stale.
+// It is safe for concurrent use.
 type PeerCache struct {
-	mu       sync.Mutex
-	profiles map[string]Profile // guarded by mu; by server ID
-	moved    map[string]string  // guarded by mu; server ID -> address
+	mu           sync.Mutex
+	profiles     map[string]Profile // guarded by mu; by server ID
+	altAddresses map[string]string  // guarded by mu; server ID -> address
 }
 
-// profile is a server's word for itself.
+// Profile is the information that a server announces in handshakes; see Hello.
 type Profile struct {
 	APIAddress, Version string
 	Level               uint32
@@ -21,59 +21,65 @@ type Profile struct {
 	BootstrapsAlone     bool
 }
 
-func newDirectory() *PeerCache {
-	return &PeerCache{profiles: make(map[string]Profile), moved: make(map[string]string)}
+func newPeerCache() *PeerCache {
+	return &PeerCache{profiles: make(map[string]Profile), altAddresses: make(map[string]string)}
 }
 
-// introduced notes what a server says that called.
-func (d *PeerCache) RecordHello(h Hello) {
-	d.describe(h.SenderID, Profile{APIAddress: h.APIAddress, Version: h.Version, Level: h.Level, Probes: h.Probes, BootstrapsAlone: h.BootstrapsAlone})
+// RecordHello stores the sender's profile.
+func (c *PeerCache) RecordHello(h Hello) {
+	c.setProfile(h.SenderID, Profile{
+		APIAddress: h.APIAddress, Version: h.Version, Level: h.Level,
+		Probes: h.Probes, BootstrapsAlone: h.BootstrapsAlone,
+	})
 }
 
-// answered notes what a server says that was called.
-func (d *PeerCache) answered(a Reply) {
-	d.describe(a.ServerID, Profile{APIAddress: a.APIAddress, Version: a.Version, Level: a.Level, Probes: a.Probes, BootstrapsAlone: a.BootstrapsAlone})
+// recordReply stores the responder's profile.
+func (c *PeerCache) recordReply(reply Reply) {
+	c.setProfile(reply.ServerID, Profile{
+		APIAddress: reply.APIAddress, Version: reply.Version, Level: reply.Level,
+		Probes: reply.Probes, BootstrapsAlone: reply.BootstrapsAlone,
+	})
 }
 
-func (d *PeerCache) describe(id string, p Profile) {
+func (c *PeerCache) setProfile(id string, p Profile) {
 	if p == (Profile{}) {
 		return
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(d.profiles) >= maxAcquaintances {
-		clear(d.profiles)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.profiles) >= maxCachedPeers {
+		clear(c.profiles)
 	}
-	d.profiles[id] = p
+	c.profiles[id] = p
 }
 
-// profile returns what the server says of itself, the zero value for nothing.
-func (d *PeerCache) Profile(id string) Profile {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.profiles[id]
+// Profile returns a server's profile, or the zero value if it is unknown.
+func (c *PeerCache) Profile(id string) Profile {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.profiles[id]
 }
 
-// found notes that the server answers at another address than the configuration has.
-func (d *PeerCache) SetAltAddress(id, address string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(d.moved) >= maxAcquaintances {
-		clear(d.moved)
+// SetAltAddress makes Stream.Dial try address in addition to the server's configured one.
+func (c *PeerCache) SetAltAddress(id, address string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.altAddresses) >= maxCachedPeers {
+		clear(c.altAddresses)
 	}
-	d.moved[id] = address
+	c.altAddresses[id] = address
 }
 
-// settle notes that the server answers where the configuration says.
-func (d *PeerCache) ClearAltAddress(id string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.moved, id)
+// ClearAltAddress removes a server's alternate address.
+func (c *PeerCache) ClearAltAddress(id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.altAddresses, id)
 }
 
-// elsewhere returns where the server was found, "" for nowhere but where it should be.
-func (d *PeerCache) AltAddress(id string) string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.moved[id]
+// AltAddress returns a server's alternate address, or "" if it has none.
+func (c *PeerCache) AltAddress(id string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.altAddresses[id]
 }

@@ -1,3 +1,7 @@
+// Package transport implements the Raft port. Every connection starts with a handshake that names the cluster, the
+// sender and the intended recipient. It then carries Raft RPCs, or closes after the reply.
+//
+// Package consensus supplies the admission rules, and the listener and dialer that add TLS, through Config.
 package transport
 
 import (
@@ -16,8 +20,8 @@ import (
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
-// maxStrangers bounds the connections that have not introduced themselves.
-const maxStrangers = 256
+// maxPendingHandshakes limits the incoming connections that have not completed the handshake.
+const maxPendingHandshakes = 256
 
 // Config configures a Stream. All fields are required, and the callbacks run concurrently.
 type Config struct {
@@ -40,35 +44,38 @@ type Config struct {
 	OnFailure func(error)
 }
 
-// stream is the raft.StreamLayer: TCP, or whatever the listener and the dialler put on
-// it, with a handshake in front that keeps strangers and other clusters out.
+// Stream is a raft.StreamLayer that requires a handshake on every connection.
 type Stream struct {
+	// Peers caches the profiles and addresses learned from handshakes.
+	Peers *PeerCache
+	// ReceivingSnapshot enables Config.SnapshotTimeout. The consumer of RPCs sets it while raft's main loop
+	// reads a snapshot.
+	ReceivingSnapshot atomic.Bool
+
 	listener *lobby.Listener
 	cfg      Config
 
-	Peers *PeerCache
+	accepted chan net.Conn // admitted connections for Accept
+	ctx      context.Context
+	cancel   context.CancelFunc
+	closed   chan struct{} // closed by Close; unblocks Accept
+	once     sync.Once
+	wg       sync.WaitGroup
 
-	accepted          chan net.Conn // introduced connections for raft
-	ReceivingSnapshot atomic.Bool   // whether raft's main loop reads a snapshot from one of them, and does nothing else
-	ctx               context.Context
-	cancel            context.CancelFunc
-	closed            chan struct{} // closed by Close; raft's Accept returns then
-	once              sync.Once
-	wg                sync.WaitGroup
-
-	mu      sync.Mutex
-	conns   map[net.Conn]struct{} // guarded by mu; every open connection
-	isCut   bool                  // guarded by mu
-	refused map[string]string     // guarded by mu; sender -> last logged refusal
+	mu       sync.Mutex
+	conns    map[net.Conn]struct{} // guarded by mu; every open connection
+	isolated bool                  // guarded by mu
+	refused  map[string]string     // guarded by mu; sender -> last logged refusal
 }
 
+// New returns a stream that accepts no connections until Start. The caller closes it.
 func New(cfg Config) *Stream {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Stream{
-		listener: lobby.New(cfg.Listener, maxStrangers),
+		listener: lobby.New(cfg.Listener, maxPendingHandshakes),
 		cfg:      cfg,
 
-		Peers: newDirectory(),
+		Peers: newPeerCache(),
 
 		accepted: make(chan net.Conn),
 		ctx:      ctx,
@@ -79,10 +86,10 @@ func New(cfg Config) *Stream {
 	}
 }
 
-// start begins to accept connections; Close waits for that to end as well.
+// Start begins accepting connections in the background.
 func (s *Stream) Start() { s.wg.Go(s.serve) }
 
-// serve accepts connections until the stream is cut or closed.
+// serve accepts connections until the stream is isolated or closed.
 func (s *Stream) serve() {
 	for {
 		conn, err := s.listener.Accept()
@@ -90,7 +97,7 @@ func (s *Stream) serve() {
 			if s.ctx.Err() != nil {
 				return
 			}
-			if isTemporary(err) { // out of file descriptors, say
+			if isTemporary(err) {
 				s.cfg.Logger.Warn("cannot accept connections, retrying", "error", err)
 				select {
 				case <-time.After(100 * time.Millisecond):
@@ -101,25 +108,24 @@ func (s *Stream) serve() {
 			s.cfg.OnFailure(fmt.Errorf("accept on %s: %w", s.listener.Addr(), err))
 			return
 		}
-		s.wg.Go(func() { s.welcome(conn.(*lobby.Guest)) })
+		s.wg.Go(func() { s.handleConn(conn.(*lobby.Guest)) })
 	}
 }
 
-// isTemporary reports whether accepting may work again later: the process or the machine
-// is short of something. Any other error is of a listener that is gone.
+// isTemporary reports whether an accept error is caused by resource exhaustion. All others are permanent.
 func isTemporary(err error) bool {
-	for _, short := range []error{unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM} {
-		if errors.Is(err, short) {
+	for _, exhausted := range []error{unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM} {
+		if errors.Is(err, exhausted) {
 			return true
 		}
 	}
 	return false
 }
 
-// welcome does the handshake of an incoming connection and hands it to raft.
-func (s *Stream) welcome(guest *lobby.Guest) {
-	raw := guest.Conn
-	conn, ok := s.track(guest)
+// handleConn answers an incoming handshake and passes an admitted Raft connection to Accept.
+func (s *Stream) handleConn(pending *lobby.Guest) {
+	raw := pending.Conn
+	conn, ok := s.track(pending)
 	if !ok {
 		return
 	}
@@ -127,7 +133,8 @@ func (s *Stream) welcome(guest *lobby.Guest) {
 	var h Hello
 	p, err := readFrame(conn, &h)
 	if err != nil {
-		s.cfg.Logger.Debug("closing connection that does not introduce itself", "addr", raw.RemoteAddr().String(), "error", err)
+		s.cfg.Logger.Debug("closing connection that does not introduce itself",
+			"addr", raw.RemoteAddr().String(), "error", err)
 		_ = conn.Close()
 		return
 	}
@@ -140,25 +147,24 @@ func (s *Stream) welcome(guest *lobby.Guest) {
 	if reply.Refusal != "" {
 		s.logRefusal(raw, h, reply.Refusal)
 	}
-	if err := writeFrame(conn, purposeAnswer, reply); err != nil || reply.Refusal != "" || p != PurposeRaft {
+	if err := writeFrame(conn, purposeReply, reply); err != nil || reply.Refusal != "" || p != PurposeRaft {
 		_ = conn.Close()
 		return
 	}
-	guest.LetIn(nil)
+	pending.LetIn(nil)
 	_ = conn.SetDeadline(time.Time{})
 	timer := time.NewTimer(s.cfg.Timeout)
 	defer timer.Stop()
 	select {
-	case s.accepted <- answering{conn, s}:
-	case <-timer.C: // raft is still starting; the dialler tries again
+	case s.accepted <- inboundConn{conn, s}:
+	case <-timer.C: // raft is still starting; the peer retries
 		_ = conn.Close()
 	case <-s.ctx.Done():
 		_ = conn.Close()
 	}
 }
 
-// checkName returns an error if a connection is proven to be with another server than the one
-// that speaks on it.
+// checkName returns an error if the peer's certificate names a different server than its handshake.
 func (s *Stream) checkName(conn net.Conn, serverID string) error {
 	if name := s.cfg.PeerName(conn); name != "" && name != identity.NameOf(serverID) {
 		return fmt.Errorf("server %s speaks with the certificate of %s", serverID, name)
@@ -166,12 +172,12 @@ func (s *Stream) checkName(conn net.Conn, serverID string) error {
 	return nil
 }
 
-// logRefusal logs a refusal once for each sender and reason: raft tries again and again.
+// logRefusal logs once per sender and reason, because raft retries continuously.
 func (s *Stream) logRefusal(conn net.Conn, h Hello, reason string) {
 	s.mu.Lock()
 	known := s.refused[h.SenderID] == reason
-	if len(s.refused) > 1024 {
-		clear(s.refused) // strangers must not fill memory
+	if len(s.refused) > maxCachedPeers {
+		clear(s.refused)
 	}
 	s.refused[h.SenderID] = reason
 	s.mu.Unlock()
@@ -181,7 +187,7 @@ func (s *Stream) logRefusal(conn net.Conn, h Hello, reason string) {
 	}
 }
 
-// Accept returns the next connection that was introduced, for raft.
+// Accept returns the next admitted Raft connection.
 func (s *Stream) Accept() (net.Conn, error) {
 	select {
 	case conn := <-s.accepted:
@@ -192,20 +198,20 @@ func (s *Stream) Accept() (net.Conn, error) {
 }
 
 // Addr returns the advertised address.
-func (s *Stream) Addr() net.Addr { return advertised(s.cfg.Advertise) }
+func (s *Stream) Addr() net.Addr { return advertisedAddr(s.cfg.Advertise) }
 
-// cutOff ends every connection and lets none begin: the others elect without this
-// member. Accept goes on waiting, so that raft does not log what it cannot help.
+// Isolate permanently closes the listener and all connections, so that the other servers can elect a leader. Accept
+// keeps blocking until Close, which avoids a flood of errors in raft's log.
 func (s *Stream) Isolate() {
 	s.cancel()
 	_ = s.listener.Close()
 	s.mu.Lock()
-	s.isCut = true
+	s.isolated = true
 	s.mu.Unlock()
 	s.Disconnect()
 }
 
-// disconnect ends every open connection, so that each peer has to pass the gate again.
+// Disconnect closes all connections, so that every peer must repeat the handshake.
 func (s *Stream) Disconnect() {
 	s.mu.Lock()
 	open := make([]net.Conn, 0, len(s.conns))
@@ -218,7 +224,7 @@ func (s *Stream) Disconnect() {
 	}
 }
 
-// Close cuts the stream off and ends Accept. It waits for handshakes, which the cut ends.
+// Close isolates the stream, unblocks Accept and waits for the stream's goroutines.
 func (s *Stream) Close() error {
 	s.once.Do(func() {
 		s.Isolate()
@@ -228,8 +234,8 @@ func (s *Stream) Close() error {
 	return nil
 }
 
-// advertised is a host:port as a net.Addr.
-type advertised string
+// advertisedAddr is a host:port as a net.Addr.
+type advertisedAddr string
 
-func (advertised) Network() string  { return "tcp" }
-func (a advertised) String() string { return string(a) }
+func (advertisedAddr) Network() string  { return "tcp" }
+func (a advertisedAddr) String() string { return string(a) }

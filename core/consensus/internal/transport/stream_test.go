@@ -15,8 +15,8 @@ import (
 	"github.com/rowelhq/rowel/core/lobby/lobbytest"
 )
 
-// raft logs every end of a connection but io.EOF as an error, and stopping is none.
-func TestAConnectionThatThisSideClosesEndsWithoutAnError(t *testing.T) {
+// raft logs any read error except io.EOF, and a shutdown should log none.
+func TestLocalCloseReadsAsEOF(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestAConnectionThatThisSideClosesEndsWithoutAnError(t *testing.T) {
 	}
 }
 
-func TestSlowStrangersKeepNoPeerWaiting(t *testing.T) {
+func TestSlowClientsDoNotBlockPeers(t *testing.T) {
 	var asks bytes.Buffer
 	if err := writeFrame(&asks, PurposeIdentity, Hello{SenderID: "b#2"}); err != nil {
 		t.Fatal(err)
@@ -62,12 +62,12 @@ func TestSlowStrangersKeepNoPeerWaiting(t *testing.T) {
 	})
 }
 
-// A peer that is known may be slow as well: raft waits for each answer to be taken.
-func TestPeerThatDoesNotReadIsNotWaitedFor(t *testing.T) {
+// raft blocks until each reply is written.
+func TestWriteToStalledPeerTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		here, there := net.Pipe()
 		defer there.Close()
-		if _, err := (answering{here, &Stream{cfg: Config{Timeout: time.Second}}}).Write([]byte("answer")); !os.IsTimeout(err) {
+		if _, err := (inboundConn{here, &Stream{cfg: Config{Timeout: time.Second}}}).Write([]byte("answer")); !os.IsTimeout(err) {
 			t.Errorf("writing ends with %v, want a timeout", err)
 		}
 	})
