@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"context"
 	"sync"
 	"time"
 )
@@ -40,14 +39,4 @@ func (c *clock) latest() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last
-}
-
-// pause waits for d or until ctx is done.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

@@ -3,6 +3,8 @@ package consensus
 import (
 	"context"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 // client's proposal, and is compacted like any other entry.
 func (m *Member) probeCommits(ctx context.Context) {
 	for ctx.Err() == nil {
-		pause(ctx, max(probeRetry, probeEvery-m.commits.idle()))
+		retry.Sleep(ctx, max(probeRetry, probeEvery-m.commits.idle()))
 		if _, err := m.leading(); err == nil && m.commits.idle() >= probeEvery {
 			_, err := m.replicate(&proposal{ctx: ctx, outcome: make(chan outcome, 1)})
 			m.commits.probeErr.Store(&err)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // Compaction says when the log is replaced by a snapshot and what of it stays. A
@@ -70,7 +72,7 @@ func (c *compactor) run(ctx context.Context) {
 	m := c.member
 	every := max(m.cfg.Log.SnapshotInterval/looksAnInterval, m.cfg.inject.tick)
 	for ctx.Err() == nil {
-		pause(ctx, every)
+		retry.Sleep(ctx, every)
 		r := m.raft.Load()
 		if r == nil || m.life.isDead() {
 			continue

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // The replicas' states are compared while they run. Now and then the leader puts a
@@ -39,7 +40,7 @@ type comparison struct {
 func (c *comparison) run(ctx context.Context) {
 	c.since = time.Now()
 	for ctx.Err() == nil {
-		pause(ctx, compareEvery)
+		retry.Sleep(ctx, compareEvery)
 		if _, err := c.member.leading(); err != nil {
 			c.since, c.open = time.Now(), false
 			continue
@@ -154,7 +155,7 @@ func (c *comparison) askOne(ctx context.Context, s raft.Server, index uint64) (i
 		if a.ServerID == string(s.ID) && a.Checkpoint != nil && a.Checkpoint.Index == index {
 			return *a.Checkpoint, true
 		}
-		pause(ctx, compareRetry)
+		retry.Sleep(ctx, compareRetry)
 	}
 	return identity.Checkpoint{}, false
 }

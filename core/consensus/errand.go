@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // A leader that is asked to remove or demote itself hands leadership over and asks its
@@ -32,7 +33,7 @@ func (m *Member) sendErrand(ctx context.Context, errand string) error {
 				return nil
 			}
 		}
-		pause(ctx, establishPoll*10)
+		retry.Sleep(ctx, establishPoll*10)
 	}
 	return core.Errorf(core.Unavailable, "leadership was handed over, but the new leader did not %s %s, ask it: %w (%v)",
 		errand, m.cfg.Name, context.Cause(ctx), last)

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // How a cluster forms, once. Every store begins empty, and an empty store takes part in
@@ -40,7 +41,7 @@ func (f *formation) run(ctx context.Context) {
 		if waits := f.attempt(); waits != nil {
 			f.wait(waits.Error())
 		}
-		pause(ctx, m.cfg.Timing.Poll)
+		retry.Sleep(ctx, m.cfg.Timing.Poll)
 	}
 	m.monitor.waitFor("")
 }

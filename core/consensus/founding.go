@@ -12,6 +12,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // An empty server without peers is either the first of a new cluster or a founder that has lost its store. It
@@ -29,7 +30,7 @@ func (m *Member) expectedElsewhere() (bool, error) {
 		}
 	}
 	for deadline := time.Now().Add(m.cfg.FoundingDelay); time.Now().Before(deadline) && len(m.neighbors.seeds()) == 0; {
-		pause(m.ctx, m.cfg.inject.tick)
+		retry.Sleep(m.ctx, m.cfg.inject.tick)
 	}
 	return len(m.neighbors.seeds()) > 0, nil
 }

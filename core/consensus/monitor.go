@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const (
@@ -169,7 +171,7 @@ func (mon *monitor) ping(r *raft.Raft) {
 			return
 		}
 		mon.pinged.Store(nil)
-		pause(mon.member.ctx, pingEvery)
+		retry.Sleep(mon.member.ctx, pingEvery)
 	}
 }
 
@@ -182,7 +184,7 @@ func (mon *monitor) watchFile() {
 			m.life.die(DeathStoreGone, fmt.Errorf("log store: %w", err), time.Now())
 			return
 		}
-		pause(m.ctx, fileEvery)
+		retry.Sleep(m.ctx, fileEvery)
 	}
 }
 
@@ -193,7 +195,7 @@ func (mon *monitor) watchSnapshot() {
 		if err := m.parts.keeper.Repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.life.die(DeathSnapshotStore, err, time.Now())
 		}
-		pause(m.ctx, fileEvery)
+		retry.Sleep(m.ctx, fileEvery)
 	}
 }
 

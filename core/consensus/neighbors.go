@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const (
@@ -94,7 +95,7 @@ func (n *neighbors) unverified(addresses []string, period time.Duration) []strin
 // calls an empty server learns that this cluster expects it, and both sides learn of a second cluster.
 func (m *Member) callNeighbors(ctx context.Context) {
 	var logged bool
-	for ; ctx.Err() == nil; pause(ctx, m.cfg.Timing.Poll) {
+	for ; ctx.Err() == nil; retry.Sleep(ctx, m.cfg.Timing.Poll) {
 		r := m.raft.Load()
 		if r == nil || m.usable() != nil || m.isRemoved() {
 			continue

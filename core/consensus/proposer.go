@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -184,7 +185,7 @@ func (p *proposer) awaitEstablished(ctx context.Context, r *raft.Raft) error {
 		if ctx.Err() != nil {
 			return core.Errorf(core.Unavailable, "command was not replicated: %w", ctx.Err())
 		}
-		pause(ctx, establishPoll)
+		retry.Sleep(ctx, establishPoll)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // spare returns an error if the cluster cannot do without a voter: of those that remain
@@ -28,7 +29,7 @@ func (m *Member) spare(ctx context.Context, now roster, id string) error {
 		if time.Now().After(deadline) || ctx.Err() != nil {
 			break
 		}
-		pause(ctx, establishPoll)
+		retry.Sleep(ctx, establishPoll)
 	}
 	if _, err := m.leading(); err != nil { // it lost its voice, not they: ask who leads now
 		return err

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // isHeartbeat tells raft's heartbeats from its replication requests. They come from separate goroutines, so a
@@ -38,7 +40,7 @@ func (c *contacts) isReplicating(id string) bool {
 // short when the server returns: a returning voter that completes the quorum would stall commits that long.
 // A refused heartbeat ends the wait too, because raft notices a higher term only in replication.
 func (m *Member) awaitReachable(id raft.ServerID, term uint64) {
-	for failed := time.Now(); m.ctx.Err() == nil && !m.life.isDead(); pause(m.ctx, m.cfg.inject.tick) {
+	for failed := time.Now(); m.ctx.Err() == nil && !m.life.isDead(); retry.Sleep(m.ctx, m.cfg.inject.tick) {
 		r := m.raft.Load()
 		if r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || !isListed(r, string(id)) ||
 			m.contacts.get(string(id)).Reached.After(failed) {

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // scout looks for the others when Raft has lost them: this server has no leader, or it
@@ -25,7 +26,7 @@ func (s *scout) run(ctx context.Context) {
 		if r := s.member.raft.Load(); r != nil && s.needed(r) {
 			s.look(r)
 		}
-		pause(ctx, s.member.cfg.Timing.Poll)
+		retry.Sleep(ctx, s.member.cfg.Timing.Poll)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // succession shortens the time without a leader after the leader's process has ended and
@@ -31,7 +32,7 @@ const (
 // run looks at the leader again and again until ctx is done.
 func (s *succession) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		pause(ctx, successionEvery)
+		retry.Sleep(ctx, successionEvery)
 		leader, silent := s.silentLeader()
 		if !silent || time.Since(s.asked) < portEvery {
 			continue
@@ -40,7 +41,7 @@ func (s *succession) run(ctx context.Context) {
 		if !s.isRefusing(ctx, leader) {
 			continue
 		}
-		pause(ctx, rand.N(campaignSpread))
+		retry.Sleep(ctx, rand.N(campaignSpread))
 		if still, silent := s.silentLeader(); silent && still == leader {
 			s.member.logger.Info("the leader's port refuses connections: campaigning at once", "leader", leader.name, "addr", leader.address)
 			s.member.campaign(ctx)

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // tenure is what a leader does for the membership while it leads: it corrects its own
@@ -28,7 +29,7 @@ const tenureEvery = 100 * time.Millisecond
 func (t *tenure) run(ctx context.Context) {
 	m := t.member
 	for ctx.Err() == nil {
-		pause(ctx, tenureEvery)
+		retry.Sleep(ctx, tenureEvery)
 		r, err := m.leading()
 		if err != nil {
 			t.term = 0

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // TransferLeadership hands leadership to a voter, "" for the most advanced one, and
@@ -51,7 +52,7 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 func (m *Member) awaitReplication(ctx context.Context, r *raft.Raft, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*m.cfg.Timing.Election)
 	defer cancel()
-	for ; ctx.Err() == nil; pause(ctx, establishPoll) {
+	for ; ctx.Err() == nil; retry.Sleep(ctx, establishPoll) {
 		if r.State() != raft.Leader {
 			return m.notLeader()
 		}

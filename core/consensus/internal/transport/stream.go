@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
@@ -99,10 +100,7 @@ func (s *Stream) serve() {
 			}
 			if isTemporary(err) {
 				s.cfg.Logger.Warn("cannot accept connections, retrying", "error", err)
-				select {
-				case <-time.After(100 * time.Millisecond):
-				case <-s.ctx.Done():
-				}
+				retry.Sleep(s.ctx, 100*time.Millisecond)
 				continue
 			}
 			s.cfg.OnFailure(fmt.Errorf("accept on %s: %w", s.listener.Addr(), err))
