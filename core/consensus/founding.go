@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -73,7 +72,7 @@ func (m *Member) rememberPeers() error {
 	case "":
 		return os.Remove(m.cfg.PeersFile)
 	}
-	return renameio.WriteFile(m.cfg.PeersFile, []byte(text), 0o644)
+	return datadir.WriteFile(m.cfg.PeersFile, []byte(text))
 }
 
 // foundingWarnings names the members that could form a second cluster after losing their data.

@@ -10,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
@@ -88,7 +87,7 @@ func (m *Member) fence(reason string) {
 	if m.stream != nil {
 		m.stream.Disconnect()
 	}
-	if err := renameio.WriteFile(filepath.Join(m.cfg.DataDir, fenceFile), []byte(reason+"\n"), 0o644); err != nil {
+	if err := datadir.WriteFile(filepath.Join(m.cfg.DataDir, fenceFile), []byte(reason+"\n")); err != nil {
 		m.logger.Error("cannot record the split brain: do not restart this controller on its data", "error", err)
 	}
 }

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
+	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 )
 
@@ -62,4 +64,13 @@ func Sync(dir string) error {
 	}
 	defer f.Close() //nolint:errcheck // read only
 	return f.Sync()
+}
+
+// WriteFile atomically and durably replaces a small, world-readable file.
+func WriteFile(path string, data []byte) error {
+	dir := filepath.Dir(path)
+	if err := renameio.WriteFile(path, data, 0o644, renameio.WithTempDir(dir)); err != nil {
+		return err
+	}
+	return Sync(dir) // renameio syncs only the file
 }
