@@ -116,7 +116,7 @@ vuln: ## ask the Go vulnerability database about this code and all that it is bu
 	go -C kubernetes run golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK) -db file://$(CURDIR)/bin/vulndb ./...
 
 # Each is DIRECTORY:TEST, of what a controller decodes before it knows who is there.
-STRANGERS = core/api:FuzzStrangersRequest core/api/internal/rpc:FuzzParseToken core/pki:FuzzReadCertificates core/consensus:FuzzReadFrame core/oidc:FuzzIDToken
+STRANGERS = core/api:FuzzStrangersRequest core/api/internal/rpc:FuzzParseToken core/pki:FuzzReadCertificates core/consensus/internal/transport:FuzzReadFrame core/oidc:FuzzIDToken
 
 fuzz: ## send what strangers can reach nonsense; FUZZTIME=10m for longer
 	for test in $(STRANGERS); do \
