@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // The schema of a file is the tags of a struct and its blocks: a tagged struct is a block,
@@ -116,37 +118,10 @@ func nearest(name string, candidates []string) string {
 		if len(name) > 2*len(candidate) {
 			continue // too far, and perhaps too long to measure
 		}
-		edits := distance(name, candidate)
+		edits := inputfile.TypoDistance(name, candidate)
 		if edits <= max(1, len(candidate)/3) && (best == "" || edits < fewest) {
 			best, fewest = candidate, edits
 		}
 	}
 	return best
-}
-
-// distance is the number of bytes to insert, remove, replace or swap with their
-// neighbour to make b of a (optimal string alignment).
-func distance(a, b string) int {
-	table := make([][]int, len(a)+1)
-	for i := range table {
-		table[i] = make([]int, len(b)+1)
-		table[i][0] = i
-	}
-	for j := range table[0] {
-		table[0][j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		for j := 1; j <= len(b); j++ {
-			replace := table[i-1][j-1]
-			if a[i-1] != b[j-1] {
-				replace++
-			}
-			edits := min(replace, table[i-1][j]+1, table[i][j-1]+1)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				edits = min(edits, table[i-2][j-2]+1)
-			}
-			table[i][j] = edits
-		}
-	}
-	return table[len(a)][len(b)]
 }
