@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	specs "github.com/opencontainers/runtime-spec/specs-go"
-	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 )
 
 // specOf describes the container to its runtime. asked is the job's environment.
@@ -30,12 +30,12 @@ func specOf(i *image, argv []string, asked map[string]string, tmp string) (*spec
 	if !filepath.IsAbs(cwd) {
 		cwd = "/" + cwd
 	}
-	_, err = unix.IoctlGetTermios(int(os.Stdin.Fd()), unix.TCGETS)
+	terminal := term.IsTerminal(int(os.Stdin.Fd()))
 	return &specs.Spec{
 		Version: "1.0.0",
 		Root:    &specs.Root{Path: i.root, Readonly: i.shared},
 		Process: &specs.Process{
-			Terminal: err == nil, Args: argv, Cwd: cwd, Env: environmentOf(i, asked), NoNewPrivileges: true,
+			Terminal: terminal, Args: argv, Cwd: cwd, Env: environmentOf(i, asked), NoNewPrivileges: true,
 			User: specs.User{UID: inside, GID: group},
 		},
 		Mounts: mounts,

@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 
-	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 )
 
@@ -17,8 +16,8 @@ func IsTerminal(stream any) bool {
 // TerminalRows returns the height of the terminal w, or a default if w is not one.
 func TerminalRows(w io.Writer) int {
 	if file, ok := w.(*os.File); ok {
-		if size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil && size.Row > 0 {
-			return int(size.Row)
+		if _, rows, err := term.GetSize(int(file.Fd())); err == nil && rows > 0 {
+			return rows
 		}
 	}
 	return defaultRows
