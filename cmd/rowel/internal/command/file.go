@@ -5,29 +5,22 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/rowelhq/rowel/core"
 )
 
 // ReplaceFile writes a file atomically with exactly the given mode. A failure has exit code 73.
 func ReplaceFile(path string, contents []byte, mode os.FileMode) error {
-	err := func() error {
-		next, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp") // 0600
-		if err != nil {
-			return err
+	// renameio.WriteFile would keep the mode of an existing file, which may be too open for a key.
+	file, err := renameio.NewPendingFile(path,
+		renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))
+	if err == nil {
+		defer file.Cleanup()
+		if _, err = file.Write(contents); err == nil {
+			err = file.CloseAtomicallyReplace()
 		}
-		defer os.Remove(next.Name()) // no-op after the rename
-		defer next.Close()
-		if _, err := next.Write(contents); err != nil {
-			return err
-		}
-		if err := next.Chmod(mode); err != nil {
-			return err
-		}
-		if err := next.Sync(); err != nil {
-			return err
-		}
-		return os.Rename(next.Name(), path)
-	}()
+	}
 	if err != nil {
 		return &ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write %s: %w", path, err)}
 	}

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/controller"
@@ -14,7 +16,7 @@ import (
 // snapshotFile is a snapshot being written. It has a temporary name until it is verified.
 type snapshotFile struct {
 	path string
-	file *os.File // nil once it is complete
+	file *renameio.PendingFile
 }
 
 // newSnapshotFile creates a temporary file with mode 0600 beside path.
@@ -22,7 +24,7 @@ func newSnapshotFile(path string) (*snapshotFile, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, cannotCreate(fmt.Errorf("%s is not a file", path))
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp")
+	file, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)))
 	if err != nil {
 		return nil, cannotCreate(command.TrimPathError(err))
 	}
@@ -55,21 +57,14 @@ func (s *snapshotFile) complete() (contents controller.SnapshotContents, size in
 	if err != nil {
 		return contents, 0, cannotCreate(err)
 	}
-	if err := os.Rename(s.file.Name(), s.path); err != nil {
+	if err := s.file.CloseAtomicallyReplace(); err != nil {
 		return contents, 0, cannotCreate(err)
 	}
-	_ = s.file.Close() // already synced
-	s.file = nil
 	return contents, info.Size(), syncDir(filepath.Dir(s.path))
 }
 
 // discard removes the temporary file unless complete succeeded.
-func (s *snapshotFile) discard() {
-	if s.file != nil {
-		_ = s.file.Close()
-		_ = os.Remove(s.file.Name())
-	}
-}
+func (s *snapshotFile) discard() { _ = s.file.Cleanup() }
 
 func syncDir(path string) error {
 	dir, err := os.Open(path)
