@@ -114,7 +114,7 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	if module, err = readModule(c.Args().First()); err != nil {
 		return nil, setup, err
 	}
-	setup.Host, err = plugin.Open(c.Context, plugin.Config{})
+	setup.Host, err = openHost(c.Context, "")
 	return module, setup, err
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/trial"
 )
 
@@ -100,7 +99,7 @@ func pluginReplay(c *cli.Context) error {
 		return core.Errorf(core.Invalid, "read the recording: %w", command.TrimPathError(err))
 	}
 	defer from.Close()
-	host, err := plugin.Open(c.Context, plugin.Config{})
+	host, err := openHost(c.Context, "")
 	if err != nil {
 		return err
 	}

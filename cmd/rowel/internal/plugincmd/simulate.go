@@ -242,7 +242,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
 	defer os.RemoveAll(cache)
-	host, err := plugin.Open(c.Context, plugin.Config{CacheDir: cache})
+	host, err := openHost(c.Context, cache)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scaffold"
 	"github.com/rowelhq/rowel/core/trial"
 	"github.com/rowelhq/rowel/sdk/sdktest"
@@ -51,7 +50,7 @@ func pluginTest(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	host, err := plugin.Open(c.Context, plugin.Config{})
+	host, err := openHost(c.Context, "")
 	if err != nil {
 		return err
 	}
