@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,23 +13,78 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 func TestMain(m *testing.M) {
 	time.Local = time.UTC // tables show local times
-	testscript.Main(m, map[string]func(){"rowel": main})
+	testscript.Main(isolated{m}, map[string]func(){"rowel": main})
 }
 
-// TestScripts runs testdata/script/*.txtar. Beside testscript's own commands they have
-// "exits CODE COMMAND...", which runs a command that must exit with that code.
+// isolated keeps the tests away from the user's login and cluster. It sets the environment once, because t.Setenv
+// rules out parallel tests.
+type isolated struct{ *testing.M }
+
+func (m isolated) Run() int {
+	dir, err := os.MkdirTemp("", "rowel-test-")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	defer os.RemoveAll(dir)
+	os.Setenv("ROWEL_ADDR", "unix:"+filepath.Join(dir, "none.sock"))
+	os.Setenv("ROWEL_LOGIN", filepath.Join(dir, "login.json"))
+	return m.M.Run()
+}
+
+// refusingAddress reserves a loopback port without listening on it, so connections to it are refused.
+func refusingAddress(t *testing.T) string {
+	t.Helper()
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { unix.Close(fd) })
+	if err := unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err != nil {
+		t.Fatal(err)
+	}
+	bound, err := unix.Getsockname(fd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("127.0.0.1:%d", bound.(*unix.SockaddrInet4).Port)
+}
+
 func TestScripts(t *testing.T) {
+	t.Parallel()
+	runScripts(t, "testdata/script")
+}
+
+func TestScriptsThatCompilePlugins(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	cache, err := exec.Command("go", "env", "GOCACHE").Output() // scripts have no home directory
+	if err != nil {
+		t.Fatal(err)
+	}
+	runScripts(t, "testdata/script/slow",
+		"GOCACHE="+strings.TrimSpace(string(cache)), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+}
+
+// runScripts runs the testscript files in dir. "exits CODE COMMAND..." checks an exit code, and $REFUSING and
+// $REFUSING2 are addresses without a controller.
+func runScripts(t *testing.T, dir string, variables ...string) {
+	variables = append(variables,
+		"ROWEL_ADDR="+os.Getenv("ROWEL_ADDR"), "REFUSING="+refusingAddress(t), "REFUSING2="+refusingAddress(t))
 	testscript.Run(t, testscript.Params{
-		Dir:  "testdata/script",
+		Dir:  dir,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
-		Setup: func(env *testscript.Env) error { // scripts have no home, where Go keeps what it has compiled
-			cache, err := exec.Command("go", "env", "GOCACHE").Output()
-			env.Setenv("GOCACHE", strings.TrimSpace(string(cache)))
-			return err
+		Setup: func(env *testscript.Env) error {
+			env.Vars = append(env.Vars, variables...)
+			return nil
 		},
 	})
 }
@@ -69,8 +125,6 @@ func rowel(t *testing.T, words ...string) result {
 
 func rowelReading(t *testing.T, stdin string, words ...string) result {
 	t.Helper()
-	t.Setenv("ROWEL_ADDR", "")
-	t.Setenv("ROWEL_LOGIN", filepath.Join(t.TempDir(), "login.json"))
 	var stdout, stderr bytes.Buffer
 	code := run(func() time.Time { return testNow }, append([]string{"rowel"}, words...), strings.NewReader(stdin), &stdout, &stderr)
 	return result{code, stdout.String(), stderr.String()}

@@ -18,6 +18,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // fakeCycles has the calls of a policy that decides as the embedded one does, but for the last one, and
@@ -53,10 +55,12 @@ func (f fakeCycles) Record(ctx context.Context, _ *connect.Request[wire.RecordCy
 }
 
 func TestWhatIsRecordedCanBeReplayed(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
 	f := newFakeAPI(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "cycles.bin")
-	got := f.run(t, "plugin", "record", file, "--duration", "300ms")
+	got := f.run(t, "plugin", "record", file, "--duration", "1s")
 	if got.code != 0 || !strings.HasPrefix(got.stdout, "Recorded 2 calls in "+file+", ") || got.stderr != "Recording to "+file+"; Ctrl-C ends it\n" {
 		t.Fatalf("recording: %+v", got)
 	}
@@ -73,6 +77,7 @@ func TestWhatIsRecordedCanBeReplayed(t *testing.T) {
 }
 
 func TestRecordingEndsWithItsSize(t *testing.T) {
+	t.Parallel()
 	f := newFakeAPI(t)
 	file := filepath.Join(t.TempDir(), "cycles.bin")
 	if got := f.run(t, "plugin", "record", file, "--size", "1B", "--json"); !strings.Contains(got.stdout, `"calls": 1,`) || !strings.Contains(got.stdout, `"end": "size"`) {

@@ -15,14 +15,18 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // runningController runs a controller alone, and returns its address and what stops it and returns
 // its data_dir.
 func runningController(t *testing.T) (address string, stop func() (dataDir string)) {
 	t.Helper()
+	testenv.Slow(t)
 	c := config.Default()
 	c.Name, c.DataDir = "ctl-1", t.TempDir()
+	testguest.LinkCodeCache(t, filepath.Join(c.DataDir, "cache"))
 	c.API.Listen, c.Raft.Listen = "127.0.0.1:0", "127.0.0.1:0"
 	c.Probes.Enabled, c.Metrics.Enabled = false, false
 	c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 100*time.Millisecond, 100*time.Millisecond
@@ -56,6 +60,7 @@ func stoppedController(t *testing.T) string {
 }
 
 func TestRaftInspectPrintsAStoppedController(t *testing.T) {
+	t.Parallel()
 	dir := stoppedController(t)
 	text := rowel(t, "raft", "inspect", dir, "--entries", "100").ok(t)
 	for _, want := range []string{"Server         ctl-1#", "Log            entries 1 to ", "founded by this server", "ctl-1  voter 127.0.0.1:", "submit_jobs"} {
@@ -77,6 +82,7 @@ func TestRaftInspectPrintsAStoppedController(t *testing.T) {
 }
 
 func TestRaftInspectExitsWith65OnDamage(t *testing.T) {
+	t.Parallel()
 	dir := stoppedController(t)
 	path := filepath.Join(dir, "raft", "raft.db")
 	b, err := os.ReadFile(path)
@@ -106,6 +112,7 @@ type verifyJSON struct {
 }
 
 func TestRaftVerifyReplaysAStoppedController(t *testing.T) {
+	t.Parallel()
 	dir := stoppedController(t)
 	if text := rowel(t, "raft", "verify", dir).ok(t); !strings.Contains(text, "is whole.") {
 		t.Error(text)
@@ -120,6 +127,7 @@ func TestRaftVerifyReplaysAStoppedController(t *testing.T) {
 }
 
 func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
+	t.Parallel()
 	dir := stoppedController(t)
 	path := filepath.Join(dir, "raft", "raft.db")
 	if err := os.Truncate(path, 3*4096); err != nil {
@@ -137,12 +145,14 @@ func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
 }
 
 func TestRaftRecoverRefusesAControllerThatIsAlone(t *testing.T) {
+	t.Parallel()
 	dir := stoppedController(t)
 	rowel(t, "raft", "recover", dir, "--accept-data-loss").fails(t, core.ExitFailure, "it needs nobody else, start it")
 	rowel(t, "raft", "recover", filepath.Join(dir, "mistyped"), "--dry-run").fails(t, core.ExitCannotOpen, "no such file")
 }
 
 func TestRaftRecoverKeepsWhatCanBeReadOfADamagedStore(t *testing.T) {
+	t.Parallel()
 	dir := stoppedController(t)
 	path := filepath.Join(dir, "raft", "raft.db")
 	b, err := os.ReadFile(path)

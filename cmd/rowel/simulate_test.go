@@ -9,9 +9,12 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	strict := writeFile(t, filepath.Join(dir, "strict.json"), `{"backfill": "none"}`)
 	picture := filepath.Join(dir, "out.svg")
@@ -26,6 +29,7 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	if err != nil || xml.Unmarshal(drawn, new(struct{})) != nil {
 		t.Errorf("the plot is no SVG: %v\n%s", err, drawn)
 	}
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
 	var told struct {
 		Workload   string
 		Jobs, CPUs int
@@ -40,6 +44,7 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 }
 
 func TestSimulateRefusesWhatItCannotDo(t *testing.T) {
+	t.Parallel()
 	small := writeFile(t, filepath.Join(t.TempDir(), "small.swf"), "1 0 0 10 4 0 0 4 300 0 1 3\n")
 	rowel(t, "simulate", "--trace", small).fails(t, core.ExitBadInput, "does not say how large its machine was: give --nodes")
 	rowel(t, "simulate", "--nodes", "12").fails(t, core.ExitUsage, `"12" is no number of nodes and their CPUs`)
@@ -52,5 +57,18 @@ func TestSimulateTakesADirectoryForNoPolicy(t *testing.T) {
 	if err := os.Mkdir("strict", 0o700); err != nil { // as rowel plugin new leaves one behind
 		t.Fatal(err)
 	}
-	rowel(t, "simulate", "--policy", "strict", "--address", "127.0.0.1:1", "--patience", "100ms").fails(t, core.ExitUnavailable, "127.0.0.1:1")
+	address := refusingAddress(t)
+	rowel(t, "simulate", "--policy", "strict", "--address", address, "--patience", "100ms").fails(t, core.ExitUnavailable, address)
+}
+
+func TestCodeCacheVariableNamesTheCacheDirectory(t *testing.T) {
+	module := writeFile(t, filepath.Join(t.TempDir(), "empty.wasm"), "\x00asm")
+	cache := filepath.Join(t.TempDir(), "cache")
+	t.Setenv("ROWEL_CODE_CACHE", cache)
+	rowel(t, "plugin", "check", module).fails(t, core.ExitBadInput, "load plugin")
+	if info, err := os.Stat(cache); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("cache directory: %v, %v; want mode 0700", info, err)
+	}
+	t.Setenv("ROWEL_CODE_CACHE", module)
+	rowel(t, "plugin", "check", module).fails(t, core.ExitUsage, "ROWEL_CODE_CACHE: ")
 }

@@ -9,6 +9,7 @@ import (
 )
 
 func TestSnapshotRestoreRecordsJobsSkipsIDsAndMentionsTokens(t *testing.T) {
+	t.Parallel()
 	address, _ := runningController(t)
 	on := func(words ...string) result { return rowel(t, append([]string{"--address", address}, words...)...) }
 	path := filepath.Join(t.TempDir(), "state.snap")

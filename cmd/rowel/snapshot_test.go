@@ -36,6 +36,7 @@ func savedSnapshot(t *testing.T) (path string, saved snapshotJSON) {
 }
 
 func TestSnapshotSaveWritesWhatInspectReads(t *testing.T) {
+	t.Parallel()
 	path, saved := savedSnapshot(t)
 	info, err := os.Stat(path)
 	if err != nil {
@@ -56,6 +57,7 @@ func TestSnapshotSaveWritesWhatInspectReads(t *testing.T) {
 }
 
 func TestSnapshotInspectNoticesDamage(t *testing.T) {
+	t.Parallel()
 	path, _ := savedSnapshot(t)
 	whole, err := os.ReadFile(path)
 	if err != nil {
@@ -76,7 +78,8 @@ func TestSnapshotInspectNoticesDamage(t *testing.T) {
 func TestSnapshotSaveThatFailsLeavesTheOldFile(t *testing.T) {
 	dir := t.TempDir()
 	path := writeFile(t, filepath.Join(dir, "state.snap"), "yesterday's")
-	rowel(t, "snapshot", "save", path, "--address", "127.0.0.1:1", "--patience", "100ms").fails(t, core.ExitUnavailable, "127.0.0.1:1")
+	address := refusingAddress(t)
+	rowel(t, "snapshot", "save", path, "--address", address, "--patience", "100ms").fails(t, core.ExitUnavailable, address)
 	if kept, err := os.ReadFile(path); err != nil || string(kept) != "yesterday's" {
 		t.Errorf("the file has %q, %v", kept, err)
 	}
@@ -86,6 +89,7 @@ func TestSnapshotSaveThatFailsLeavesTheOldFile(t *testing.T) {
 }
 
 func TestSnapshotRestoreReplacesTheQueue(t *testing.T) {
+	t.Parallel()
 	address, _ := runningController(t)
 	on := func(words ...string) result { return rowel(t, append([]string{"--address", address}, words...)...) }
 	on("submit", "--wrap", "true").ok(t)

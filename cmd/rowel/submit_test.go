@@ -61,7 +61,7 @@ func TestSubmitSendsAScriptWithItsArguments(t *testing.T) {
 	if diff := cmp.Diff([]string{"fold-1", "--verbose"}, got.Payload.Argv); diff != "" {
 		t.Error(diff)
 	}
-	if !strings.HasPrefix(string(got.Payload.Script), "#!/bin/sh\n") || !slices.Contains(got.Payload.Environment, "ROWEL_ADDR=") ||
+	if !strings.HasPrefix(string(got.Payload.Script), "#!/bin/sh\n") || !slices.Contains(got.Payload.Environment, "ROWEL_ADDR="+os.Getenv("ROWEL_ADDR")) ||
 		!slices.ContainsFunc(got.Payload.Environment, func(v string) bool { return strings.HasPrefix(v, "SLURM_UMASK=0") }) {
 		t.Errorf("script %q, environment %q", got.Payload.Script, got.Payload.Environment)
 	}
