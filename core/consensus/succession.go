@@ -32,7 +32,7 @@ const (
 // run looks at the leader again and again until ctx is done.
 func (s *succession) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		retry.Sleep(ctx, successionEvery)
+		retry.Sleep(ctx, max(successionEvery, s.leaseLeft()))
 		leader, silent := s.silentLeader()
 		if !silent || time.Since(s.asked) < portEvery {
 			continue
@@ -47,6 +47,19 @@ func (s *succession) run(ctx context.Context) {
 			s.member.campaign(ctx)
 		}
 	}
+}
+
+// leaseLeft returns the earliest time from now at which a leader can have been silent for a whole lease.
+func (s *succession) leaseLeft() time.Duration {
+	lease := s.member.cfg.Timing.LeaderLease
+	r := s.member.raft.Load()
+	if r == nil || r.State() != raft.Follower {
+		return lease
+	}
+	if _, leader := r.LeaderWithID(); leader == "" {
+		return lease
+	}
+	return lease - time.Since(r.LastContact())
 }
 
 // led is a leadership as a follower knows it.
