@@ -14,6 +14,7 @@ import (
 )
 
 func TestTakenSnapshotHoldsWhatWasAcknowledged(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Version = "1.2.3"
 	n := open(t, cfg)
@@ -54,6 +55,7 @@ func TestTakenSnapshotHoldsWhatWasAcknowledged(t *testing.T) {
 }
 
 func TestNoSnapshotIsTakenOfAServerWithoutState(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "waits")
 	cfg.JoinOnly = true
 	n := open(t, cfg)

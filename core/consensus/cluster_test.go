@@ -12,9 +12,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestThreeServersReplicate(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	for i := range 20 {
@@ -36,6 +38,7 @@ func TestThreeServersReplicate(t *testing.T) {
 }
 
 func TestFollowerPointsToTheLeader(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	follower := without(nodes, leader)[0]
@@ -53,6 +56,7 @@ func TestFollowerPointsToTheLeader(t *testing.T) {
 }
 
 func TestNothingAcknowledgedIsLostWhenTheLeaderGoes(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	var mu sync.Mutex
@@ -98,6 +102,7 @@ func TestNothingAcknowledgedIsLostWhenTheLeaderGoes(t *testing.T) {
 }
 
 func TestFollowersStayReadyWhileTheyElect(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	rest := without(nodes, leader)
@@ -123,6 +128,7 @@ func TestFollowersStayReadyWhileTheyElect(t *testing.T) {
 }
 
 func TestIsolatedLeaderStepsDownAndIsNotReady(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	for _, n := range without(nodes, leader) {
@@ -142,6 +148,7 @@ func TestIsolatedLeaderStepsDownAndIsNotReady(t *testing.T) {
 }
 
 func TestLeadershipTransferIsSeenByEveryone(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	_, changed := leader.Leadership()
@@ -158,6 +165,8 @@ func TestLeadershipTransferIsSeenByEveryone(t *testing.T) {
 }
 
 func TestRestartedServersFindEachOtherWithTheirOwnStores(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leaderOf(t, nodes).propose("before")
 	cluster := nodes[0].ClusterID()
@@ -182,6 +191,8 @@ func TestRestartedServersFindEachOtherWithTheirOwnStores(t *testing.T) {
 }
 
 func TestLaggingFollowerIsCaughtUpBySnapshot(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trioOf(t, func(c *Config) {
 		c.Log = Compaction{SnapshotThreshold: 20, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 5}
 		// One leader must answer all 200 proposals, however busy the machine is.
@@ -210,6 +221,7 @@ func TestLaggingFollowerIsCaughtUpBySnapshot(t *testing.T) {
 }
 
 func TestRemovedServerSaysSo(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	if err := leader.raft.Load().RemoveServer(raft.ServerID(leader.ServerID()), 0, time.Second).Error(); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // faultyLink passes heartbeats, and replication requests only through its fault.
@@ -158,6 +159,7 @@ func TestLeaderWhoseEntriesAreLostHandsOver(t *testing.T) {
 }
 
 func TestStallsWithAnOutsideCauseKillNoMember(t *testing.T) {
+	testenv.Slow(t)
 	for name, fault := range map[string]func(*testing.T, []*virtualNode){
 		"lost quorum": func(_ *testing.T, nodes []*virtualNode) {
 			isolate(nodes, 1)
@@ -204,6 +206,7 @@ func TestStallsWithAnOutsideCauseKillNoMember(t *testing.T) {
 }
 
 func TestOverloadedLeaderStaysReady(t *testing.T) {
+	testenv.Slow(t)
 	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
 		linkOf(nodes[0]).set(func(raft.ServerID) error { time.Sleep(2 * time.Second); return nil })
 		defer time.Sleep(30 * time.Second)
@@ -248,6 +251,7 @@ func TestVoterThatReturnsWithAHigherTermCatchesUp(t *testing.T) {
 }
 
 func TestIdleClusterStaysReadyWithABoundedLog(t *testing.T) {
+	testenv.Slow(t)
 	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
 		for range 300 {
 			time.Sleep(time.Second)

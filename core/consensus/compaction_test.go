@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // large is a command of 64 KiB that the journal refuses, so that its state stays small.
@@ -34,12 +35,23 @@ func (n *node) logFileSize() int64 {
 }
 
 func TestLogFileStopsGrowingUnderSustainedLoad(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Log = Compaction{SnapshotSize: 1 << 20, SnapshotInterval: 30 * time.Millisecond}
 	n := open(t, cfg)
 	n.awaitReady(ReadyOK)
 	for i := range 1024 { // 64 MiB
 		n.proposeLarge(i)
+		if i%16 == 15 { // compaction runs in the background, and a fast disk would outrun it
+			eventually(t, "the log to be compacted", func() bool {
+				first, _ := n.parts.log.FirstIndex()
+				return n.Status().LastIndex-first <= 64
+			})
+		}
+	}
+	if !n.log.contains("reason=size") {
+		t.Error("the size of the log triggered no compaction")
 	}
 	if size := n.logFileSize(); size > 32<<20 { // bbolt grows files by 16 MiB
 		t.Errorf("the log's file has %d MiB after 64 MiB of entries", size>>20)
@@ -51,6 +63,7 @@ func TestLogFileStopsGrowingUnderSustainedLoad(t *testing.T) {
 }
 
 func TestFewLargeEntriesAreCompactedBeforeTheThreshold(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Log = Compaction{SnapshotSize: 256 << 10, SnapshotInterval: time.Second}
 	n := open(t, cfg)
@@ -68,6 +81,7 @@ func TestFewLargeEntriesAreCompactedBeforeTheThreshold(t *testing.T) {
 }
 
 func TestQuietLogIsCompactedOnce(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 1)
 		n := nodes[awaitVirtualLeader(t, nodes)]

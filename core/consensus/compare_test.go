@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestMajorityOfTheVotersSaysWhatTheStateIs(t *testing.T) {
@@ -160,6 +161,7 @@ func TestReplicasOfTwoVersionsCompareNothing(t *testing.T) {
 }
 
 func TestQuietClusterIsNotComparedAgain(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		nodes := damagedTrio(t)
 		made := nodes[0].Status()
@@ -198,6 +200,8 @@ func TestVerdictOfAMinorityIsRefused(t *testing.T) {
 
 // TestQuarantinedServerComesBackWithAnEmptyStore goes the way that the refusal tells.
 func TestQuarantinedServerComesBackWithAnEmptyStore(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	leader.propose("before")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 var errDisk = errors.New("input/output error")
@@ -114,6 +115,7 @@ func (n *node) mustBeDead(kind string, cause error) {
 }
 
 func TestFailingLogStoreIsDeath(t *testing.T) {
+	t.Parallel()
 	n, disk := soloOnFaultyDisk(t)
 	disk.failLog.Store(true)
 	_, err := n.Propose(t.Context(), say("x"))
@@ -124,6 +126,7 @@ func TestFailingLogStoreIsDeath(t *testing.T) {
 }
 
 func TestFailingStableStoreIsDeathAndNoPanic(t *testing.T) {
+	t.Parallel()
 	disks := map[string]*faultyDisk{}
 	nodes := trioOf(t, func(c *Config) {
 		disks[c.Name] = &faultyDisk{}
@@ -146,6 +149,7 @@ func TestFailingStableStoreIsDeathAndNoPanic(t *testing.T) {
 }
 
 func TestFailingSnapshotStoreIsDeath(t *testing.T) {
+	t.Parallel()
 	n, disk := soloOnFaultyDisk(t)
 	disk.failSnapshot.Store(true)
 	if err := n.raft.Load().Snapshot().Error(); err == nil {
@@ -155,6 +159,7 @@ func TestFailingSnapshotStoreIsDeath(t *testing.T) {
 }
 
 func TestStalledLogStoreIsUnreadyThenDeath(t *testing.T) {
+	t.Parallel()
 	n, disk := soloOnFaultyDisk(t)
 	release := disk.block()
 	defer release()
@@ -171,6 +176,7 @@ func TestStalledLogStoreIsUnreadyThenDeath(t *testing.T) {
 }
 
 func TestStallThatPassesIsNoDeath(t *testing.T) {
+	t.Parallel()
 	n, disk := soloOnFaultyDisk(t)
 	release := disk.block()
 	defer release()
@@ -186,6 +192,8 @@ func TestStallThatPassesIsNoDeath(t *testing.T) {
 }
 
 func TestLeaderWithStalledDiskStopsHoldingTheOthersUp(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	disks := map[string]*faultyDisk{}
 	nodes := trioOf(t, func(c *Config) {
 		disks[c.Name] = &faultyDisk{}
@@ -205,6 +213,8 @@ func TestLeaderWithStalledDiskStopsHoldingTheOthersUp(t *testing.T) {
 }
 
 func TestLeaderWhoseMachineHangsGivesLeadershipAway(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trioOf(t, func(c *Config) { c.Timing.Stall = 1500 * time.Millisecond })
 	for _, n := range nodes {
 		n.awaitReady(ReadyOK)
@@ -223,6 +233,7 @@ func TestLeaderWhoseMachineHangsGivesLeadershipAway(t *testing.T) {
 }
 
 func TestMachineThatPanicsIsDeath(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	n.journal.setTrap(func(string) error { panic("broken invariant") })
@@ -236,6 +247,7 @@ func TestMachineThatPanicsIsDeath(t *testing.T) {
 }
 
 func TestMachineThatCannotApplyIsDeath(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	unknownCommand := errors.New("unknown command 99")
@@ -245,6 +257,7 @@ func TestMachineThatCannotApplyIsDeath(t *testing.T) {
 }
 
 func TestSnapshotThatCannotBeWrittenIsDeath(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	n := open(t, cfg)
 	n.awaitReady(ReadyOK)
@@ -261,6 +274,7 @@ func (unwritable) Snapshot() (Snapshot, error)      { return unwritable{}, nil }
 func (unwritable) WriteTo(io.Writer) (int64, error) { return 0, errDisk }
 
 func TestRaftThatStopsByItselfIsDeath(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	n.raft.Load().Shutdown()
@@ -268,6 +282,7 @@ func TestRaftThatStopsByItselfIsDeath(t *testing.T) {
 }
 
 func TestStoreFileThatIsRemovedIsDeath(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	if err := os.Remove(filepath.Join(n.cfg.DataDir, datadir.StoreFile)); err != nil {
@@ -277,6 +292,7 @@ func TestStoreFileThatIsRemovedIsDeath(t *testing.T) {
 }
 
 func TestListenerThatClosesIsDeath(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	_ = n.cfg.Listener.Close()
@@ -285,6 +301,7 @@ func TestListenerThatClosesIsDeath(t *testing.T) {
 
 // A listener that the kernel has shut down fails at each accept, and never works again.
 func TestListenerThatIsShutDownIsDeath(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	socket, err := n.cfg.Listener.(*net.TCPListener).SyscallConn()
@@ -298,6 +315,7 @@ func TestListenerThatIsShutDownIsDeath(t *testing.T) {
 }
 
 func TestMainLoopThatHangsIsDeath(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Timing.Stall = 600 * time.Millisecond
 	n := open(t, cfg)

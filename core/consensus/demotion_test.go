@@ -6,9 +6,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestMembershipKeepsADemotedServerWithoutAVote(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	name := without(nodes, leader)[0].cfg.Name

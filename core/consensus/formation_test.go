@@ -11,9 +11,12 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestThreeServersStartedInAnyOrderFormOneCluster(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	for range 3 {
 		configs := trioConfigs(t)
 		order := rand.Perm(3)
@@ -38,6 +41,7 @@ func TestThreeServersStartedInAnyOrderFormOneCluster(t *testing.T) {
 }
 
 func TestServersWaitForAMissingPeer(t *testing.T) {
+	t.Parallel()
 	configs := trioConfigs(t)
 	missing := configs[2].Listener.Addr().String()
 	_ = configs[2].Listener.Close()
@@ -62,6 +66,7 @@ func TestServersWaitForAMissingPeer(t *testing.T) {
 }
 
 func TestEmptyServersJoinTheClusterThatHasState(t *testing.T) {
+	t.Parallel()
 	configs := trioConfigs(t)
 	alone := configs[0]
 	alone.Peers = nil
@@ -86,6 +91,7 @@ func TestEmptyServersJoinTheClusterThatHasState(t *testing.T) {
 }
 
 func TestServerOfAnotherClusterIsRefusedWithBothIDs(t *testing.T) {
+	t.Parallel()
 	one, other := open(t, config(t, "one")), open(t, config(t, "other"))
 	one.awaitReady(ReadyOK)
 	other.awaitReady(ReadyOK)
@@ -106,6 +112,7 @@ func TestServerOfAnotherClusterIsRefusedWithBothIDs(t *testing.T) {
 }
 
 func TestConnectionMeantForAnotherServerIsRefused(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	h, err := n.hello("solo#before-the-wipe", n.cfg.Advertise)
@@ -118,6 +125,7 @@ func TestConnectionMeantForAnotherServerIsRefused(t *testing.T) {
 }
 
 func TestPreparedStoreTakesALaterProposal(t *testing.T) {
+	t.Parallel()
 	configs := trioConfigs(t)
 	n := open(t, configs[2])
 	propose := func(cluster string) error {
@@ -162,6 +170,7 @@ func TestPreparedStoreTakesALaterProposal(t *testing.T) {
 }
 
 func TestServersThatDisagreeOnThePeersWait(t *testing.T) {
+	t.Parallel()
 	configs := trioConfigs(t)
 	configs[1].Peers = []string{configs[0].Advertise, configs[1].Advertise, "127.0.0.1:1"}
 	nodes := []*node{open(t, configs[0]), open(t, configs[1]), open(t, configs[2])}
@@ -178,9 +187,12 @@ func TestServersThatDisagreeOnThePeersWait(t *testing.T) {
 // TestServerUnderAnotherNameInItsPeersIsToldSo: it cannot know that the peer which
 // answers as itself was to be the address it advertises.
 func TestServerUnderAnotherNameInItsPeersIsToldSo(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	alias := func(own string) string { return "[::ffff:" + strings.Replace(own, ":", "]:", 1) } // IPv4-mapped
 	for says, first := range map[string]func(own string) []string{
-		"set raft.advertise to":              func(own string) []string { return []string{"localhost" + own[strings.LastIndex(own, ":"):]} },
-		"raft.peers names this server twice": func(own string) []string { return []string{own, "localhost" + own[strings.LastIndex(own, ":"):]} },
+		"set raft.advertise to":              func(own string) []string { return []string{alias(own)} },
+		"raft.peers names this server twice": func(own string) []string { return []string{own, alias(own)} },
 	} {
 		configs := trioConfigs(t)
 		peers := append(first(configs[0].Advertise), configs[1].Advertise, configs[2].Advertise)
@@ -199,6 +211,7 @@ func TestServerUnderAnotherNameInItsPeersIsToldSo(t *testing.T) {
 }
 
 func TestClonedStoreIsNoticed(t *testing.T) {
+	t.Parallel()
 	configs := trioConfigs(t)
 	n := open(t, configs[0])
 	peer := n.describe()
@@ -212,6 +225,7 @@ func TestClonedStoreIsNoticed(t *testing.T) {
 }
 
 func TestGarbageOnThePortHarmsNothing(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	garbage := make([]byte, 1<<20)
@@ -235,6 +249,7 @@ func TestGarbageOnThePortHarmsNothing(t *testing.T) {
 }
 
 func TestSilentConnectionIsClosed(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Timing.Transport = 50 * time.Millisecond
 	n := open(t, cfg)

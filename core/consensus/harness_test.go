@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,15 +16,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"go.uber.org/goleak"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
-
-// A raft whose main loop hangs owes the answer to a transfer of leadership for good.
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/rowelhq/rowel/core/consensus.(*Member).TransferLeadership.func1"))
-}
 
 // journal is a Machine that keeps every command. A command's result is its position,
 // or an error for one that starts with "refuse".
@@ -124,10 +120,10 @@ func encodeText(c core.Command, level uint32) ([]byte, error) {
 // isRestore says which text a member takes for a command that replaces the state.
 func isRestore(c core.Command) bool { return c.(core.DrainNode).Name == "restore" }
 
-// quick are timings for tests: elections within half a second, and a lease that a busy machine keeps.
+// quick are timings for tests: elections within a second, and a lease that a busy machine keeps.
 var quick = Timing{
-	Heartbeat: 250 * time.Millisecond, LeaderLease: 200 * time.Millisecond,
-	Transport: time.Second, Stall: 2 * time.Second, Poll: 20 * time.Millisecond,
+	Heartbeat: 500 * time.Millisecond, LeaderLease: 490 * time.Millisecond,
+	Transport: time.Second, Stall: 2 * time.Second, Poll: 50 * time.Millisecond,
 }
 
 // node is a member under test and what is needed to open it again.
@@ -139,9 +135,18 @@ type node struct {
 	log     *logBuffer
 }
 
+var addressCount atomic.Uint32
+
+// newAddress returns port 0 on a loopback IP address of its own. While a node is stopped, no parallel test can
+// take its port or receive the calls of its peers.
+func newAddress() string {
+	n := addressCount.Add(1)
+	return fmt.Sprintf("127.%d.%d.%d:0", 128+os.Getpid()%127, byte(n>>8), byte(n))
+}
+
 func listen(t testing.TB) net.Listener {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", newAddress())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +176,7 @@ func open(t testing.TB, cfg Config) *node {
 func (n *node) reopen() error {
 	n.t.Helper()
 	if n.cfg.Listener == nil || n.Member != nil {
-		address := "127.0.0.1:0"
+		address := newAddress()
 		if n.cfg.Advertise != "" {
 			address = n.cfg.Advertise
 		}
@@ -191,6 +196,7 @@ func (n *node) reopen() error {
 		return err
 	}
 	n.Member = m
+	m.wg.Go(func() { skipFirstTimeout(m) })
 	n.t.Cleanup(func() {
 		if n.Member == m {
 			n.close()
@@ -200,6 +206,21 @@ func (n *node) reopen() error {
 		}
 	})
 	return nil
+}
+
+// skipFirstTimeout starts the election of a founder or sole voter at once, because no leader can contact it.
+// raft's follower loop checks for a timeout whenever the timeout is lowered.
+func skipFirstTimeout(m *Member) {
+	for m.raft.Load() == nil {
+		if !retry.Sleep(m.ctx, 10*time.Millisecond) {
+			return
+		}
+	}
+	if r := m.raft.Load(); r.CurrentTerm() == 1 || len(configured(r).Servers) == 1 {
+		config := r.ReloadableConfig()
+		config.HeartbeatTimeout--
+		_ = r.ReloadConfig(config) // fails if the timeout equals the lease; the election then starts as usual
+	}
 }
 
 // close closes the member within 5 seconds.

@@ -14,8 +14,10 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // The holes of hashicorp/raft v1.8.0 that Rowel closes, a test each.
@@ -23,6 +25,7 @@ import (
 // hashicorp/raft counts votes by address: a voter that lost its disk could help a lagging
 // one to erase what was acknowledged.
 func TestWipedVoterGrantsNoVotes(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	leader.propose("acknowledged")
@@ -52,6 +55,8 @@ func TestWipedVoterGrantsNoVotes(t *testing.T) {
 // Raft's queue to the state machine holds 8,192 entries. RestoreCommittedLogs fills it
 // before anyone reads; a start must not.
 func TestRestartWithMoreEntriesThanTheQueueHolds(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	const entries, callers = 9_000, 250
 	cfg := config(t, "solo")
 	cfg.Log.SnapshotThreshold = 1_000_000
@@ -251,6 +256,7 @@ func (p *heartbeatPath) pass(rpc raft.RPC) {
 
 // Shutdown().Error() waits for every goroutine of raft, also for one that never ends.
 func TestCloseIsBoundedWhenTheMachineNeverReturns(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	hang := make(chan struct{})
@@ -271,6 +277,7 @@ func TestCloseIsBoundedWhenTheMachineNeverReturns(t *testing.T) {
 
 // A NotifyCh that nobody reads, and an observer that blocks, stop raft's main loop.
 func TestNobodyHasToReadWhatRaftTells(t *testing.T) {
+	testenv.Slow(t)
 	if c := (Config{Logger: hclog.NewNullLogger()}).raftConfig("a#1").NotifyCh; c != nil {
 		t.Error("there is a NotifyCh: raft waits for its reader")
 	}
@@ -299,5 +306,43 @@ func TestNobodyHasToReadWhatRaftTells(t *testing.T) {
 		proposeVirtual(t, nodes[awaitVirtualLeader(t, nodes)], "after")
 		mustLive(t, nodes...)
 		closeVirtual(t, nodes)
+	})
+}
+
+// Propose reports raft.ErrEnqueueTimeout as Unavailable, which promises that the command was not applied.
+func TestProposalThatTimesOutInTheQueueIsNotApplied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &faultyDisk{}
+		nodes := virtualClusterOf(t, 1, func(_ int, cfg *Config) {
+			p, err := cfg.inject.parts()
+			disk.wrap(p)
+			cfg.inject.parts = func() (*parts, error) { return p, err }
+			cfg.Timing.Enqueue = 100 * time.Millisecond
+		})
+		defer closeVirtual(t, nodes)
+		n := nodes[awaitVirtualLeader(t, nodes)]
+		time.AfterFunc(500*time.Millisecond, disk.block())
+		go func() { _, _ = n.Propose(t.Context(), say("slow")) }()
+		synctest.Wait()
+		if _, err := n.Propose(t.Context(), say("queued")); core.KindOf(err) != core.Unavailable {
+			t.Errorf("proposal behind a blocked append: %v, want Unavailable", err)
+		}
+		time.Sleep(time.Second)
+		if diff := cmp.Diff([]string{"slow"}, n.journal.commands()); diff != "" {
+			t.Errorf("applied commands (-want +got):\n%s", diff)
+		}
+	})
+}
+
+func TestPreviousTermEndIsTheOldLeadersLastAppend(t *testing.T) {
+	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+		want := time.Now()
+		proposeVirtual(t, nodes[0], "last")
+		isolate(nodes, 0)
+		next := nodes[1+awaitVirtualLeader(t, nodes[1:])]
+		proposeVirtual(t, next, "in the new term")
+		if got := next.PreviousTermEnd(); !got.Equal(want) {
+			t.Errorf("the previous term ended at %v, want %v", got, want)
+		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // plainly is what the journal's commands mean.
@@ -66,6 +67,7 @@ func inspect(t *testing.T, dir string, show Selection) Inspection {
 }
 
 func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
+	t.Parallel()
 	cfg := stopped(t)
 	unfinished := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3.tmp")
 	if err := os.MkdirAll(unfinished, 0o700); err != nil {
@@ -103,6 +105,7 @@ func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
 }
 
 func TestInspectShowsTheEntriesThatAreAskedFor(t *testing.T) {
+	t.Parallel()
 	cfg := stopped(t)
 	all := inspect(t, cfg.DataDir, Selection{Count: 100})
 	if first := all.Entries[0]; first.Index != 1 || first.Type != "configuration" || len(first.Servers) != 1 {
@@ -145,6 +148,8 @@ func TestInspectShowsTheEntriesThatAreAskedFor(t *testing.T) {
 }
 
 func TestInspectTellsWhatItCannotReadAndShowsTheRest(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	whole := stopped(t).DataDir
 	for _, c := range []struct {
 		name   string
@@ -176,6 +181,7 @@ func TestInspectTellsWhatItCannotReadAndShowsTheRest(t *testing.T) {
 }
 
 func TestOfflineRefusesADirectoryInUseOrOfNobody(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	if _, err := OpenOffline(n.cfg.DataDir, plainly); !errors.Is(err, ErrLocked) {
 		t.Errorf("a directory in use: %v", err)
@@ -193,6 +199,7 @@ func TestOfflineRefusesADirectoryInUseOrOfNobody(t *testing.T) {
 }
 
 func TestAServerCannotStartWhileItIsInspected(t *testing.T) {
+	t.Parallel()
 	cfg := stopped(t)
 	offline(t, cfg.DataDir)
 	cfg.Listener = listen(t)

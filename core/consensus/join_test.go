@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // awaitVoters waits until every node knows of so many voters, itself among them.
@@ -36,6 +37,8 @@ func newcomer(t testing.TB, name string, seed *node) Config {
 }
 
 func TestServerOutsideTheListJoinsAsNonvoterAndIsPromotedWhenStable(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	leader.propose("before")
@@ -61,6 +64,7 @@ func TestServerOutsideTheListJoinsAsNonvoterAndIsPromotedWhenStable(t *testing.T
 }
 
 func TestServerThatOnlyJoinsNeverFormsACluster(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "lonely")
 	cfg.JoinOnly = true
 	n := open(t, cfg)
@@ -73,6 +77,7 @@ func TestServerThatOnlyJoinsNeverFormsACluster(t *testing.T) {
 }
 
 func TestAddServerInvitesTheReplicaThatWaitsAtAnAddress(t *testing.T) {
+	t.Parallel()
 	leader := open(t, config(t, "a"))
 	leader.awaitReady(ReadyOK)
 	cfg := config(t, "b")
@@ -104,6 +109,8 @@ func TestAddServerInvitesTheReplicaThatWaitsAtAnAddress(t *testing.T) {
 }
 
 func TestWipedServerComesBackAsANewOne(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	leader.propose("kept")
@@ -128,6 +135,8 @@ func TestWipedServerComesBackAsANewOne(t *testing.T) {
 }
 
 func TestTwoWipedServersOfThreeAreRefusedForGood(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	survivor := leaderOf(t, nodes)
 	survivor.propose("kept")
@@ -160,6 +169,7 @@ func TestTwoWipedServersOfThreeAreRefusedForGood(t *testing.T) {
 }
 
 func TestSecondLivingServerOfANameIsRefused(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	twin := open(t, newcomer(t, without(nodes, leader)[0].cfg.Name, leader))
@@ -174,6 +184,8 @@ func TestSecondLivingServerOfANameIsRefused(t *testing.T) {
 }
 
 func TestInterruptedJoinConverges(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	for _, step := range []struct {
 		name string
 		ruin func(leader, late *node)
@@ -240,6 +252,7 @@ func TestInterruptedJoinConverges(t *testing.T) {
 }
 
 func TestServerWithoutAClusterTakesNoInvitationMeantForAnother(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "b")
 	cfg.JoinOnly = true
 	n := open(t, cfg)

@@ -17,6 +17,7 @@ func (n *node) proposeNew(ctx context.Context) error {
 }
 
 func TestNewCommandsWaitUntilEveryMemberKnowsThem(t *testing.T) {
+	t.Parallel()
 	versions := []uint32{2, 1, 2}
 	nodes := trioOf(t, func(c *Config) {
 		c.Level = versions[0]
@@ -38,6 +39,7 @@ func TestNewCommandsWaitUntilEveryMemberKnowsThem(t *testing.T) {
 }
 
 func TestNewClusterBeginsWithWhatAllItsFoundersKnow(t *testing.T) {
+	t.Parallel()
 	nodes := trioOf(t, func(c *Config) { c.Level = 2 })
 	for _, n := range nodes {
 		n.awaitReady(ReadyOK)
@@ -53,6 +55,7 @@ func TestNewClusterBeginsWithWhatAllItsFoundersKnow(t *testing.T) {
 }
 
 func TestVersionThatDoesNotKnowTheLogStartsNothing(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Level = 2
 	n := open(t, cfg)
@@ -93,6 +96,7 @@ func TestVersionThatDoesNotKnowASnapshotRestoresNothing(t *testing.T) {
 }
 
 func TestServerOfAnOldVersionIsNotTakenIn(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Level = 2
 	solo := open(t, cfg)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestSingleServerFormsItsClusterAndKeepsWhatWasAcknowledged(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	for i := range 10 {
@@ -33,6 +34,7 @@ func TestSingleServerFormsItsClusterAndKeepsWhatWasAcknowledged(t *testing.T) {
 }
 
 func TestProposeReturnsTheMachinesRefusal(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	_, err := n.Propose(t.Context(), say("refuse me"))
@@ -42,9 +44,13 @@ func TestProposeReturnsTheMachinesRefusal(t *testing.T) {
 }
 
 func TestConcurrentProposalsShareEntriesAndGetTheirOwnResults(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	const callers = 200
+	// Delay the first entry, so that proposals queue up however fast the disk is.
+	delay := sync.OnceFunc(func() { time.Sleep(100 * time.Millisecond) })
+	n.journal.setTrap(func(string) error { delay(); return nil })
 	var wg sync.WaitGroup
 	results := make([]int, callers)
 	for i := range callers {
@@ -63,6 +69,7 @@ func TestConcurrentProposalsShareEntriesAndGetTheirOwnResults(t *testing.T) {
 }
 
 func TestCommandsProposedTogetherShareAnEntryAndFailOneByOne(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	n.propose("first")
@@ -88,6 +95,7 @@ func TestCommandsProposedTogetherShareAnEntryAndFailOneByOne(t *testing.T) {
 }
 
 func TestEntryTimesNeverGoBack(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	clock := time.Unix(1_000_000, 0)
 	cfg.Now = func() time.Time { clock = clock.Add(-time.Hour); return clock }
@@ -108,6 +116,7 @@ func TestEntryTimesNeverGoBack(t *testing.T) {
 }
 
 func TestProposeRefusesACommandThatIsTooLarge(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	_, err := n.Propose(t.Context(), say(string(make([]byte, maxCommandBytes+1))))
@@ -117,6 +126,7 @@ func TestProposeRefusesACommandThatIsTooLarge(t *testing.T) {
 }
 
 func TestProposeIsBoundedWhenTheMachineHangs(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	release := make(chan struct{})
@@ -142,6 +152,7 @@ func TestProposeIsBoundedWhenTheMachineHangs(t *testing.T) {
 }
 
 func TestSnapshotReplacesTheLogAndIsRestored(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Log = Compaction{SnapshotThreshold: 20, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 5}
 	n := open(t, cfg)
@@ -166,6 +177,7 @@ func TestSnapshotReplacesTheLogAndIsRestored(t *testing.T) {
 }
 
 func TestSnapshotRightAfterAConfigurationEntrySucceeds(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	if err := n.raft.Load().Snapshot().Error(); err != nil {
@@ -179,6 +191,7 @@ func TestSnapshotRightAfterAConfigurationEntrySucceeds(t *testing.T) {
 }
 
 func TestBarrierSeesEverythingAcknowledged(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	var wg sync.WaitGroup
@@ -197,6 +210,7 @@ func TestBarrierSeesEverythingAcknowledged(t *testing.T) {
 }
 
 func TestClosedMemberRefusesEverything(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	n.close()
@@ -216,6 +230,7 @@ func TestClosedMemberRefusesEverything(t *testing.T) {
 }
 
 func TestDataDirectoryTakesOneProcess(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	cfg := n.cfg
 	cfg.Listener = listen(t)
@@ -226,6 +241,7 @@ func TestDataDirectoryTakesOneProcess(t *testing.T) {
 }
 
 func TestStoreOfAnotherServerIsRefused(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.close()
 	n.cfg.Name = "other"
@@ -236,6 +252,7 @@ func TestStoreOfAnotherServerIsRefused(t *testing.T) {
 }
 
 func TestTransferLeadershipNeedsAnotherVoter(t *testing.T) {
+	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	if err := n.TransferLeadership(t.Context(), ""); core.KindOf(err) != core.Conflict {
@@ -244,6 +261,7 @@ func TestTransferLeadershipNeedsAnotherVoter(t *testing.T) {
 }
 
 func TestOpenRefusesBadConfiguration(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*Config){
 		"a name with a space":          func(c *Config) { c.Name = "a b" },
 		"a name with the ID separator": func(c *Config) { c.Name = "a#b" },

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // serverNamed returns what the node says of a server.
@@ -21,6 +22,8 @@ func serverNamed(n *node, name string) (Server, bool) {
 }
 
 func TestStatusShowsTheServersAsTheLeaderKnowsThem(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trioOf(t, func(c *Config) { c.Version, c.APIAddress = "v1", "api-of-"+c.Name })
 	leader := leaderOf(t, nodes)
 	for i := range 5 {
@@ -62,6 +65,8 @@ func TestStatusShowsTheServersAsTheLeaderKnowsThem(t *testing.T) {
 }
 
 func TestRemovalIsRefusedWhereTheQuorumWouldBeLost(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	rest := without(nodes, leader)
@@ -92,6 +97,8 @@ func TestRemovalIsRefusedWhereTheQuorumWouldBeLost(t *testing.T) {
 }
 
 func TestRemovedServerIsTold(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	gone := without(nodes, leader)[0]
@@ -119,6 +126,8 @@ func TestRemovedServerIsTold(t *testing.T) {
 }
 
 func TestServerThatWasCutOffWhileItWasRemovedLearnsSo(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	gone := without(nodes, leader)[0]
@@ -145,6 +154,7 @@ func TestServerThatWasCutOffWhileItWasRemovedLearnsSo(t *testing.T) {
 }
 
 func TestLeaderThatRemovesItselfHandsOverFirst(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
@@ -162,6 +172,7 @@ func TestLeaderThatRemovesItselfHandsOverFirst(t *testing.T) {
 }
 
 func TestLeadershipGoesToTheServerThatIsNamed(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	for _, target := range append(without(nodes, leader), leader) {
@@ -178,6 +189,7 @@ func TestLeadershipGoesToTheServerThatIsNamed(t *testing.T) {
 }
 
 func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
+	t.Parallel()
 	leader := open(t, config(t, "a"))
 	leader.awaitReady(ReadyOK)
 	cfg := config(t, "b")
@@ -207,6 +219,8 @@ func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
 // with its heartbeats to who was removed until a pause between two attempts to send
 // entries is over, and the longer a server was dead, the longer are the pauses.
 func TestServerThatWasDeadWhenItWasRemovedIsToldAtTheFirstConnection(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	gone := without(nodes, leader)[0]
@@ -231,6 +245,7 @@ func TestServerThatWasDeadWhenItWasRemovedIsToldAtTheFirstConnection(t *testing.
 // TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence: nobody answers a leader that has just handed over, and who is to be
 // removed then, as when two of three are scaled away at once, must ask its successor instead of being refused.
 func TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	others := without(nodes, leader)

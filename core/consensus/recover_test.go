@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func plan(t *testing.T, dir string) (Recovery, error) {
@@ -63,6 +64,8 @@ func bereft(t *testing.T) (one *node, others []*node) {
 }
 
 func TestOneOfThreeRecoversWithEverythingAndTheOthersJoinEmpty(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	one, others := bereft(t)
 	before := inspect(t, one.cfg.DataDir, Selection{})
 	r := recovered(t, one.cfg.DataDir)
@@ -102,6 +105,8 @@ func TestOneOfThreeRecoversWithEverythingAndTheOthersJoinEmpty(t *testing.T) {
 }
 
 func TestServersOfTheOldClusterTakeThemselvesOutWhenTheyComeBack(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	one, others := bereft(t)
 	recovered(t, one.cfg.DataDir)
 	if err := one.reopen(); err != nil {
@@ -134,6 +139,7 @@ func TestServersOfTheOldClusterTakeThemselvesOutWhenTheyComeBack(t *testing.T) {
 }
 
 func TestRecoveryElsewhereDoesNotReplaceACluster(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	leader := leaderOf(t, nodes)
 	leader.propose("job")
@@ -155,6 +161,8 @@ func TestRecoveryElsewhereDoesNotReplaceACluster(t *testing.T) {
 }
 
 func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	one, others := bereft(t)
 	before := storetest.ReadFiles(t, one.cfg.DataDir)
 	if err := others[0].reopen(); err != nil {
@@ -180,6 +188,7 @@ func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 }
 
 func TestRecoveryGoesOnBesideServersThatWereEmptied(t *testing.T) {
+	t.Parallel()
 	one, others := bereft(t)
 	others[0].cfg.DataDir = t.TempDir()
 	if err := others[0].reopen(); err != nil {
@@ -191,6 +200,8 @@ func TestRecoveryGoesOnBesideServersThatWereEmptied(t *testing.T) {
 }
 
 func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	whole := stopped(t).DataDir
 	for _, c := range []struct {
 		name   string
@@ -229,6 +240,8 @@ func saveChanged(s logstore.Store, change func(*identity.Record)) error {
 }
 
 func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	whole := stopped(t)
 	for name, c := range map[string]struct {
 		damage func(*testing.T, string)
@@ -269,6 +282,7 @@ func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
 }
 
 func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
+	t.Parallel()
 	one, _ := bereft(t)
 	if err := os.MkdirAll(filepath.Join(one.cfg.DataDir+".recovering", "snapshots"), 0o700); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // slowLog takes a moment to read each entry, as a disk that others use as well.
@@ -24,6 +25,7 @@ func (l slowLog) GetLog(index uint64, entry *raft.Log) error {
 // Raft's main loop reads the log itself and answers nobody meanwhile. A member that took that for a stall
 // would die of it at every start.
 func TestALongLogIsReplayedHoweverLongItTakes(t *testing.T) {
+	testenv.Slow(t)
 	const entries = 30_000 // half a minute, with raft.stall_timeout at 5 s
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualClusterOf(t, 1, func(_ int, cfg *Config) {

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // inSegments keeps a server's log in the files of raft-wal.
@@ -29,6 +30,8 @@ func founded(t *testing.T) (dir string) {
 }
 
 func TestClusterKeepsItsLogInSegments(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trioOf(t, func(c *Config) {
 		inSegments(c)
 		c.Log = Compaction{SnapshotThreshold: 8, SnapshotInterval: quick.Poll, TrailingLogs: 4}
@@ -68,6 +71,8 @@ func TestClusterKeepsItsLogInSegments(t *testing.T) {
 }
 
 func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	for kept, as := range map[string]string{LogBolt: LogRaftWAL, LogRaftWAL: LogBolt} {
 		cfg := config(t, "solo")
 		cfg.LogStore = kept
@@ -91,6 +96,8 @@ func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 }
 
 func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	cfg := config(t, "solo")
 	inSegments(&cfg)
 	n := open(t, cfg)
@@ -112,6 +119,7 @@ func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 }
 
 func TestDamagedSegmentsAreRefused(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		damage func(t *testing.T, dir string)
 		want   string

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // compact commits 10 commands and replaces most of the log by a snapshot.
@@ -48,6 +49,8 @@ func (n *node) damage(pattern string, harm func(path string) error) {
 }
 
 func TestDeletedSnapshotIsWrittenBack(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	for _, pattern := range []string{"snapshots", "snapshots/*", "snapshots/*/meta.json", "snapshots/*/state.bin"} {
 		t.Run(pattern, func(t *testing.T) {
 			t.Parallel()
@@ -67,6 +70,7 @@ func TestDeletedSnapshotIsWrittenBack(t *testing.T) {
 }
 
 func TestTruncatedSnapshotIsReplaced(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	n := compactedSolo(t)
 	before := n.Status().SnapshotIndex

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // grownCluster returns a founder without peers and the two voters that joined it.
@@ -35,6 +36,7 @@ func grownCluster(t *testing.T) (*node, []*node) {
 }
 
 func TestFounderWithoutPeersIsWarnedOfUntilCorrected(t *testing.T) {
+	t.Parallel()
 	founder, others := grownCluster(t)
 	all := append(others, founder)
 	for _, n := range all {
@@ -48,6 +50,8 @@ func TestFounderWithoutPeersIsWarnedOfUntilCorrected(t *testing.T) {
 }
 
 func TestWipedFounderRejoinsTheClusterThatCallsIt(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	founder, others := grownCluster(t)
 	founder.cfg.DataDir, founder.cfg.PeersFile, founder.cfg.FoundingDelay = t.TempDir(), "", 10*time.Second
 	founder.restart()
@@ -58,6 +62,8 @@ func TestWipedFounderRejoinsTheClusterThatCallsIt(t *testing.T) {
 }
 
 func TestFounderWithoutItsStoreWaitsForStoppedPeers(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	founder, others := grownCluster(t)
 	others[0].close()
 	others[1].close()
@@ -73,6 +79,8 @@ func TestFounderWithoutItsStoreWaitsForStoppedPeers(t *testing.T) {
 }
 
 func TestAccidentalClusterLeavesServiceOnceTheRealOneHasAQuorum(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	founder, others := grownCluster(t)
 	others[0].close()
 	others[1].close()
@@ -106,6 +114,8 @@ func TestAccidentalClusterLeavesServiceOnceTheRealOneHasAQuorum(t *testing.T) {
 }
 
 func TestLoneControllerYieldsOnlyToPeersOfItsOwnClusterName(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	nodes := trio(t)
 	lone := open(t, config(t, "d"))
 	lone.cfg.Cluster, lone.cfg.Peers = "another", nodes[0].cfg.Peers

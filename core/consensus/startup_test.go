@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // openLog opens the log store of a server that is not running.
@@ -53,6 +54,8 @@ func damaged(t *testing.T, damage func(b []byte) []byte) (dir string, broken []b
 }
 
 func TestDamagedStoreIsRefusedAndNotChanged(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	for name, damage := range map[string]func([]byte) []byte{
 		"emptied":                func([]byte) []byte { return nil },
 		"cut in the header":      func(b []byte) []byte { return b[:100] },
@@ -96,6 +99,7 @@ func rootPage(b []byte) uint64 {
 }
 
 func TestUnfinishedSnapshotsAreReaped(t *testing.T) {
+	t.Parallel()
 	cfg := config(t, "solo")
 	unfinished := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3.tmp")
 	if err := os.MkdirAll(unfinished, 0o700); err != nil {
@@ -108,6 +112,8 @@ func TestUnfinishedSnapshotsAreReaped(t *testing.T) {
 }
 
 func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	whole := stopped(t)
 	for name, c := range map[string]struct {
 		damage func(*testing.T, string)
@@ -145,6 +151,7 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 }
 
 func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
+	t.Parallel()
 	cfg := stopped(t)
 	old := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3")
 	if err := os.MkdirAll(old, 0o700); err != nil {

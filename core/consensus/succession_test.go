@@ -5,10 +5,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // A leader that is killed is silent, and its port refuses whoever asks.
 func TestFollowersOfADeadProcessElectBeforeTheirTimeout(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		for range 20 {
@@ -35,6 +38,7 @@ func TestFollowersOfADeadProcessElectBeforeTheirTimeout(t *testing.T) {
 
 // A firewall may refuse what a follower dials while the leader's heartbeats arrive.
 func TestALeaderThatIsHeardIsFollowedWhateverItsPortSays(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func verify(t *testing.T, dir string) Verification {
@@ -31,6 +32,7 @@ func verify(t *testing.T, dir string) Verification {
 }
 
 func TestVerifyReplaysAWholeDirectoryAndChangesNothing(t *testing.T) {
+	t.Parallel()
 	cfg := stopped(t)
 	before := storetest.ReadFiles(t, cfg.DataDir)
 	v := verify(t, cfg.DataDir)
@@ -43,6 +45,8 @@ func TestVerifyReplaysAWholeDirectoryAndChangesNothing(t *testing.T) {
 }
 
 func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	whole := stopped(t).DataDir
 	for _, c := range []struct {
 		name   string
@@ -99,6 +103,7 @@ func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 }
 
 func TestVerifyLeavesOutWhatACrashLeftOfASnapshot(t *testing.T) {
+	t.Parallel()
 	cfg := stopped(t)
 	for _, name := range []string{"1-2-3.tmp", "1-1-5"} {
 		if err := os.MkdirAll(filepath.Join(cfg.DataDir, datadir.SnapshotsDir, name), 0o700); err != nil {

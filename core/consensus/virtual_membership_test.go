@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // upheaval is a virtual cluster whose members are promoted, demoted, removed, added,
@@ -27,6 +28,7 @@ type upheaval struct {
 
 // Some kinds are refused most of the time, so an hour may have too few of them.
 func TestVirtualClusterSurvivesHoursOfMembershipChanges(t *testing.T) {
+	testenv.Slow(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	synctest.Test(t, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // memoryIdentity is an identityStore for members without a disk.
@@ -166,6 +167,7 @@ func closeVirtual(t *testing.T, nodes []*virtualNode) {
 }
 
 func TestVirtualClusterSurvivesAnHourOfIsolations(t *testing.T) {
+	testenv.Slow(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -225,6 +227,7 @@ func TestVirtualClusterSurvivesAnHourOfIsolations(t *testing.T) {
 // The others lose the leader when the first of them misses it, not when each has: raft by itself takes up to
 // three timeouts.
 func TestASilentLeaderIsReplacedWhenOneFollowerMissesIt(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		var waits []time.Duration
@@ -252,6 +255,7 @@ func TestASilentLeaderIsReplacedWhenOneFollowerMissesIt(t *testing.T) {
 }
 
 func TestAFollowerThatOnlyLostTheLeaderDeposesNobody(t *testing.T) {
+	testenv.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)

@@ -48,6 +48,7 @@ func (s *boltStore) mustHold(t testing.TB, first, last uint64) {
 }
 
 func TestStoreStartsEmpty(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	s.mustHold(t, 0, 0)
 	if _, err := s.GetUint64([]byte("CurrentTerm")); err == nil || err.Error() != "not found" {
@@ -56,6 +57,7 @@ func TestStoreStartsEmpty(t *testing.T) {
 }
 
 func TestStoreRefusesAGap(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	if err := s.StoreLogs(storetest.Entries(5, 8)); err != nil { // after a snapshot, the log can start at any index
 		t.Fatal(err)
@@ -73,6 +75,7 @@ func TestStoreRefusesAGap(t *testing.T) {
 }
 
 func TestStoreTruncatesEitherEndAcrossChunks(t *testing.T) {
+	t.Parallel()
 	const n = 3*deleteChunk + 7
 	for _, c := range []struct {
 		name            string
@@ -136,6 +139,7 @@ func TestStoreKeepsEverythingAcrossReopening(t *testing.T) {
 }
 
 func TestBootstrapHappensOnce(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	id, err := s.Identity()
 	if err != nil {
@@ -179,6 +183,7 @@ func BenchmarkDeleteRange(b *testing.B) {
 }
 
 func TestEntriesThatFitAreCountedFromTheNewest(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	if err := s.StoreLogs(storetest.Entries(1, 9)); err != nil { // 33 bytes each
 		t.Fatal(err)

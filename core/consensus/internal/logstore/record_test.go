@@ -85,9 +85,10 @@ func FuzzDecodeIdentity(f *testing.F) {
 	}
 	f.Add(b[4:])
 	f.Add([]byte(`{"format":1}`))
+	f.Add([]byte(`{"format":3,"name":"a","incarnation":"1"}`))
 	f.Fuzz(func(t *testing.T, value []byte) {
 		id, err := decodeIdentity(addChecksum(value))
-		if err == nil && (id.Name == "" || id.Incarnation == "" || id.Format < formatWithoutWAL || id.Format > formatBolt) {
+		if err == nil && (id.Name == "" || id.Incarnation == "" || id.Format < formatWithoutWAL || id.Format > formatSegments) {
 			t.Errorf("accepted %+v", id)
 		}
 		_, _ = decodeIdentity(value)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // bigStore returns a bbolt file with branch, leaf, overflow and free pages, and with inline and regular buckets.
@@ -64,6 +65,8 @@ func digest(b []byte) (content string, report datadir.Report) {
 
 // A flipped bit must either be reported or leave the contents unchanged.
 func TestScanDetectsBitFlips(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	intact := bigStore(t)
 	content, report := digest(intact)
 	if len(report) > 0 {

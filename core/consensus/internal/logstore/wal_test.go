@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // crashCopy copies the directory of an open store, as a crash would leave it.
@@ -38,6 +39,7 @@ func reopen(t *testing.T, dir string) *boltStore {
 }
 
 func TestKilledStoreHasEveryEntry(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(1, 3)), s.StoreLogs(storetest.Entries(4, 4)))
 	again := reopen(t, crashCopy(t, s))
@@ -48,6 +50,7 @@ func TestKilledStoreHasEveryEntry(t *testing.T) {
 
 // This also covers a batch that is larger than the WAL.
 func TestFullWALIsFlushed(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	next := uint64(1)
 	add := func(size int) {
@@ -75,6 +78,7 @@ func TestFullWALIsFlushed(t *testing.T) {
 
 // Replaying the WAL must not restore deleted entries.
 func TestDeletionsSurviveCrash(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(1, 100)), s.DeleteRange(51, 100))
 	reopen(t, crashCopy(t, s)).mustHold(t, 1, 50)
@@ -105,6 +109,7 @@ func TestStoreOfAVersionWithoutWriteAheadLogGetsOne(t *testing.T) {
 
 // A torn write was never acknowledged, so the log continues from the entry before it.
 func TestTornWriteIsDiscarded(t *testing.T) {
+	t.Parallel()
 	s := newStore(t)
 	storetest.Must(t, s.StoreLogs(storetest.Entries(1, 5)))
 	end := s.wal.end
@@ -120,6 +125,8 @@ func TestTornWriteIsDiscarded(t *testing.T) {
 }
 
 func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	s := newStore(t)
 	for i := range uint64(5) {
 		storetest.Must(t, s.StoreLogs(storetest.Entries(2*i+1, 2*i+2)))
@@ -159,6 +166,8 @@ func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
 
 // Each simulated power cut keeps a random subset of the sectors of the last append.
 func TestPowerCutLosesOnlyUnacknowledgedWrite(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	const cuts = 200
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)

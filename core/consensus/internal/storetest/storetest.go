@@ -67,16 +67,19 @@ func ReadFiles(t *testing.T, dir string) map[string]string {
 	return found
 }
 
-// find returns the path of the first file with this name below dir.
-func find(t *testing.T, dir, name string) string {
+// find returns the path of a file with this name below dir.
+func find(t *testing.T, dir, name string) (found string) {
 	t.Helper()
-	for path := range ReadFiles(t, dir) {
+	Must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if filepath.Base(path) == name {
-			return path
+			found = path
 		}
+		return err
+	}))
+	if found == "" {
+		t.Fatalf("no %s in %s", name, dir)
 	}
-	t.Fatalf("no %s in %s", name, dir)
-	return ""
+	return found
 }
 
 // Rewrite returns a fault that passes a file's content through change.
