@@ -264,3 +264,20 @@ func TestSilentConnectionIsClosed(t *testing.T) {
 		t.Error("silence got an answer")
 	}
 }
+
+// The peers are already waiting, and form the cluster as soon as the last server's port answers.
+func TestServerThatJoinsDuringItsStartupIsNotReportedCorrupt(t *testing.T) {
+	t.Parallel()
+	configs := trioConfigs(t)
+	slices.SortFunc(configs, func(a, b Config) int { return strings.Compare(a.Advertise, b.Advertise) }) // proposer first
+	configs[2].inject.wrap = func(p *parts) {
+		empty := p.empty
+		p.empty = func() (bool, error) {
+			time.Sleep(500 * time.Millisecond)
+			return empty()
+		}
+	}
+	open(t, configs[0])
+	open(t, configs[1])
+	open(t, configs[2]).awaitReady(ReadyOK)
+}

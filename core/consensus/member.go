@@ -79,6 +79,9 @@ func Open(cfg Config, machine Machine) (*Member, error) {
 	if err := refuseQuarantined(cfg, parts); err != nil {
 		return nil, errors.Join(err, parts.close())
 	}
+	if err := refuseOrphanedLog(cfg, parts); err != nil {
+		return nil, errors.Join(err, parts.close())
+	}
 	m := newMember(cfg, parts, machine)
 	if err := m.begin(); err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), cfg.Timing.Stall)
@@ -86,6 +89,19 @@ func Open(cfg Config, machine Machine) (*Member, error) {
 		return nil, errors.Join(err, m.Close(ctx))
 	}
 	return m, nil
+}
+
+// refuseOrphanedLog rejects a store that has Raft state but no cluster ID. It must run before the Raft port
+// answers: from then on, peers can add an empty store to their cluster at any moment.
+func refuseOrphanedLog(cfg Config, p *parts) error {
+	id, err := p.identity.Identity()
+	if err != nil || id.Cluster != "" {
+		return err
+	}
+	if empty, err := p.empty(); err != nil || empty {
+		return err
+	}
+	return fmt.Errorf("%s: %w: it has a log but belongs to no cluster", cfg.DataDir, ErrCorrupt)
 }
 
 func newMember(cfg Config, parts *parts, machine Machine) *Member {
@@ -142,15 +158,9 @@ func (m *Member) begin() error {
 		m.wg.Go(func() { (&comparison{member: m}).run(m.ctx) })
 	}
 	if id.Cluster == "" {
-		empty, err := m.parts.empty()
-		if err != nil {
-			return err
-		}
-		if !empty {
-			return fmt.Errorf("%s: %w: it has a log but belongs to no cluster", m.cfg.DataDir, ErrCorrupt)
-		}
 		joins := !m.cfg.single()
 		if !joins {
+			var err error
 			if joins, err = m.expectedElsewhere(); err != nil {
 				return err
 			}

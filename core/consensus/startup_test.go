@@ -164,3 +164,12 @@ func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
 	}
 	n.awaitReady(ReadyOK)
 }
+
+func TestLogWithoutAClusterIDIsRefused(t *testing.T) {
+	t.Parallel()
+	n := &node{t: t, cfg: config(t, "solo")}
+	appendEntry(storetest.FirstEntry()[0])(t, n.cfg.DataDir)
+	if err := n.reopen(); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "belongs to no cluster") {
+		t.Errorf("open: %v, want ErrCorrupt for the missing cluster ID", err)
+	}
+}
