@@ -36,7 +36,6 @@ func (n *node) logFileSize() int64 {
 
 func TestLogFileStopsGrowingUnderSustainedLoad(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	cfg := config(t, "solo")
 	cfg.Log = Compaction{SnapshotSize: 1 << 20, SnapshotInterval: 30 * time.Millisecond}
 	n := open(t, cfg)

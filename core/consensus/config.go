@@ -85,10 +85,11 @@ type Timing struct {
 
 // injection is how tests put faults under a member or run it in memory.
 type injection struct {
-	transport raft.Transport         // instead of Listener
-	parts     func() (*parts, error) // instead of the stores in DataDir
-	wrap      func(parts *parts)     // puts faults under the watch
-	tick      time.Duration          // of the monitor; default 20 ms
+	transport  raft.Transport         // instead of Listener
+	parts      func() (*parts, error) // instead of the stores in DataDir
+	wrap       func(parts *parts)     // puts faults under the watch
+	tick       time.Duration          // of the monitor; default 20 ms
+	idleAppend time.Duration          // raft's CommitTimeout: the interval of empty replication requests
 
 	// ask replaces the handshake of a member without a stream.
 	ask func(address string, p transport.Purpose, h transport.Hello) (transport.Reply, error)
@@ -207,6 +208,9 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	conf.HeartbeatTimeout = c.Timing.Heartbeat
 	conf.ElectionTimeout = c.Timing.Election
 	conf.LeaderLeaseTimeout = c.Timing.LeaderLease
+	if c.inject.idleAppend > 0 {
+		conf.CommitTimeout = c.inject.idleAppend
+	}
 	conf.SnapshotThreshold = math.MaxUint64 // the compactor decides
 	conf.TrailingLogs = c.Log.TrailingLogs
 	conf.ShutdownOnRemove = false

@@ -123,7 +123,7 @@ func isRestore(c core.Command) bool { return c.(core.DrainNode).Name == "restore
 // quick are timings for tests: elections within a second, and a lease that a busy machine keeps.
 var quick = Timing{
 	Heartbeat: 500 * time.Millisecond, LeaderLease: 490 * time.Millisecond,
-	Transport: time.Second, Stall: 2 * time.Second, Poll: 50 * time.Millisecond,
+	Transport: time.Second, Stall: 2 * time.Second, Poll: 200 * time.Millisecond,
 }
 
 // node is a member under test and what is needed to open it again.

@@ -56,7 +56,6 @@ func TestWipedVoterGrantsNoVotes(t *testing.T) {
 // before anyone reads; a start must not.
 func TestRestartWithMoreEntriesThanTheQueueHolds(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	const entries, callers = 9_000, 250
 	cfg := config(t, "solo")
 	cfg.Log.SnapshotThreshold = 1_000_000

@@ -41,6 +41,7 @@ func stopped(t *testing.T) Config {
 	}
 	n.close()
 	n.Member = nil
+	storetest.TrimBolt(t, filepath.Join(n.cfg.DataDir, datadir.StoreFile))
 	return n.cfg
 }
 
@@ -73,9 +74,9 @@ func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
 	if err := os.MkdirAll(unfinished, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	before := storetest.ReadFiles(t, cfg.DataDir)
+	before := storetest.Checksums(t, cfg.DataDir)
 	i := inspect(t, cfg.DataDir, Selection{Count: 100})
-	if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
 		t.Error("inspecting changed files")
 	}
 	if i.Name != "solo" || !strings.HasPrefix(i.ServerID, "solo#") || i.ClusterID == "" || i.InvitedAt != 0 {
@@ -105,7 +106,6 @@ func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
 }
 
 func TestInspectShowsTheEntriesThatAreAskedFor(t *testing.T) {
-	t.Parallel()
 	cfg := stopped(t)
 	all := inspect(t, cfg.DataDir, Selection{Count: 100})
 	if first := all.Entries[0]; first.Index != 1 || first.Type != "configuration" || len(first.Servers) != 1 {
@@ -149,7 +149,6 @@ func TestInspectShowsTheEntriesThatAreAskedFor(t *testing.T) {
 
 func TestInspectTellsWhatItCannotReadAndShowsTheRest(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	whole := stopped(t).DataDir
 	for _, c := range []struct {
 		name   string

@@ -79,7 +79,6 @@ func (e endless) WriteTo(w io.Writer) (written int64, err error) {
 }
 
 func TestCloseWaitsForNoSnapshot(t *testing.T) {
-	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	n.propose("x")

@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Tests that mostly wait run in parallel. CPU-bound tests, including those in virtual time, stay serial because
+// they would delay the heartbeats of the others.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if flag.Lookup("test.bench").Value.String() == "" {

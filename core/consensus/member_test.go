@@ -69,7 +69,6 @@ func TestConcurrentProposalsShareEntriesAndGetTheirOwnResults(t *testing.T) {
 }
 
 func TestCommandsProposedTogetherShareAnEntryAndFailOneByOne(t *testing.T) {
-	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	n.propose("first")
@@ -116,7 +115,6 @@ func TestEntryTimesNeverGoBack(t *testing.T) {
 }
 
 func TestProposeRefusesACommandThatIsTooLarge(t *testing.T) {
-	t.Parallel()
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	_, err := n.Propose(t.Context(), say(string(make([]byte, maxCommandBytes+1))))

@@ -164,7 +164,7 @@ func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
 	one, others := bereft(t)
-	before := storetest.ReadFiles(t, one.cfg.DataDir)
+	before := storetest.Checksums(t, one.cfg.DataDir)
 	if err := others[0].reopen(); err != nil {
 		t.Fatal(err)
 	}
@@ -182,7 +182,7 @@ func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 	if _, err := plan(t, one.cfg.DataDir); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "does not say who it is") {
 		t.Errorf("plan beside a process that hangs: %v", err)
 	}
-	if diff := cmp.Diff(before, storetest.ReadFiles(t, one.cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.Checksums(t, one.cfg.DataDir)); diff != "" {
 		t.Error("a refused recovery changed files")
 	}
 }
@@ -201,7 +201,6 @@ func TestRecoveryGoesOnBesideServersThatWereEmptied(t *testing.T) {
 
 func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	whole := stopped(t).DataDir
 	for _, c := range []struct {
 		name   string
@@ -241,7 +240,6 @@ func saveChanged(s logstore.Store, change func(*identity.Record)) error {
 
 func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	whole := stopped(t)
 	for name, c := range map[string]struct {
 		damage func(*testing.T, string)
@@ -259,12 +257,12 @@ func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.damage(t, cfg.DataDir)
-			before := storetest.ReadFiles(t, cfg.DataDir)
+			before := storetest.Checksums(t, cfg.DataDir)
 			r := recovered(t, cfg.DataDir)
 			if len(r.Damage) == 0 {
 				t.Error("the plan tells no damage")
 			}
-			if n := len(storetest.ReadFiles(t, r.Backup)); n != len(before) {
+			if n := len(storetest.Checksums(t, r.Backup)); n != len(before) {
 				t.Errorf("%d files are kept of %d", n, len(before))
 			}
 			cfg.Listener = nil

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -34,7 +35,7 @@ func TestClusterKeepsItsLogInSegments(t *testing.T) {
 	t.Parallel()
 	nodes := trioOf(t, func(c *Config) {
 		inSegments(c)
-		c.Log = Compaction{SnapshotThreshold: 8, SnapshotInterval: quick.Poll, TrailingLogs: 4}
+		c.Log = Compaction{SnapshotThreshold: 8, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 4}
 	})
 	leader := leaderOf(t, nodes)
 	late := without(nodes, leader)[0]
@@ -72,7 +73,6 @@ func TestClusterKeepsItsLogInSegments(t *testing.T) {
 
 func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	for kept, as := range map[string]string{LogBolt: LogRaftWAL, LogRaftWAL: LogBolt} {
 		cfg := config(t, "solo")
 		cfg.LogStore = kept
@@ -80,12 +80,12 @@ func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 		n.awaitReady(ReadyOK)
 		n.propose("kept")
 		n.close()
-		before := storetest.ReadFiles(t, cfg.DataDir)
+		before := storetest.Checksums(t, cfg.DataDir)
 		n.cfg.LogStore = as
 		if err := n.reopen(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "keeps its log by "+kept) {
 			t.Errorf("a log of %s opened as %s: %v", kept, as, err)
 		}
-		if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
+		if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
 			t.Error("what was refused was changed")
 		}
 		n.cfg.LogStore = kept
@@ -97,7 +97,6 @@ func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 
 func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	cfg := config(t, "solo")
 	inSegments(&cfg)
 	n := open(t, cfg)
@@ -105,7 +104,7 @@ func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	n.propose("early")
 	n.propose("late")
 	n.close()
-	before := storetest.ReadFiles(t, cfg.DataDir)
+	before := storetest.Checksums(t, cfg.DataDir)
 	i := inspect(t, cfg.DataDir, Selection{Count: 1})
 	if len(i.Damage) > 0 || i.Configuration == nil || len(i.Entries) != 1 || !cmp.Equal(i.Entries[0].Commands, []string{"late"}) {
 		t.Errorf("inspection %+v", i)
@@ -113,13 +112,12 @@ func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	if v := verify(t, cfg.DataDir); len(v.Damage) > 0 || v.LastIndex != i.LastIndex || v.StateIndex != v.LastIndex {
 		t.Errorf("verification %+v", v)
 	}
-	if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
 		t.Error("reading changed the directory")
 	}
 }
 
 func TestDamagedSegmentsAreRefused(t *testing.T) {
-	t.Parallel()
 	for name, c := range map[string]struct {
 		damage func(t *testing.T, dir string)
 		want   string

@@ -30,7 +30,6 @@ func (f freezing) Write(p []byte) (int, error) {
 // A leader that hangs, or a network that breaks, in the middle of a snapshot holds up raft's main loop, which reads it.
 func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	var left atomic.Int64
 	left.Store(math.MaxInt64)
 	thaw := make(chan struct{})

@@ -42,6 +42,7 @@ func damaged(t *testing.T, damage func(b []byte) []byte) (dir string, broken []b
 		t.Fatal(err)
 	}
 	path := filepath.Join(dir, datadir.StoreFile)
+	storetest.TrimBolt(t, path)
 	whole, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +56,6 @@ func damaged(t *testing.T, damage func(b []byte) []byte) (dir string, broken []b
 
 func TestDamagedStoreIsRefusedAndNotChanged(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	for name, damage := range map[string]func([]byte) []byte{
 		"emptied":                func([]byte) []byte { return nil },
 		"cut in the header":      func(b []byte) []byte { return b[:100] },
@@ -113,7 +113,6 @@ func TestUnfinishedSnapshotsAreReaped(t *testing.T) {
 
 func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	whole := stopped(t)
 	for name, c := range map[string]struct {
 		damage func(*testing.T, string)
@@ -132,7 +131,7 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 			cfg := whole
 			cfg.DataDir = storetest.CopyDir(t, whole.DataDir)
 			c.damage(t, cfg.DataDir)
-			before := storetest.ReadFiles(t, cfg.DataDir)
+			before := storetest.Checksums(t, cfg.DataDir)
 			cfg.Listener = listen(t)
 			m, err := Open(cfg, &journal{})
 			if err == nil {
@@ -143,7 +142,7 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 			if !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), cfg.DataDir) {
 				t.Errorf("error %q, want %q and the directory", err, c.want)
 			}
-			if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
+			if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
 				t.Error("what was refused was changed")
 			}
 		})

@@ -34,9 +34,9 @@ func verify(t *testing.T, dir string) Verification {
 func TestVerifyReplaysAWholeDirectoryAndChangesNothing(t *testing.T) {
 	t.Parallel()
 	cfg := stopped(t)
-	before := storetest.ReadFiles(t, cfg.DataDir)
+	before := storetest.Checksums(t, cfg.DataDir)
 	v := verify(t, cfg.DataDir)
-	if diff := cmp.Diff(before, storetest.ReadFiles(t, cfg.DataDir)); diff != "" {
+	if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
 		t.Error("verifying changed files")
 	}
 	if len(v.Damage) != 0 || v.Snapshots != 1 || v.FirstIndex != 1 || v.StateIndex != v.LastIndex || v.LastIndex < 7 || v.Pages < 2 {
@@ -46,7 +46,6 @@ func TestVerifyReplaysAWholeDirectoryAndChangesNothing(t *testing.T) {
 
 func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 	testenv.Slow(t)
-	t.Parallel()
 	whole := stopped(t).DataDir
 	for _, c := range []struct {
 		name   string

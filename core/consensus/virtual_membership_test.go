@@ -32,7 +32,7 @@ func TestVirtualClusterSurvivesHoursOfMembershipChanges(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	synctest.Test(t, func(t *testing.T) {
-		u := &upheaval{t: t, random: rand.New(rand.NewPCG(seed, 0)), nodes: virtualCluster(t, 5), done: map[string]int{}}
+		u := &upheaval{t: t, random: rand.New(rand.NewPCG(seed, 0)), nodes: virtualClusterOf(t, 5, fewIdleAppends), done: map[string]int{}}
 		begin := time.Now()
 		for round := 0; (time.Since(begin) < time.Hour || u.rarest() < 5) && !t.Failed(); round++ {
 			u.propose(round)

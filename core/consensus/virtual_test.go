@@ -113,6 +113,9 @@ func virtualClusterOf(t *testing.T, size int, change func(i int, cfg *Config)) [
 	return nodes
 }
 
+// fewIdleAppends makes long simulations cheaper: empty replication requests are half of all idle traffic.
+func fewIdleAppends(_ int, cfg *Config) { cfg.inject.idleAppend = 250 * time.Millisecond }
+
 // connect joins node i to every other, both ways.
 func connect(nodes []*virtualNode, i int) {
 	nodes[i].cut.Store(false)
@@ -172,7 +175,7 @@ func TestVirtualClusterSurvivesAnHourOfIsolations(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	synctest.Test(t, func(t *testing.T) {
-		nodes := virtualCluster(t, 3)
+		nodes := virtualClusterOf(t, 3, fewIdleAppends)
 		begin := time.Now()
 		var acknowledged []string
 		for round := 0; time.Since(begin) < time.Hour; round++ {
@@ -231,9 +234,9 @@ func TestASilentLeaderIsReplacedWhenOneFollowerMissesIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		var waits []time.Duration
-		for range 51 {
+		for range 201 { // enough for a stable median
 			old := awaitVirtualLeader(t, nodes)
-			time.Sleep(5 * time.Second)
+			time.Sleep(time.Second)
 			isolate(nodes, old)
 			begin := time.Now()
 			awaitVirtualLeader(t, slices.Delete(slices.Clone(nodes), old, old+1))
@@ -243,7 +246,7 @@ func TestASilentLeaderIsReplacedWhenOneFollowerMissesIt(t *testing.T) {
 				t.Error("the isolated leader still leads")
 			}
 			connect(nodes, old)
-			time.Sleep(5 * time.Second)
+			time.Sleep(time.Second)
 		}
 		slices.Sort(waits)
 		t.Logf("min %s, median %s, max %s", waits[0], waits[len(waits)/2], waits[len(waits)-1])

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"hash/fnv"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -43,17 +43,18 @@ func bigStore(t testing.TB) []byte {
 			t.Fatal(err)
 		}
 	}
-	b, err := os.ReadFile(filepath.Join(dir, datadir.StoreFile))
+	path := filepath.Join(dir, datadir.StoreFile)
+	storetest.TrimBolt(t, path)
+	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	scan := scanPages(bytes.NewReader(b), int64(len(b)), &datadir.Report{}, func(string, []byte, []byte, int64) {})
-	return b[:int64(scan.end)*scan.pageSize] // without unallocated pages
+	return b
 }
 
 // digest scans a bbolt file and returns a fingerprint of its contents and the damage found.
 func digest(b []byte) (content string, report datadir.Report) {
-	sum := fnv.New128a()
+	sum := crc32.NewIEEE()
 	c := scanBolt(bytes.NewReader(b), int64(len(b)), &report, func(r Record) {
 		_ = binary.Write(sum, binary.LittleEndian, r.Index)
 		_, _ = sum.Write(r.Bytes)

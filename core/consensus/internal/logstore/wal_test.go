@@ -150,12 +150,12 @@ func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := storetest.CopyDir(t, intact)
 			c.damage(t, dir)
-			before := storetest.ReadFiles(t, dir)
+			before := storetest.Checksums(t, dir)
 			_, err := openBoltStore(dir, "a")
 			if !errors.Is(err, datadir.ErrCorrupt) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want %q", err, c.want)
 			}
-			for path, content := range storetest.ReadFiles(t, dir) {
+			for path, content := range storetest.Checksums(t, dir) {
 				if before[path] != content {
 					t.Errorf("%s was changed", path)
 				}
@@ -173,11 +173,16 @@ func TestPowerCutLosesOnlyUnacknowledgedWrite(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	s := newStore(t)
-	image := func() []byte {
-		b, err := os.ReadFile(filepath.Join(filepath.Dir(s.path), walFile))
+	// image mirrors the file. Reading only the pages in use avoids copying 4 MiB for every cut.
+	image := make([]byte, walBytes)
+	_, err := s.wal.file.ReadAt(image, 0)
+	storetest.Must(t, err)
+	read := func(to []byte) []byte {
+		_, err := s.wal.file.ReadAt(to[:s.wal.end], 0)
 		storetest.Must(t, err)
-		return b
+		return to
 	}
+	cut := bytes.Clone(image)
 	last, torn := uint64(0), 0
 	add := func(n int) {
 		storetest.Must(t, s.StoreLogs(storetest.Entries(last+1, last+uint64(n))))
@@ -190,17 +195,18 @@ func TestPowerCutLosesOnlyUnacknowledgedWrite(t *testing.T) {
 			last = last/2 - 1
 			add(1)
 		}
-		before, acknowledged, generation := image(), last, s.wal.header.generation
+		before, acknowledged, generation := read(image), last, s.wal.header.generation
 		add(1 + random.IntN(300))
 		if s.wal.header.generation != generation {
 			continue
 		}
-		cut := image()
-		for sector := 0; sector < len(cut); sector += 512 {
+		read(cut)
+		for sector := 0; sector < int(s.wal.end); sector += 512 {
 			if random.IntN(3) == 0 {
 				copy(cut[sector:][:512], before[sector:])
 			}
 		}
+		read(image)
 		var report datadir.Report
 		c := decodeWAL(cut, s.wal.header.owner, &report)
 		storetest.Must(t, report.Err())

@@ -6,16 +6,19 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/hashicorp/raft"
+	bolt "go.etcd.io/bbolt"
 )
 
 // Must fails the test if any error is not nil.
-func Must(t *testing.T, errs ...error) {
+func Must(t testing.TB, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -48,23 +51,33 @@ func CopyDir(t *testing.T, dir string) string {
 	return to
 }
 
-// ReadFiles returns the content of every file below dir, by path.
-func ReadFiles(t *testing.T, dir string) map[string]string {
+// Checksums returns the size and CRC of every file below dir, by path. Directories have an empty value.
+func Checksums(t *testing.T, dir string) map[string]string {
 	t.Helper()
-	found := map[string]string{}
-	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+	sums := map[string]string{}
+	Must(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
-			found[path] = ""
+			sums[path] = ""
 			return err
 		}
-		b, err := os.ReadFile(path)
-		found[path] = string(b)
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
+		file, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		sum := crc32.NewIEEE()
+		size, err := io.Copy(sum, file)
+		sums[path] = fmt.Sprint(size, sum.Sum32())
+		return errors.Join(err, file.Close())
+	}))
+	return sums
+}
+
+// TrimBolt cuts the unused, preallocated space off a closed bbolt file, which makes it cheap to copy and read.
+func TrimBolt(t testing.TB, path string) {
+	t.Helper()
+	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true})
+	Must(t, err)
+	Must(t, db.View(func(tx *bolt.Tx) error { return os.Truncate(path, tx.Size()) }), db.Close())
 }
 
 // find returns the path of a file with this name below dir.
