@@ -6,7 +6,8 @@
 // API. core/controller opens a Member, hands its Propose and Barrier to the parts that
 // need them, and watches Died.
 //
-// Three rules hold it together; DESIGN.md says why.
+// docs/consensus.md describes the internal packages, storage files and locking. Three
+// invariants apply:
 //
 //   - Nothing is acknowledged before a majority has it on disk, and one failed write or
 //     fsync ends the member: what a disk kept after an error cannot be known.
