@@ -25,7 +25,8 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // The policy and the admission rule behave as their configuration says, the check as its node says.
-func modeModule(t testing.TB) []byte  { return testguest.Module(t, "test/testdata/policies/mode") }
+func modeModule(t testing.TB) []byte { return testguest.Module(t, "test/testdata/policies/mode") }
+
 func gateModule(t testing.TB) []byte  { return testguest.Module(t, "test/testdata/admissions/gate") }
 func moodyModule(t testing.TB) []byte { return testguest.Module(t, "test/testdata/checks/moody") }
 
@@ -47,7 +48,7 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	limits := plugin.Limits{Strikes: 2}
-	standby, err := host.Load(t.Context(), "embedded", plugin.Embedded(), limits)
+	standby, err := host.LoadNative(limits)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +97,7 @@ func (s *site) install(p core.Plugin, module []byte) {
 	s.t.Helper()
 	p.Size = uint64(len(module))
 	var packed bytes.Buffer
-	w, err := flate.NewWriter(&packed, flate.BestSpeed)
+	w, err := flate.NewWriter(&packed, flate.NoCompression)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestPreparedPolicyDecidesWithTheEntryThatActivatesIt(t *testing.T) {
@@ -39,6 +40,7 @@ func TestEveryControllerSeatsWhatTheStateWants(t *testing.T) {
 }
 
 func TestPluginThatFailsItsTrialIsNotPrepared(t *testing.T) {
+	testenv.Slow(t)
 	s := newSite(t)
 	for name, test := range map[string]struct {
 		command core.ActivatePlugin
@@ -124,6 +126,7 @@ func TestRollbackNeedsNoLoading(t *testing.T) {
 }
 
 func TestPolicyThatWasTakenStaysOpenUntilItIsGivenBack(t *testing.T) {
+	testenv.Slow(t)
 	s := newSite(t)
 	s.activate(note("a"))
 	taken, done := s.Take(core.DefaultPartition)
@@ -230,4 +233,24 @@ func TestRestoredStateTakesItsOwnPolicies(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.wantDecided(`{"note":"late"}`)
+}
+
+func TestReplacedStandbyDecidesFromTheNextCall(t *testing.T) {
+	s := newSite(t)
+	next, err := s.config.Host.Load(t.Context(), "backfill", plugin.Embedded(), plugin.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer next.Close(t.Context())
+	changed := s.Changed()
+	go s.ReplaceStandby(s.standby, next)
+	if !s.StandsBy("backfill") {
+		t.Error("there is no standby policy during the replacement")
+	}
+	<-changed
+	taken, done := s.Take(core.DefaultPartition)
+	defer done()
+	if taken != next {
+		t.Error("the old policy still decides")
+	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/probe"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -183,6 +184,8 @@ func TestNearlyFullDiskTakesNoJobIn(t *testing.T) {
 }
 
 func TestOldJobsLiveOnInHistoryOnly(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	replica, client := run(t, func(c *config.Config) { c.Jobs.Retention = time.Second })
 	submitted, err := client.Submit(t.Context(), api.NewRequestKey(), []core.Submission{submission()})
 	if err != nil {
@@ -203,6 +206,8 @@ func TestOldJobsLiveOnInHistoryOnly(t *testing.T) {
 }
 
 func TestPortThatIsTakenIsNamedWithItsKey(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // memberCalled returns what a controller knows of a member, nil if it is none.
@@ -21,6 +22,8 @@ func memberCalled(c *Controller, name string) *wire.MemberStatus {
 }
 
 func TestControllerThatOnlyJoinsWaitsForTheOperator(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	leader, client := run(t, func(c *config.Config) {
 		c.Raft.StabilizationTime, c.Raft.CleanupDeadAfter = time.Hour, 5*time.Second // a busy machine is silent for a second
 	})

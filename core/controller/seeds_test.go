@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -15,6 +16,7 @@ import (
 const shipped = "backfill"
 
 func TestNewClusterHasThePluginsOfItsConfiguration(t *testing.T) {
+	testenv.Slow(t)
 	replica, client := run(t, func(c *config.Config) {
 		c.Seeds = []config.Seed{{Name: "backfill", File: testguest.File(t, "plugins/policy/backfill"), Config: `{"placement":"worst-fit"}`}}
 	})
@@ -47,6 +49,7 @@ func TestClusterThatIsNotNewTakesNoSeeds(t *testing.T) {
 }
 
 func TestStatusSaysWhatKeepsSeedsOut(t *testing.T) {
+	testenv.Slow(t)
 	for name, test := range map[string]struct {
 		seed config.Seed
 		says string

@@ -5,10 +5,12 @@ import (
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestGoGuestsKeepTheirSize has the embedded policy decide the same again and again.
 func TestGoGuestsKeepTheirSize(t *testing.T) {
+	testenv.Slow(t)
 	for name, test := range map[string]struct {
 		picture *abi.Picture
 		cycles  int

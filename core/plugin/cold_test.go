@@ -122,7 +122,10 @@ func TestRuleThatTrapsOrLoopsLetsItsOnFailureDecide(t *testing.T) {
 	for kind, body := range map[FaultKind][]byte{FaultTrap: unreachable, FaultDeadline: forever} {
 		for _, mode := range []string{abi.OnFailureAllow, abi.OnFailureDeny} {
 			module := cold(abi.KindAdmission, mode, "", "").set(abi.ExportAdmit, body).bytes()
-			p := load(t, module, Limits{Deadline: 50 * time.Millisecond})
+			p := load(t, module, Limits{})
+			if kind == FaultDeadline {
+				p.limits.Deadline = 50 * time.Millisecond
+			}
 			if fault := onFailure(t, p, mode); fault.Kind != kind {
 				t.Errorf("got %v, want kind %s", fault, kind)
 			}

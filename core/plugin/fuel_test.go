@@ -13,9 +13,11 @@ import (
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestEqualCyclesCostEqualFuel(t *testing.T) {
+	testenv.Slow(t)
 	pictures := []*abi.Picture{picture(seedGood), sdktest.Synthetic(7, 200, 1000, 0.7), sdktest.Synthetic(7, 200, 1000, 0.7)}
 	var first []int64
 	for run := range 3 {

@@ -19,10 +19,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // zooModule returns a policy that misbehaves as the seed of its input says.
 func zooModule(t testing.TB) []byte { return testguest.Module(t, "core/plugin/testdata/zoo") }
 
-// load loads a module that must be accepted, on a host that uses the shared cache.
+// load loads a module that must be accepted.
 func load(t testing.TB, module []byte, limits Limits) *Plugin {
 	t.Helper()
-	return loadWith(t, Config{CacheDir: testguest.CodeCache(t)}, module, limits)
+	return loadWith(t, Config{CacheDir: cacheFor(t, module)}, module, limits)
 }
 
 func loadWith(t testing.TB, cfg Config, module []byte, limits Limits) *Plugin {
@@ -46,7 +46,7 @@ func loadWith(t testing.TB, cfg Config, module []byte, limits Limits) *Plugin {
 // refuse loads a module that must not be accepted and returns the error.
 func refuse(t *testing.T, module []byte, limits Limits) error {
 	t.Helper()
-	host, err := Open(t.Context(), Config{})
+	host, err := Open(t.Context(), Config{CacheDir: cacheFor(t, module)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,4 +70,12 @@ func picture(seed uint64) *abi.Picture {
 func recorder() (hclog.Logger, *strings.Builder) {
 	var said strings.Builder
 	return hclog.New(&hclog.LoggerOptions{Output: &said, Level: hclog.Debug, DisableTime: true}), &said
+}
+
+// cacheFor returns the shared code cache for a Go guest. Small modules get none, so that every run validates them.
+func cacheFor(t testing.TB, module []byte) string {
+	if len(module) < 1<<20 {
+		return ""
+	}
+	return testguest.CodeCache(t)
 }

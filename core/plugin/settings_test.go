@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -131,6 +132,7 @@ func TestSettingsThatFailLeaveTheOldOnesInForce(t *testing.T) {
 // TestSpyFindsOnlyWhatItWasGranted has a guest look for files, variables, the time, and what
 // another one left in the memory that it gets. What would open a network no guest may import.
 func TestSpyFindsOnlyWhatItWasGranted(t *testing.T) {
+	testenv.Slow(t)
 	t.Setenv("ROWEL_SECRET", "x")
 	module := testguest.Module(t, "core/plugin/testdata/spy")
 	said := ""

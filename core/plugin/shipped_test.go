@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -28,6 +29,7 @@ var shippedChecks = map[string]string{
 }
 
 func TestShippedChecksWorkInTheHost(t *testing.T) {
+	testenv.Slow(t)
 	node := &abi.CheckRequest{Node: "n1", Facts: abi.Facts{CPUs: 1, Load5: 1, AvailableMiB: ptr(uint64(500)), MemoryMiB: ptr(uint64(900))}}
 	for name, config := range shippedChecks {
 		t.Run(name, func(t *testing.T) {
@@ -105,6 +107,7 @@ func TestShippedRequireAccountWorksInTheHost(t *testing.T) {
 
 // Each shipped policy lets the second job overtake the first, or does not, as it is configured.
 func TestShippedPoliciesWorkInTheHost(t *testing.T) {
+	testenv.Slow(t)
 	cluster := sdktest.New().Nodes(2, 8, 1000).Run(sdktest.Job{ID: 1, CPUs: 8, Limit: time.Hour}, 0).Queue(
 		sdktest.Job{ID: 2, Priority: 9, Waited: time.Hour, Nodes: 2, CPUs: 8, Limit: time.Hour},
 		sdktest.Job{ID: 3, CPUs: 8, Limit: time.Hour})

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -43,6 +44,7 @@ const (
 var zooLimits = Limits{Memory: 128 << 20, Deadline: time.Minute, Strikes: 100}
 
 func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
+	testenv.Slow(t)
 	tests := map[string]struct {
 		seed  uint64
 		kind  FaultKind
@@ -70,13 +72,13 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			limits := zooLimits
-			if test.kind == FaultDeadline {
-				limits.Deadline = time.Second // it has to start within that, on a busy machine
-			}
 			if test.seed == seedRecursion {
 				limits.Memory = 48 << 20 // to be there sooner
 			}
 			bad := load(t, zooModule(t), limits)
+			if test.kind == FaultDeadline {
+				bad.limits.Deadline = 200 * time.Millisecond // for this call only: a start can take longer under load
+			}
 			began := time.Now()
 			_, err := bad.Cycle(t.Context(), picture(test.seed))
 			var fault *Fault
@@ -84,8 +86,9 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 				t.Fatalf("got %v, want a fault of kind %s with %q", err, test.kind, test.cause)
 			}
 			if took := time.Since(began); test.kind == FaultDeadline && took > 5*time.Second {
-				t.Errorf("a deadline of %v took %v", limits.Deadline, took)
+				t.Errorf("a deadline of %v took %v", bad.limits.Deadline, took)
 			}
+			bad.limits.Deadline = limits.Deadline
 			for who, p := range map[string]*Plugin{"another plugin": good, "the same plugin": bad} {
 				if _, err := p.Cycle(t.Context(), picture(seedGood)); err != nil {
 					t.Errorf("%s cannot go on: %v", who, err)
@@ -117,6 +120,7 @@ func TestFaultCostsWhatTheGuestRemembers(t *testing.T) {
 }
 
 func TestGoroutinesGoOnWhereTheyWere(t *testing.T) {
+	testenv.Slow(t)
 	p := load(t, zooModule(t), zooLimits)
 	for range 20 {
 		if _, err := p.Cycle(t.Context(), picture(seedLively)); err != nil {
@@ -127,9 +131,8 @@ func TestGoroutinesGoOnWhereTheyWere(t *testing.T) {
 
 func TestEndlessLogIsBounded(t *testing.T) {
 	log, said := recorder()
-	limits := zooLimits
-	limits.Deadline = 200 * time.Millisecond
-	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), limits)
+	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), zooLimits)
+	p.limits.Deadline = 200 * time.Millisecond
 	if _, err := p.Cycle(t.Context(), picture(seedLogForever)); err == nil {
 		t.Fatal("no fault")
 	}

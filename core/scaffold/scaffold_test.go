@@ -13,21 +13,23 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 var kinds = []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission}
 
-// offline runs Go so that it can fetch nothing.
+// offline runs Go so that it can fetch nothing. With -trimpath the build cache applies in a new directory.
 func offline(t *testing.T, dir string, args ...string) {
 	t.Helper()
 	run := exec.Command("go", args...)
-	run.Dir, run.Env = dir, append(os.Environ(), "GOPROXY=off", "GOFLAGS=", "GOWORK=off")
+	run.Dir, run.Env = dir, append(os.Environ(), "GOPROXY=off", "GOFLAGS=-trimpath", "GOWORK=off")
 	if said, err := run.CombinedOutput(); err != nil {
 		t.Fatalf("go %v: %v\n%s", args, err, said)
 	}
 }
 
 func TestNewModuleBuildsAndItsTestPassesWithNothingFetched(t *testing.T) {
+	testenv.Slow(t)
 	t.Setenv("GOPROXY", "off")
 	for _, kind := range kinds {
 		for name, checkout := range map[string]string{"copy": "", "checkout": "../.."} {
@@ -37,7 +39,7 @@ func TestNewModuleBuildsAndItsTestPassesWithNothingFetched(t *testing.T) {
 					t.Fatal(err)
 				}
 				offline(t, dir, "vet", ".")
-				offline(t, dir, "test", ".")
+				offline(t, dir, "test", "-count=1", "-vet=off", ".")
 				var said bytes.Buffer
 				built, err := Build(t.Context(), dir, filepath.Join(dir, "mine.wasm"), &said)
 				if err != nil {

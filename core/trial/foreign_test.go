@@ -65,14 +65,17 @@ func compileAssemblyScript(t *testing.T, name string) []byte {
 }
 
 func TestPolicyInAssemblyScriptBreaksNoRuleAndPlansAsTheSameInGo(t *testing.T) {
+	testenv.Slow(t)
 	keepsOrder(t, compileAssemblyScript(t, "strict"))
 }
 
 func TestCheckInAssemblyScriptBreaksNoRule(t *testing.T) {
+	testenv.Slow(t)
 	looksAtMemory(t, compileAssemblyScript(t, "available"))
 }
 
 func TestPolicyInCBreaksNoRuleAndPlansAsTheSameInGo(t *testing.T) {
+	testenv.Slow(t)
 	keepsOrder(t, compileC(t, "strict"))
 }
 

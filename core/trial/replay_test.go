@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/recording"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -72,6 +73,7 @@ func replay(t *testing.T, module []byte, config string, from io.ReadSeeker) *Rep
 }
 
 func TestReplayOfTheSamePolicyIsExact(t *testing.T) {
+	testenv.Slow(t)
 	const calls = 40
 	for _, config := range []string{"", `{"backfill":"conservative"}`} {
 		r := replay(t, plugin.Embedded(), "", record(t, plugin.Embedded(), plugin.Limits{Memory: 64 << 20}, config, calls))
@@ -85,6 +87,7 @@ func TestReplayOfTheSamePolicyIsExact(t *testing.T) {
 }
 
 func TestReplayOfFaultsIsExact(t *testing.T) {
+	testenv.Slow(t)
 	module := testguest.Module(t, "core/trial/testdata/wrong")
 	r := replay(t, module, "", record(t, module, plugin.Limits{}, `{"way":"trap"}`, 3))
 	if r.Calls != 3 || r.EqualPlans != 3 || r.EqualFuel != 3 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -51,6 +52,7 @@ func TestShippedPolicyBreaksNoRule(t *testing.T) {
 }
 
 func TestEachBrokenRuleIsTold(t *testing.T) {
+	testenv.Slow(t)
 	module := testguest.Module(t, "core/trial/testdata/wrong")
 	for way, want := range map[string]string{
 		"trap":     "wrong on purpose",
@@ -97,6 +99,7 @@ func TestModuleThatIsNoPluginIsRefused(t *testing.T) {
 }
 
 func TestCheckAndAdmissionRuleAreAskedToo(t *testing.T) {
+	testenv.Slow(t)
 	for guest, want := range map[string][3]string{
 		"check/memory":     {"fit", "fit", "unfit: 0 MiB of memory are available, the least is 128"},
 		"admission/limits": {"accepted", "amended: {", "refused: in partition default the job asks for"},
@@ -121,6 +124,7 @@ func TestCheckAndAdmissionRuleAreAskedToo(t *testing.T) {
 }
 
 func TestBenchComparesWithTheEmbeddedPolicy(t *testing.T) {
+	testenv.Slow(t)
 	c := config(t)
 	c.Config = []byte(`{"backfill":"none"}`)
 	compared, err := Bench(t.Context(), "backfill.wasm", plugin.Embedded(), c)

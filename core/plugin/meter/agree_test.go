@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // agree holds a module against what the rewriter makes of it, and reports whether it
@@ -118,6 +120,7 @@ func contents(m api.Module) []byte {
 
 // TestSpecificationsOwnModulesAgree takes the modules that wazero is tested with.
 func TestSpecificationsOwnModulesAgree(t *testing.T) {
+	testenv.Slow(t)
 	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/tetratelabs/wazero").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,8 @@ package meter
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // author writes a valid module as a stream of bytes says: nested loops and branches, calls
@@ -142,6 +144,7 @@ func write(choices []byte) []byte {
 }
 
 func TestGeneratedModulesAgree(t *testing.T) {
+	testenv.Slow(t)
 	ran := 0
 	for seed := range uint64(100) {
 		source := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // tangled is a module of one function "f" as the Go compiler writes it: it is given the number of the part
@@ -158,6 +160,7 @@ func (a *author) tangle() []byte {
 }
 
 func TestTangledModulesAgree(t *testing.T) {
+	testenv.Slow(t)
 	source := rand.NewChaCha8([32]byte{})
 	changed := 0
 	for i := range 300 {
