@@ -19,10 +19,11 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/core/buildinfo"
 )
 
 // version is set by the linker: -ldflags "-X main.version=v1.2.3".
-var version = "dev"
+var version string
 
 func main() {
 	os.Exit(run(time.Now, slurmcmd.ExpandProgramName(os.Args), os.Stdin, os.Stdout, os.Stderr))
@@ -38,7 +39,7 @@ func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.W
 // newApp lists every command. Help shows them by category, in this order.
 func newApp(now command.Clock) *cli.App {
 	flags := []cli.Flag{remote.AddressFlag(), remote.PatienceFlag(), command.JSONFlag()}
-	return command.NewApp(version, flags, []*cli.Command{
+	return command.NewApp(buildinfo.Version(version), flags, []*cli.Command{
 		runcmd.Submit(now),
 		runcmd.Run(now),
 		runcmd.Alloc(now),

@@ -23,7 +23,7 @@ const DefaultPolicy = "backfill"
 
 // Shipped provides the plugins that come with Rowel, by name. The zero value is ready to use.
 type Shipped struct {
-	// FallbackDir caches built modules if the user's cache directory cannot. The default is below os.TempDir.
+	// FallbackDir caches built modules if the user's cache directory cannot. The last resort is below os.TempDir.
 	FallbackDir string
 }
 
@@ -65,10 +65,11 @@ func (s Shipped) builder() guestbuild.Builder {
 	if user, err := os.UserCacheDir(); err == nil {
 		dirs = append(dirs, filepath.Join(user, "rowel", "modules"))
 	}
-	if s.FallbackDir == "" {
-		s.FallbackDir = filepath.Join(os.TempDir(), fmt.Sprintf("rowel-modules-%d", os.Geteuid()))
+	if s.FallbackDir != "" {
+		dirs = append(dirs, s.FallbackDir)
 	}
-	return guestbuild.Builder{Files: shippedSources(), CacheDirs: append(dirs, s.FallbackDir)}
+	dirs = append(dirs, filepath.Join(os.TempDir(), fmt.Sprintf("rowel-modules-%d", os.Geteuid())))
+	return guestbuild.Builder{Files: shippedSources(), CacheDirs: dirs}
 }
 
 // shippedPackages maps the name of each shipped plugin to its directory in shippedSources.

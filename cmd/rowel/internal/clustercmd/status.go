@@ -49,7 +49,8 @@ type controllerOutput struct {
 type policyOutput struct {
 	Name             string  `json:"name"`
 	Version          string  `json:"version"`
-	SHA256           string  `json:"sha256"`
+	SHA256           string  `json:"sha256"`  // empty for native code
+	Runtime          string  `json:"runtime"` // wasm or native
 	Cycles           uint64  `json:"cycles"`
 	Fallbacks        uint64  `json:"fallbacks"`
 	Strikes          uint32  `json:"strikes"`
@@ -112,7 +113,10 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 			Name: p.GetName(), Version: p.GetVersion(), SHA256: p.GetSha256(), Cycles: p.GetCycles(),
 			Fallbacks: p.GetFallbacks(),
 			Strikes:   p.GetStrikes(), CircuitOpen: p.GetCircuitOpen(), LastFault: view.OrNull(p.GetLastFault()),
-			LastCycleSeconds: p.GetLastCycleSeconds(),
+			LastCycleSeconds: p.GetLastCycleSeconds(), Runtime: "wasm",
+		}
+		if p.GetSha256() == "" {
+			out.Policy.Runtime = "native"
 		}
 	}
 	return out
@@ -157,7 +161,7 @@ func writeStatus(w io.Writer, s statusOutput) error {
 
 func policyText(p *policyOutput) string {
 	text := fmt.Sprintf("%s@%s (%.12s): %d cycles, the last took %s; %d strikes, %d fallbacks, circuit ",
-		p.Name, p.Version, p.SHA256, p.Cycles, view.Seconds(p.LastCycleSeconds), p.Strikes, p.Fallbacks)
+		p.Name, p.Version, cmp.Or(p.SHA256, p.Runtime), p.Cycles, view.Seconds(p.LastCycleSeconds), p.Strikes, p.Fallbacks)
 	if p.CircuitOpen {
 		text += "OPEN"
 	} else {

@@ -24,6 +24,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/core/plugin"
 )
 
 // defaultDevPort is the API port. Raft, metrics and probes use their usual offsets from it.
@@ -82,6 +83,12 @@ func runDev(c *cli.Context) error {
 	}
 	if len(argv) > 0 && !c.IsSet("config") {
 		loaded.Log.Level = "error" // keep logs out of the job's output
+	}
+	if len(argv) > 0 {
+		// A single job would end before the controller's background build. Without Go the policy runs natively.
+		if _, err := command.ShippedModule(c, plugin.DefaultPolicy); err != nil && core.KindOf(err) != core.Unavailable {
+			return err
+		}
 	}
 	return devCluster(c, loaded, argv)
 }
@@ -230,7 +237,10 @@ func printRunSummary(ctx context.Context, client *api.Client, to io.Writer) {
 	fmt.Fprintf(to, "placed by policy %s in cycle %d, %s after it was submitted\n", job.PlacedBy().Policy, job.PlacedBy().Cycle,
 		job.StartedAt.Sub(job.SubmittedAt).Round(10*time.Microsecond))
 	if policy := status.GetPolicy(); policy.GetName()+"@"+policy.GetVersion() == job.PlacedBy().Policy {
-		fmt.Fprintf(to, "that is WebAssembly, sha256 %.16s…; Raft log at index %d, term %d\n",
-			policy.GetSha256(), status.GetAppliedIndex(), status.GetTerm())
+		runtime := fmt.Sprintf("WebAssembly, sha256 %.16s…", policy.GetSha256())
+		if policy.GetSha256() == "" {
+			runtime = "native code (building the WebAssembly module requires Go on PATH)"
+		}
+		fmt.Fprintf(to, "that is %s; Raft log at index %d, term %d\n", runtime, status.GetAppliedIndex(), status.GetTerm())
 	}
 }

@@ -29,7 +29,8 @@ func pluginActivateCommand() *cli.Command {
 		Description: command.Manual(`The leader loads the plugin, gives it its configuration and tries it on the jobs and nodes of the moment. If it
 fails, it is refused and what was at work goes on; if not, it decides from the next cycle on, on every controller that
 comes to lead. What was at work before comes back with rowel plugin rollback. A check is asked on every node within
-seconds.`,
+seconds.
+A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
 			`rowel plugin activate strict@1.0.0
 			rowel plugin activate disk@0.1.0 --interval 30s --fail-after 2
 			rowel plugin activate backfill@1.1.0 --config backfill.json --partition default`,
@@ -54,7 +55,7 @@ seconds.`,
 }
 
 func pluginActivate(c *cli.Context) error {
-	ref, err := pluginRef(c)
+	ref, err := refOrShipped(c)
 	if err != nil {
 		return err
 	}
@@ -78,6 +79,9 @@ func pluginActivate(c *cli.Context) error {
 		}
 	}
 	return remote.Do(c, func(client *api.Client) error {
+		if err := resolveRef(c, client, &cmd.Plugin); err != nil {
+			return err
+		}
 		at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
 		if err != nil {
 			return err

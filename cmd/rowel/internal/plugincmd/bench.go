@@ -37,12 +37,13 @@ func pluginBenchCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "bench",
 		Usage:     "measure a policy beside the embedded one",
-		ArgsUsage: "FILE.wasm",
+		ArgsUsage: "FILE.wasm|NAME",
 		Description: command.Manual(`Runs cycles of the policy and of the embedded one, in turn, on the same made-up clusters: full, busy to 70 % and
 idle. Prints what a cycle took, its fuel in millions of units, how many jobs it started and on how many CPUs. What one
-cycle starts says nothing of how long jobs wait in the end.`,
+cycle starts says nothing of how long jobs wait in the end.
+NAME is a shipped plugin: see rowel plugin install --help.`,
 			"rowel plugin bench patience.wasm --nodes 5000 --jobs 10000",
-			command.ExitDone, command.ExitUsage, exitViolation),
+			command.ExitDone, command.ExitUsage, exitViolation, exitNoModule),
 		Flags:  append(trialFlags(), command.JSONFlag()),
 		Action: pluginBench,
 	}

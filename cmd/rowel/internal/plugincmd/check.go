@@ -55,13 +55,14 @@ func pluginCheckCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "check",
 		Usage:     "try a plugin's file on made-up clusters",
-		ArgsUsage: "FILE.wasm",
+		ArgsUsage: "FILE.wasm|NAME",
 		Description: command.Manual(`Loads the file in the host and with the limits of a controller, prints what it says of itself and what it takes,
 and asks it several times about clusters, nodes or submissions that are made up. Every rule that it breaks is told: an
-answer that is none or that the core would refuse, a trap, a limit, another answer to the same question. No cluster is asked.`,
+answer that is none or that the core would refuse, a trap, a limit, another answer to the same question. No cluster is asked.
+NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin check patience.wasm
 			rowel plugin check patience.wasm --nodes 5000 --jobs 10000 --config patience.json`,
-			"0 it breaks no rule", command.ExitUsage, exitViolation),
+			"0 it breaks no rule", command.ExitUsage, exitViolation, exitNoModule),
 		Flags:  append(trialFlags(), command.JSONFlag()),
 		Action: pluginCheck,
 	}
@@ -111,7 +112,7 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 			return nil, setup, core.Errorf(core.Invalid, "read the configuration: %w", err)
 		}
 	}
-	if module, err = readModule(c.Args().First()); err != nil {
+	if module, err = findModule(c, c.Args().First()); err != nil {
 		return nil, setup, err
 	}
 	setup.Host, err = openHost(c.Context, "")

@@ -56,10 +56,12 @@ func pluginInstallCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "install",
 		Usage:     "put a plugin's file into the cluster",
-		ArgsUsage: "FILE.wasm",
+		ArgsUsage: "FILE.wasm|NAME",
 		Description: command.Manual(`The leader looks at the file in the host that will run it, refuses what is no plugin, and replicates the
 bytes to every controller. An installed plugin does nothing until it is activated. Installing the same bytes again changes nothing; other
-bytes need another version.`,
+bytes need another version.
+NAME is a shipped plugin. If it is not prebuilt, the Go on PATH builds it once. The names are:
+`+shippedList()+".",
 			`rowel plugin install strict.wasm
 			rowel plugin install strict.wasm --sha256 "$(cut -d' ' -f1 strict.wasm.sha256)"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, exitModule, command.ExitUnavailable),
@@ -74,7 +76,7 @@ bytes need another version.`,
 }
 
 func pluginInstall(c *cli.Context) error {
-	module, err := readModule(c.Args().First())
+	module, err := findModule(c, c.Args().First())
 	if err != nil {
 		return err
 	}

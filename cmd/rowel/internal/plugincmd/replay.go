@@ -66,14 +66,15 @@ func pluginReplayCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "replay",
 		Usage:     "ask a policy again what was recorded",
-		ArgsUsage: "FILE.wasm RECORDING",
+		ArgsUsage: "FILE.wasm|NAME RECORDING",
 		Description: command.Manual(`Gives the pictures of a recording to a policy, in the real host, and compares what it answers with what was answered then. If the
 recording has calls of the very same file, only those are repeated, and plans and fuel have to be equal to the bit. With
-another version, or another policy, it tells what would have been decided otherwise. No cluster is asked.`,
+another version, or another policy, it tells what would have been decided otherwise. No cluster is asked.
+NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin replay strict.wasm cycles.bin
 			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
 			"0 everything is equal", "1 something differs", command.ExitUsage,
-			"65 a file is not what it should be, or the policy does not take its configuration"),
+			"65 a file is not what it should be, or the policy does not take its configuration", exitNoModule),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE.json` the policy's configuration; default: as recorded"},
 			command.JSONFlag(),
@@ -84,8 +85,9 @@ another version, or another policy, it tells what would have been decided otherw
 }
 
 func pluginReplay(c *cli.Context) error {
-	module, err := readModule(c.Args().First())
-	if err != nil {
+	module, err := findModule(c, c.Args().First())
+	native := fallBackToNative(c, c.Args().First(), err)
+	if err != nil && !native {
 		return err
 	}
 	var settings string
@@ -103,7 +105,12 @@ func pluginReplay(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	replayed, err := trial.Replayed(c.Context, host, c.Args().First(), module, []byte(settings), from)
+	var replayed *trial.Replay
+	if native {
+		replayed, err = trial.ReplayedNatively(c.Context, host, []byte(settings), from)
+	} else {
+		replayed, err = trial.Replayed(c.Context, host, c.Args().First(), module, []byte(settings), from)
+	}
 	if err != nil {
 		return err
 	}
@@ -134,7 +141,9 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 		recorded = append(recorded, fmt.Sprintf("%d are missing", r.Missed))
 	}
 	policy := r.Policy.String()
-	if r.Same {
+	if r.SHA256 == "" {
+		policy += ", as native code"
+	} else if r.Same {
 		policy += ", the very file that was recorded"
 	}
 	lines := [][2]string{

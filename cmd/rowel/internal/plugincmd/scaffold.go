@@ -63,9 +63,10 @@ func pluginBuildCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "build",
 		Usage:     "build a plugin's module to its file",
-		ArgsUsage: "[DIR]",
+		ArgsUsage: "[DIR|NAME]",
 		Description: command.Manual(`Builds the Go module in DIR, by default here, to WebAssembly with the Go toolchain on PATH or in /usr/local/go:
-stripped, and without paths in it, so that equal sources give equal bytes.`,
+stripped, and without paths in it, so that equal sources give equal bytes.
+NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin build
 			rowel plugin build patience -o /tmp/patience.wasm`,
 			command.ExitDone, command.ExitUsage, "65 the module does not build", "69 there is no Go"),
@@ -90,7 +91,7 @@ func pluginBuild(c *cli.Context) error {
 		}
 		file = filepath.Base(whole) + ".wasm"
 	}
-	built, err := scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
+	built, err := buildModule(c, dir, file)
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,8 @@ func pluginShadowCommand() *cli.Command {
 		ArgsUsage: "NAME@VERSION|report|stop",
 		Description: command.Manual(`Has the leader ask an installed policy what it would do with the same jobs and nodes. Nothing of it is applied, and the policy that
 decides does not wait: cycles that come while the other is busy are skipped. It goes on under the next leader, until it is stopped;
-"report" says how the two compare since the leader came or the trial began.`,
+"report" says how the two compare since the leader came or the trial began.
+A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
 			`rowel plugin shadow strict@2.0.0 --config strict.json
 			rowel plugin shadow report
 			rowel plugin shadow stop`,
@@ -70,7 +71,7 @@ func pluginShadow(c *cli.Context) error {
 	cmd := core.ActivatePlugin{Partition: core.ShadowSlot}
 	if action != "report" && action != "stop" {
 		var err error
-		if cmd.Plugin, err = pluginRef(c); err != nil {
+		if cmd.Plugin, err = refOrShipped(c); err != nil {
 			return err
 		}
 		if path := c.String("config"); path != "" {
@@ -85,6 +86,9 @@ func pluginShadow(c *cli.Context) error {
 			return shadowReport(c, client)
 		case "stop":
 			return shadowStop(c, client)
+		}
+		if err := resolveRef(c, client, &cmd.Plugin); err != nil {
+			return err
 		}
 		at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
 		if err != nil {

@@ -3,7 +3,6 @@ package plugincmd
 import (
 	"bufio"
 	"compress/gzip"
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -23,7 +22,6 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/simulation"
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // Simulate returns the command "rowel simulate".
@@ -42,7 +40,7 @@ policy gets the same trace.`,
 			"65 a file is not what it should be, or a policy does not take its configuration",
 			command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "policy", Value: embeddedName, Usage: "`POLICY` a file; the name of one that is installed, also NAME@VERSION; or backfill, the embedded one"},
+			&cli.StringFlag{Name: "policy", Value: plugin.DefaultPolicy, Usage: "`POLICY` a file; the name of one that is installed, also NAME@VERSION; or the name of a shipped policy"},
 			&cli.StringFlag{Name: "config", Usage: "`FILE.json` its configuration; default: by which it is active, if it is"},
 			&cli.StringFlag{Name: "against", Usage: "`POLICY` another one to compare with"},
 			&cli.StringFlag{Name: "against-config", Usage: "`FILE.json` its configuration"},
@@ -59,9 +57,6 @@ policy gets the same trace.`,
 		Action: simulate,
 	}
 }
-
-// embeddedName is the name of the built-in policy.
-const embeddedName = "backfill"
 
 func simulate(c *cli.Context) error {
 	s, err := openSimulation(c)
@@ -246,14 +241,21 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 	if err != nil {
 		return nil, err
 	}
+	loader := policyLoader{c: c, host: host}
+	defer loader.close()
+	configs, err := loader.loadAll(policies)
+	if err != nil {
+		return nil, err
+	}
 	results, finished := make([]*simulation.Result, len(policies)), make([]int, len(policies))
 	bar := view.NewItemProgress(c.App.ErrWriter, len(policies)*len(s.trace.Jobs))
 	defer bar.Finish()
 	var drawing sync.Mutex
 	group, ctx := errgroup.WithContext(c.Context)
-	for i, policy := range policies {
+	for i, config := range configs {
 		group.Go(func() error {
-			config := simulation.Config{Nodes: s.nodes, Progress: func(jobs int) {
+			config.Nodes = s.nodes
+			config.Progress = func(jobs int) {
 				drawing.Lock()
 				defer drawing.Unlock()
 				finished[i] = jobs
@@ -262,84 +264,11 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 					done += jobs
 				}
 				bar.Update(done)
-			}}
+			}
 			var err error
-			if config.Policy, err = loadPolicy(ctx, c, host, policy[0], policy[1]); err != nil {
-				return err
-			}
-			defer config.Policy.Close(context.WithoutCancel(ctx))
-			if config.Fallback, err = loadPolicy(ctx, c, host, embeddedName, ""); err != nil {
-				return err
-			}
-			defer config.Fallback.Close(context.WithoutCancel(ctx))
 			results[i], err = simulation.Run(ctx, s.trace, config)
 			return err
 		})
 	}
 	return results, group.Wait()
-}
-
-// loadPolicy loads the named policy and configures it, from the file config if given.
-func loadPolicy(ctx context.Context, c *cli.Context, host *plugin.Host, name, config string) (*plugin.Plugin, error) {
-	module, settings, err := findPolicy(ctx, c, name)
-	if err == nil && config != "" {
-		settings, err = readPluginConfig(config)
-	}
-	if err != nil {
-		return nil, err
-	}
-	p, err := host.Load(ctx, name, module, plugin.Limits{})
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "%w", err)
-	}
-	if kind := p.Manifest().Kind; kind != abi.KindPolicy {
-		err = fmt.Errorf("%s is a plugin of kind %s, not a policy", name, kind)
-	} else {
-		err = p.Configure(ctx, plugin.Settings{Config: []byte(settings)})
-	}
-	if err != nil {
-		_ = p.Close(context.WithoutCancel(ctx))
-		return nil, core.Errorf(core.Invalid, "%w", err)
-	}
-	return p, nil
-}
-
-// findPolicy resolves a name to the built-in module, a file or an installed plugin. For an active installed plugin it
-// also returns the configuration.
-func findPolicy(ctx context.Context, c *cli.Context, name string) (module []byte, config string, err error) {
-	if name == embeddedName {
-		return plugin.Embedded(), "", nil
-	}
-	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") {
-		module, err = readModule(name)
-		return module, "", err
-	}
-	err = remote.Do(c, func(client *api.Client) error {
-		module, config, err = fetchPolicy(ctx, client, name)
-		return err
-	})
-	return module, config, err
-}
-
-// fetchPolicy downloads an installed policy, preferring the active version to the last one listed.
-func fetchPolicy(ctx context.Context, client *api.Client, name string) (module []byte, config string, err error) {
-	wanted, version, _ := strings.Cut(name, "@")
-	list, err := client.Plugin(ctx, wanted, version)
-	if err != nil {
-		return nil, "", err
-	}
-	chosen := list.Plugins[len(list.Plugins)-1]
-	for _, slot := range list.Slots {
-		if a := slot.Active; a == nil || a.Name != wanted || version != "" && a.Version != version {
-			continue
-		}
-		for _, installed := range list.Plugins {
-			if installed.Ref() == slot.Active.PluginRef {
-				chosen, config = installed, slot.Active.Config
-			}
-		}
-		break
-	}
-	module, err = client.FetchPlugin(ctx, chosen)
-	return module, config, err
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scaffold"
 	"github.com/rowelhq/rowel/core/trial"
-	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
 func pluginTestCommand() *cli.Command {
@@ -66,7 +65,7 @@ func pluginTest(c *cli.Context) error {
 	server := &http.Server{Handler: subject, ReadHeaderTimeout: time.Minute}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
-	err = scaffold.Test(c.Context, dir, []string{sdktest.HostVariable + "=http://" + listener.Addr().String()}, c.App.Writer)
+	err = scaffold.Test(c.Context, dir, []string{trial.HostVariable + "=http://" + listener.Addr().String()}, c.App.Writer)
 	return errors.Join(err, server.Close(), ignoreServerClosed(<-served))
 }
 

@@ -1,0 +1,34 @@
+package command
+
+import (
+	"fmt"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/plugin"
+)
+
+// ShippedModule returns the module of a shipped plugin, and tells the user if a build takes noticeable time. An error of
+// kind Unavailable means that the module cannot be built here.
+func ShippedModule(c *cli.Context, name string) ([]byte, error) {
+	ctx, stop := SignalContext(c.Context) // the compiler has its own process group, which Ctrl-C does not reach
+	defer stop()
+	printed := make(chan struct{})
+	notice := time.AfterFunc(time.Second, func() {
+		defer close(printed)
+		if view.IsTerminal(c.App.ErrWriter) {
+			fmt.Fprintf(c.App.ErrWriter, "Building the plugin %s with Go; the result is cached\n", name)
+		}
+	})
+	module, err := plugin.Shipped{}.Module(ctx, name)
+	if !notice.Stop() {
+		<-printed
+	}
+	if ctx.Err() != nil {
+		return nil, ExitWith(128 + int(syscall.SIGINT))
+	}
+	return module, err
+}

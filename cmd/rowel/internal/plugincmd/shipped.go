@@ -1,0 +1,117 @@
+package plugincmd
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/scaffold"
+)
+
+const exitNoModule = "69 a shipped plugin cannot be built"
+
+func isShipped(name string) bool { return slices.Contains(plugin.ShippedNames(), name) }
+
+func shippedList() string { return strings.Join(plugin.ShippedNames(), ", ") }
+
+// findModule returns the contents of a plugin file or, if there is no such file, the shipped plugin of that name.
+func findModule(c *cli.Context, name string) ([]byte, error) {
+	if info, err := os.Stat(name); isShipped(name) && (err != nil || info.IsDir()) {
+		return command.ShippedModule(c, name)
+	}
+	module, err := readModule(name)
+	if errors.Is(err, os.ErrNotExist) && !strings.Contains(name, "/") && !strings.HasSuffix(name, ".wasm") {
+		return nil, core.Errorf(core.Invalid, "%w; the shipped plugins are %s", err, shippedList())
+	}
+	return module, err
+}
+
+// fallBackToNative reports whether err is a failed build of the default policy, and warns if so.
+func fallBackToNative(c *cli.Context, name string, err error) bool {
+	if name != plugin.DefaultPolicy || core.KindOf(err) != core.Unavailable {
+		return false
+	}
+	command.Warn(c.App.ErrWriter, fmt.Sprintf("the default policy runs natively and counts no fuel: %v", err))
+	return true
+}
+
+// refOrShipped is pluginRef, but also accepts the name of a shipped plugin without a version. See resolveRef.
+func refOrShipped(c *cli.Context) (core.PluginRef, error) {
+	if name := c.Args().First(); isShipped(name) {
+		return core.PluginRef{Name: name}, nil
+	}
+	return pluginRef(c)
+}
+
+// resolveRef fills in a missing version with the only installed one. If there is none, it installs the shipped plugin.
+func resolveRef(c *cli.Context, client *api.Client, ref *core.PluginRef) error {
+	if ref.Version != "" {
+		return nil
+	}
+	list, err := client.Plugins(c.Context)
+	if err != nil {
+		return err
+	}
+	var versions []string
+	for _, installed := range list.Plugins {
+		if installed.Name == ref.Name {
+			versions = append(versions, installed.Version)
+		}
+	}
+	if len(versions) > 1 {
+		return command.UsageErrorf("%s: several versions of %s are installed (%s): write %[2]s@VERSION",
+			command.Name(c), ref.Name, strings.Join(versions, ", "))
+	}
+	if len(versions) == 1 {
+		ref.Version = versions[0]
+		return nil
+	}
+	module, err := command.ShippedModule(c, ref.Name)
+	if err != nil {
+		return err
+	}
+	installed, _, err := client.InstallPlugin(c.Context, module, "", "", func(int) {})
+	if err != nil {
+		return err
+	}
+	*ref = installed.Ref()
+	fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", ref)
+	return nil
+}
+
+var goVersion = regexp.MustCompile(`go1[\w.-]*`)
+
+// buildModule builds the Go module in dir or, if there is no such directory, writes the shipped plugin of that name.
+func buildModule(c *cli.Context, dir, file string) (scaffold.Built, error) {
+	if info, err := os.Stat(dir); !isShipped(dir) || err == nil && info.IsDir() {
+		return scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
+	}
+	module, err := command.ShippedModule(c, dir)
+	if err != nil {
+		return scaffold.Built{}, err
+	}
+	if file, err = filepath.Abs(file); err == nil {
+		err = os.WriteFile(file, module, 0o666)
+	}
+	if err != nil {
+		return scaffold.Built{}, core.Errorf(core.Invalid, "write the plugin: %w", err)
+	}
+	// Go's linker records its version in the custom section "producers".
+	producers := module[bytes.LastIndex(module, []byte("\x09producers"))+1:]
+	return scaffold.Built{
+		File: file, Bytes: int64(len(module)), SHA256: fmt.Sprintf("%x", sha256.Sum256(module)),
+		Go: string(goVersion.Find(producers)),
+	}, nil
+}

@@ -1,0 +1,134 @@
+package plugincmd
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/simulation"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// policyLoader loads the policies of a simulation.
+type policyLoader struct {
+	c      *cli.Context
+	host   *plugin.Host
+	native bool // the default policy has no module
+	loaded []*plugin.Plugin
+}
+
+// loadAll returns a policy and a fallback for each pair of name and configuration file.
+func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Config, err error) {
+	configs = make([]simulation.Config, len(policies))
+	for i, policy := range policies {
+		if configs[i].Policy, err = l.load(policy[0], policy[1]); err != nil {
+			return nil, err
+		}
+		if configs[i].Fallback, err = l.load(plugin.DefaultPolicy, ""); err != nil {
+			return nil, err
+		}
+	}
+	return configs, nil
+}
+
+func (l *policyLoader) close() {
+	for _, p := range l.loaded {
+		_ = p.Close(context.WithoutCancel(l.c.Context)) // fails only when its context ends
+	}
+}
+
+// load loads the named policy and configures it, from the file config if given.
+func (l *policyLoader) load(name, config string) (*plugin.Plugin, error) {
+	p, settings, err := l.open(name)
+	if err != nil {
+		return nil, err
+	}
+	l.loaded = append(l.loaded, p)
+	if kind := p.Manifest().Kind; kind != abi.KindPolicy {
+		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not a policy", name, kind)
+	}
+	if config != "" {
+		if settings, err = readPluginConfig(config); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings)}); err != nil {
+		return nil, core.Errorf(core.Invalid, "%w", err)
+	}
+	return p, nil
+}
+
+func (l *policyLoader) open(name string) (p *plugin.Plugin, settings string, err error) {
+	if name == plugin.DefaultPolicy && l.native {
+		p, err = l.host.LoadNative(plugin.Limits{})
+		return p, "", err
+	}
+	module, settings, err := findPolicy(l.c, name)
+	if fallBackToNative(l.c, name, err) {
+		l.native = true
+		return l.open(name)
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	if p, err = l.host.Load(l.c.Context, name, module, plugin.Limits{}); err != nil {
+		return nil, "", core.Errorf(core.Invalid, "%w", err)
+	}
+	return p, settings, nil
+}
+
+// findPolicy resolves a name to the default policy, a file, an installed plugin or a shipped one, in that order. For an
+// active installed plugin it also returns the configuration.
+func findPolicy(c *cli.Context, name string) (module []byte, config string, err error) {
+	if name == plugin.DefaultPolicy {
+		module, err = command.ShippedModule(c, name)
+		return module, "", err
+	}
+	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") {
+		module, err = readModule(name)
+		return module, "", err
+	}
+	err = remote.Do(c, func(client *api.Client) error {
+		module, config, err = fetchPolicy(c.Context, client, name)
+		return err
+	})
+	kind := core.KindOf(err)
+	if !isShipped(name) || kind != core.NotFound && kind != core.Unavailable {
+		return module, config, err
+	}
+	if kind == core.Unavailable {
+		command.Warn(c.App.ErrWriter, "no controller is reachable: using the shipped policy "+name)
+	}
+	module, err = command.ShippedModule(c, name)
+	return module, "", err
+}
+
+// fetchPolicy downloads an installed policy, preferring the active version to the last one listed.
+func fetchPolicy(ctx context.Context, client *api.Client, name string) (module []byte, config string, err error) {
+	wanted, version, _ := strings.Cut(name, "@")
+	list, err := client.Plugin(ctx, wanted, version)
+	if err != nil {
+		return nil, "", err
+	}
+	chosen := list.Plugins[len(list.Plugins)-1]
+	for _, slot := range list.Slots {
+		if a := slot.Active; a == nil || a.Name != wanted || version != "" && a.Version != version {
+			continue
+		}
+		for _, installed := range list.Plugins {
+			if installed.Ref() == slot.Active.PluginRef {
+				chosen, config = installed, slot.Active.Config
+			}
+		}
+		break
+	}
+	module, err = client.FetchPlugin(ctx, chosen)
+	return module, config, err
+}
