@@ -10,7 +10,10 @@ import (
 
 // Hold is the grip of a caller on a job that runs nothing by itself. The job ends when it is
 // let go, or some time after its caller is gone.
-type Hold struct {
+type Hold struct{ *holdState }
+
+// holdState is behind a pointer so that Hold stays comparable.
+type holdState struct {
 	link    *link            // to the first node
 	links   map[string]*link // to every node, by name
 	refused chan string      // the first reason why a node has no host
@@ -18,7 +21,7 @@ type Hold struct {
 
 // NewHold takes hold of a job by the hosts on its nodes, which that starts.
 func NewHold(way Way, job *core.Job, name string) *Hold {
-	h := &Hold{links: map[string]*link{}, refused: make(chan string, 1)}
+	h := &Hold{&holdState{links: map[string]*link{}, refused: make(chan string, 1)}}
 	for _, on := range job.Placements {
 		l := newLink(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
 		l.say(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
