@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
@@ -205,7 +206,10 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 	explaining, explained := context.WithCancel(ctx)
 	defer explained()
 	go a.reportPendingReason(explaining, client, ref)
-	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 300*time.Millisecond) {
+	delays := backoff.ExponentialBackOff{
+		InitialInterval: 5 * time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 2,
+	}
+	for {
 		jobs, _, err := client.Job(ctx, ref, false)
 		switch {
 		case ctx.Err() != nil:
@@ -219,7 +223,7 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause):
+		case <-time.After(delays.NextBackOff()):
 		}
 	}
 }
