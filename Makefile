@@ -99,6 +99,11 @@ lint: plugins ## gofumpt, go vet, staticcheck, and a clean tree afterwards
 		echo "the tree is not clean: commit the changes, or ignore what was generated"; echo "$$dirty"; exit 1; \
 	fi
 
+# apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
+.PHONY: compat
+compat: plugins ## check compatibility with the last release; needs the git history
+	CI=true go test -tags compat -count=1 -parallel 4 -timeout $(TESTLIMIT) $(TESTFLAGS) ./test/compat -buf $(BUF)
+
 # The database comes as a Go module too, so that whoever can build Rowel can ask it. Much of what it knows is about Go itself: what
 # is shipped is built with the Go that go.mod names, whichever is installed.
 deb image vuln: export GOTOOLCHAIN = auto

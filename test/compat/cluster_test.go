@@ -1,0 +1,147 @@
+//go:build compat
+
+package compat
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// cluster is one controller and one agent in a temporary directory.
+type cluster struct {
+	t      *testing.T
+	dir    string
+	binary string // runs the daemons and commands started from now on
+}
+
+const controllerConfig = `
+name     = "ctl-1"
+data_dir = %q
+api     { listen = "127.0.0.1:0" }
+probes  { enabled = false }
+metrics { enabled = false }
+jobs    { retention = "1s" }
+raft {
+  listen    = "127.0.0.1:0"
+  log_store = %q
+}
+`
+
+const agentConfig = `
+name     = "n1"
+data_dir = %q
+probes  { enabled = false }
+metrics { enabled = false }
+agent {
+  controllers    = [%q]
+  cpus           = 4
+  control_groups = "off"
+}
+`
+
+func newCluster(t *testing.T, binary, logStore string) *cluster {
+	dir, err := os.MkdirTemp("", "compat") // t.TempDir is too long for socket paths
+	check(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	c := &cluster{t: t, dir: dir, binary: binary}
+	writeFile(t, dir, "controller.hcl", fmt.Sprintf(controllerConfig, filepath.Join(dir, "controller"), logStore))
+	writeFile(t, dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(dir, "agent"), c.address()))
+	return c
+}
+
+func (c *cluster) address() string { return "unix:" + filepath.Join(c.dir, "controller", "rowel.sock") }
+
+func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, c.binary, args...)
+	command.Dir = c.dir
+	command.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + c.dir, "ROWEL_ADDR=" + c.address()}
+	return command
+}
+
+// start runs the daemon "controller" or "agent", and returns the function that kills it.
+func (c *cluster) start(daemon string) (kill func()) {
+	log, err := os.CreateTemp(c.dir, daemon+"-*.log")
+	check(c.t, err)
+	defer log.Close()
+	command := c.command(c.t.Context(), daemon, "--config", daemon+".hcl")
+	command.Stderr = log
+	check(c.t, command.Start())
+	kill = sync.OnceFunc(func() {
+		_ = command.Process.Kill()
+		_ = command.Wait()
+	})
+	c.t.Cleanup(func() {
+		kill()
+		if c.t.Failed() {
+			text, _ := os.ReadFile(log.Name())
+			c.t.Logf("%s:\n%s", command, text)
+		}
+	})
+	if daemon == "controller" {
+		c.await("", "queue")
+	}
+	return kill
+}
+
+func (c *cluster) try(args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	defer cancel()
+	return output(c.command(ctx, args...))
+}
+
+// rowel runs a command that must succeed.
+func (c *cluster) rowel(args ...string) string {
+	c.t.Helper()
+	out, err := c.try(args...)
+	check(c.t, err)
+	return out
+}
+
+// await repeats a command until its output matches a regular expression.
+func (c *cluster) await(pattern string, args ...string) {
+	c.t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		out, err := c.try(args...)
+		if err == nil && regexp.MustCompile(pattern).MatchString(out) {
+			return
+		}
+		if time.Now().After(deadline) {
+			c.t.Fatalf("rowel %q does not print %q: %v\n%s", args, pattern, err, out)
+		}
+	}
+}
+
+// submit queues a shell line and returns the job's ID.
+func (c *cluster) submit(line string, options ...string) string {
+	c.t.Helper()
+	return strings.TrimSpace(c.rowel(append([]string{"submit", "--parsable", "--wrap", line}, options...)...))
+}
+
+// activateReleased builds a shipped plugin from the release's source and SDK, then installs and activates it.
+func (c *cluster) activateReleased(name, config string, options ...string) {
+	c.t.Helper()
+	file := releasedPlugin(c.t, name)
+	ref := regexp.MustCompile(name + `@\d+\.\d+\.\d+`).FindString(c.rowel("plugin", "install", file))
+	configFile := writeFile(c.t, c.dir, name+".json", config)
+	c.rowel(append([]string{"plugin", "activate", ref, "--config", configFile}, options...)...)
+}
+
+func releasedPlugin(t *testing.T, name string) string {
+	t.Helper()
+	tree, target := testenv.ReleaseTree(t), "bin/plugins/"+name+".wasm"
+	unlock, err := testenv.Lock(filepath.Join(tree, target))
+	check(t, err)
+	defer unlock()
+	run(t, tree, "env", "MAKEFLAGS=", "make", "-s", target)
+	return filepath.Join(tree, target)
+}

@@ -1,0 +1,131 @@
+//go:build compat
+
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+const spec = `
+partition "batch" {
+  default  = true
+  nodes    = "n1"
+  max_time = "48h"
+}
+qos "short" {
+  priority = 5
+}
+licenses = "matlab:2"
+`
+
+// TestDataOfTheRelease kills the released controller and agent, and starts the current ones on their directories.
+// The rolling upgrade of a live cluster is in test/upgrade_test.go.
+func TestDataOfTheRelease(t *testing.T) {
+	t.Parallel()
+	for _, logStore := range []string{"bbolt", "raft-wal"} {
+		t.Run(logStore, func(t *testing.T) {
+			t.Parallel()
+			testUpgrade(t, newCluster(t, testenv.ReleaseBinary(t), logStore))
+		})
+	}
+}
+
+func testUpgrade(t *testing.T, c *cluster) {
+	killController, killAgent := c.start("controller"), c.start("agent")
+	c.await("n1", "nodes")
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec))
+	finished := c.submit("true", "--wait", "--comment=only in the history")
+	c.activateReleased("require-account", `{"default": "physics"}`)
+	c.await(`^$`, "squeue", "--noheader", "--states=all")
+
+	inSnapshot := c.submit("echo element $SLURM_ARRAY_TASK_ID", "--hold", "--array=1-2", "--qos=short", "--licenses=matlab")
+	c.rowel("snapshot", "save", "backup.snap")         // also leaves a snapshot in the data directory
+	c.await("SnapshotService.Save", "audit", "--json") // recorded in the background
+	inLog := c.submit("true", "--hold", "--dependency=afterok:"+inSnapshot, "--time=5", "--mem=10M")
+	lock := writeFile(t, c.dir, "lock", "")
+	inSpool := c.submit("mkdir once || exit; echo started; while test -e lock; do sleep 0.2; done; exit 3")
+	c.await("started", "logs", inSpool)
+
+	reads := []string{
+		"history --jobs " + finished, "job show " + inSnapshot, "job show " + inLog, "job show " + inSpool,
+		"partition show batch", "plugin history", "audit", "snapshot inspect backup.snap",
+	}
+	released, releasedSpec := c.readJSON(reads), c.rowel("export")
+	killAgent()
+	killController()
+	offline := []string{"raft inspect controller"}
+	releasedStore := c.readJSON(offline)
+
+	c.binary = testenv.Binary(t)
+	c.rowel("raft", "verify", "controller")
+	compareJSON(t, "", releasedStore, c.readJSON(offline))
+	c.start("controller")
+	c.await("^"+regexp.QuoteMeta(releasedSpec)+"$", "export")
+	compareJSON(t, "", released, c.readJSON(reads))
+
+	check(t, os.Remove(lock)) // only the spool can tell the new agent how the job ends
+	c.start("agent")
+	c.await(`"exit_code": 3`, "job", "show", inSpool, "--json")
+	c.rowel("release", inSnapshot, inLog)
+	c.rowel("wait", inLog)
+	if out, err := os.ReadFile(filepath.Join(c.dir, "slurm-"+inSnapshot+"_2.out")); string(out) != "element 2\n" {
+		t.Errorf("the stored script printed %q (%v)", out, err)
+	}
+	c.await(`"account": "physics"`, "job", "show", c.submit("true", "--hold"), "--json") // the stored plugin runs
+
+	c.rowel("snapshot", "restore", "backup.snap")
+	c.await(`^`+inSnapshot+`_\[1-2\] PENDING\n$`, "squeue", "--noheader", "--format=%i %T")
+}
+
+// readJSON returns the decoded JSON output of each command line.
+func (c *cluster) readJSON(lines []string) map[string]any {
+	c.t.Helper()
+	outputs := map[string]any{}
+	for _, line := range lines {
+		var values []any // some commands print one per line
+		for decoder := json.NewDecoder(strings.NewReader(c.rowel(strings.Fields(line + " --json")...))); decoder.More(); {
+			var value any
+			check(c.t, decoder.Decode(&value))
+			values = append(values, value)
+		}
+		outputs[line] = values
+	}
+	return outputs
+}
+
+// compareJSON reports the released values that are missing or different. Objects may gain fields.
+func compareJSON(t *testing.T, path string, released, current any) {
+	t.Helper()
+	switch want := released.(type) {
+	case map[string]any:
+		got, _ := current.(map[string]any)
+		for key := range want {
+			if value, found := got[key]; !found {
+				t.Errorf("%s/%s is missing", path, key)
+			} else if key != "elapsed_seconds" {
+				compareJSON(t, path+"/"+key, want[key], value)
+			}
+		}
+	case []any:
+		got, _ := current.([]any)
+		if len(got) != len(want) {
+			t.Errorf("%s is %v, was %v", path, current, released)
+			return
+		}
+		for i := range want {
+			compareJSON(t, fmt.Sprint(path, "/", i), want[i], got[i])
+		}
+	default:
+		if current != released {
+			t.Errorf("%s is %v, was %v", path, current, released)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+//go:build compat
+
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// inventory is the output of testdata/inventory.go.
+type inventory struct {
+	Commands map[string][]option // by path, once for each alias: "rowel node drain"
+	Keys     []string            // of the configuration and the specification
+}
+
+type option struct {
+	Names      []string
+	TakesValue bool
+	Type       string // in Go
+}
+
+func loadInventory(t *testing.T, tree, name string) (v inventory) {
+	t.Helper()
+	root := sourceTree(t)
+	overlay := writeFile(t, t.TempDir(), "overlay.json", fmt.Sprintf(`{"Replace": {"cmd/rowel/compat.go": %q}}`,
+		filepath.Join(root, "test/compat/testdata/inventory.go")))
+	binary := filepath.Join(root, "bin", "test", name)
+	run(t, tree, "go", "build", "-buildvcs=false", "-ldflags=-s", "-overlay", overlay, "-o", binary, "./cmd/rowel")
+	check(t, json.Unmarshal([]byte(run(t, tree, binary)), &v))
+	return v
+}
+
+// keeps reports the released names that are no longer current.
+func keeps(t *testing.T, kind string, released, current []string) {
+	t.Helper()
+	t.Logf("%s: %d released", kind, len(released))
+	if len(released) == 0 {
+		t.Errorf("found no %s in the release", kind)
+	}
+	for _, name := range released {
+		if !slices.Contains(current, name) {
+			t.Errorf("%s %q was removed", kind, name)
+		}
+	}
+}
+
+func TestCommandsFlagsAndKeys(t *testing.T) {
+	t.Parallel()
+	released := loadInventory(t, testenv.ReleaseTree(t), "inventory-released")
+	current := loadInventory(t, sourceTree(t), "inventory")
+	keeps(t, "key", released.Keys, current.Keys)
+	keeps(t, "command", slices.Sorted(maps.Keys(released.Commands)), slices.Sorted(maps.Keys(current.Commands)))
+	for path, options := range released.Commands {
+		var flags []string
+		for _, o := range options {
+			if strings.HasSuffix(o.Type, ".refusedFlag") { // a Slurm option that the release rejects
+				continue
+			}
+			if !slices.ContainsFunc(current.Commands[path], o.keptBy) {
+				t.Errorf("%s: flag %q (takes a value: %v) was removed or changed", path, o.Names, o.TakesValue)
+			}
+			if flags = append(flags, "--"+o.Names[0]); o.TakesValue {
+				flags[len(flags)-1] += "=1"
+			}
+			if strings.HasSuffix(o.Type, ".optionalValueFlag") {
+				parses(t, path, "--"+o.Names[0])
+			}
+		}
+		if len(flags) > 0 {
+			parses(t, path, flags...)
+		}
+	}
+}
+
+// keptBy reports whether one current option has all of o's names, and takes a value if o does.
+func (o option) keptBy(current option) bool {
+	missing := func(name string) bool { return !slices.Contains(current.Names, name) }
+	return o.TakesValue == current.TakesValue && !slices.ContainsFunc(o.Names, missing)
+}
+
+// parses checks that the parser accepts the flags. With --help it reads them all and runs nothing.
+func parses(t *testing.T, path string, flags ...string) {
+	t.Helper()
+	args := slices.Concat([]string{"--help"}, strings.Fields(path)[1:], flags)
+	if _, err := output(exec.Command(testenv.Binary(t), args...)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSlurmLinks(t *testing.T) {
+	t.Parallel()
+	links := func(binary string) []string {
+		dir := t.TempDir()
+		run(t, dir, binary, "slurm-links", dir)
+		names, err := fs.Glob(os.DirFS(dir), "*")
+		check(t, err)
+		return names
+	}
+	keeps(t, "Slurm command", links(testenv.ReleaseBinary(t)), links(testenv.Binary(t)))
+}
+
+// In both versions, a test in core/controller compares docs/metrics.md with the metrics that are served.
+func TestMetricNamesAndTypes(t *testing.T) {
+	t.Parallel()
+	metrics := func(tree string) []string {
+		page, err := os.ReadFile(filepath.Join(tree, "docs", "metrics.md"))
+		check(t, err)
+		return regexp.MustCompile(`(?m)^\| rowel_[^|]+\| \w+`).FindAllString(string(page), -1)
+	}
+	keeps(t, "metric", metrics(testenv.ReleaseTree(t)), metrics(sourceTree(t)))
+}
