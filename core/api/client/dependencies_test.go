@@ -14,7 +14,7 @@ func TestClientHasNoServerDependencies(t *testing.T) {
 		core/internal/retry core/pki core/wire core/wire/wireconnect`)
 	modules := strings.Fields(`connectrpc.com/connect google.golang.org/protobuf github.com/cenkalti/backoff/v5
 		github.com/hashicorp/go-hclog github.com/fatih/color github.com/mattn/go-colorable github.com/mattn/go-isatty
-		golang.org/x/sys`)
+		golang.org/x/sys github.com/agext/levenshtein`)
 	list := exec.Command("go", "list", "-deps", "-f", "{{if .Module}}{{.Module.Path}} {{.ImportPath}}{{end}}")
 	list.Stderr = t.Output()
 	out, err := list.Output()
