@@ -72,8 +72,8 @@ func TestLimitsSayWhatIsTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []LimitUsage{
-		{cluster.Count{Scope: cluster.OfQOS, Name: "debug", Measure: cluster.CPUs}, 0, 3},
-		{cluster.Count{Scope: cluster.OfQOS, Name: "debug", User: rpc.UserName(mine.Spec.UID), Measure: cluster.Submitted}, 1, 3},
+		{Count: cluster.Count{Scope: cluster.OfQOS, Name: "debug", Measure: cluster.CPUs}, Used: 0, Most: 3},
+		{Count: cluster.Count{Scope: cluster.OfQOS, Name: "debug", User: rpc.UserName(mine.Spec.UID), Measure: cluster.Submitted}, Used: 1, Most: 3},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("who submits is counted, whatever the job says:\n%s", diff)
