@@ -60,6 +60,13 @@ deb: build ## build a Debian package, bin/rowel_VERSION_ARCH.deb
 		SOURCE_DATE_EPOCH=$$(test -e .git && git log -1 --format=%ct || stat -c %Y go.mod) \
 		go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target bin/
 
+# The tests run offline, so this first fetches nfpm and the modules that `go install` reads.
+.PHONY: test-install
+test-install: ## test `go install` and the Debian package
+	go mod download
+	go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) --version >/dev/null
+	go test -tags install -count=1 -timeout 20m $(TESTFLAGS) ./test/install
+
 demo: build ## run examples/hello.sh as a job on a throw-away cluster in one process
 	bin/rowel dev --port 0 -- examples/hello.sh
 
