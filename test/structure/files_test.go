@@ -32,3 +32,8 @@ func sourceFiles(t *testing.T) []string {
 	}
 	return found
 }
+
+func goFiles(t *testing.T) []string {
+	t.Helper()
+	return slices.DeleteFunc(sourceFiles(t), func(file string) bool { return path.Ext(file) != ".go" })
+}

@@ -1,13 +1,12 @@
 package structure
 
 import (
+	"fmt"
 	"go/parser"
 	"go/token"
-	"io/fs"
 	"maps"
 	"path"
-	"path/filepath"
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,172 +17,141 @@ const (
 	module = "github.com/rowelhq/rowel"
 )
 
-// floors is the house, ground first. A package imports only what is on floors below its
-// own, or in its own tree: core/wire and core/wire/wireconnect are one tree, and so is
-// all of sdk.
-var floors = [][]string{
-	{"core", "core/inputfile", "core/lobby", "core/lobby/lobbytest", "sdk/abi", "test/testenv"},
-	{"core/cluster", "core/config", "core/oidc", "core/oidc/oidctest", "core/pki", "core/probe", "core/supervisor", "core/wire", "core/wire/manual", "core/wire/wireconnect", "sdk", "sdk/backfill", "sdk/cycle", "sdk/json", "sdk/sdktest"},
-	{"core/state", "core/plugin", "core/plugin/meter", "core/scaffold"},
-	{"core/activation", "core/consensus", "core/scheduler", "core/health", "core/history", "core/history/postgres", "core/history/postgres/postgrestest", "core/agent", "core/agent/cgroup", "core/agent/checkup", "core/agent/container", "core/agent/facts", "core/agent/hook", "core/agent/shim", "core/agent/spool", "core/agent/step", "core/dispatch", "core/mail", "core/recording", "core/shadow"},
-	{"core/api", "core/simulation", "core/trial"},
-	{"core/controller"},
-	{"cmd/rowel", "cmd/rowel/batch", "cmd/rowel/columns", "cmd/rowel/notation"},
-	{"kubernetes/api/v1alpha1", "test/network"},
-	{"kubernetes/node"},
-	{"kubernetes/operator"},
-	{"kubernetes/cmd/rowel-operator", "kubernetes/test", "test", "test/structure"},
-}
-
-// narrow lists trees that may import of ours only what is below one prefix: what runs in
-// a sandbox, or is compiled into it, must not bring the core along.
-var narrow = map[string]string{
-	"plugins":              "sdk",
-	"core/plugin/testdata": "sdk",
-	"core/trial/testdata":  "sdk",
-	"test/testdata":        "sdk",
-	"sdk":                  "sdk",
-}
-
-// selfish packages are on a floor above core and use nothing of ours but core,
-// core/inputfile and core/lobby.
-var selfish = []string{"core/cluster", "core/config", "core/oidc", "core/pki", "core/probe", "core/supervisor"}
-
-func TestPackagesImportOnlyFloorsBelow(t *testing.T) {
-	imports := readImports(t)
-	for _, from := range slices.Sorted(maps.Keys(imports)) {
-		for _, to := range slices.Sorted(maps.Keys(imports[from])) {
-			if why := refuse(from, to); why != "" {
-				t.Errorf("%s imports %s (%s): %s", from, to, imports[from][to], why)
+func TestImportsFollowPartsAndLayers(t *testing.T) {
+	for _, file := range goFiles(t) {
+		parsed, err := parser.ParseFile(token.NewFileSet(), path.Join(root, file), nil, parser.ImportsOnly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, spec := range parsed.Imports {
+			imported := strings.Trim(spec.Path.Value, "\"`")
+			if reason := violation(file, imported); reason != "" {
+				t.Errorf("%s imports %s: %s", file, imported, reason)
 			}
 		}
 	}
 }
 
-func TestEveryPackageHasAFloor(t *testing.T) {
-	imports := readImports(t)
-	for _, pkg := range slices.Sorted(maps.Keys(imports)) {
-		if limit, _ := narrowed(pkg); floorOf(pkg) < 0 && (limit == "" || strings.HasPrefix(pkg, "sdk")) {
-			t.Errorf("%s is on no floor: find what it may import and who may import it, "+
-				"then add it to floors in this test and to docs/architecture.md", pkg)
+func TestEveryPackageBelongsToAPart(t *testing.T) {
+	used := map[string]bool{}
+	for _, file := range goFiles(t) {
+		c := componentOf(path.Dir(file))
+		used[c.name] = true
+		if c.name == "" && !isTestPackage(path.Dir(file)) {
+			t.Errorf("%s is in no part: add its package to parts_test.go and docs/architecture.md", file)
 		}
 	}
-	for _, floor := range floors {
-		for _, pkg := range floor {
-			if _, exists := imports[pkg]; !exists {
-				t.Errorf("%s has a floor and no source: take it out of floors in this test and of docs/architecture.md", pkg)
+	for _, p := range parts {
+		for name := range p.layers {
+			if !used[name] {
+				t.Errorf("%s has no source: remove it from parts_test.go and docs/architecture.md", name)
 			}
 		}
 	}
 }
 
-func TestFloorsRefuseWhatTheyShould(t *testing.T) {
+func TestArchitecturePageShowsTheParts(t *testing.T) {
+	page := read(t, "docs/architecture.md")
+	row := regexp.MustCompile(`(?m)^\| (\d+) \| (\S+) \|`)
+	for _, p := range parts {
+		_, section, _ := strings.Cut(page, "\n### "+p.name+"\n")
+		section, _, _ = strings.Cut(section, "\n#")
+		documented := map[string]int{}
+		for _, match := range row.FindAllStringSubmatch(section, -1) {
+			documented[match[2]], _ = strconv.Atoi(match[1])
+		}
+		if !maps.Equal(documented, p.layers) {
+			t.Errorf("section %q has %v, want %v", p.name, documented, p.layers)
+		}
+	}
+}
+
+func TestImportRules(t *testing.T) {
+	const ours = module + "/"
 	for _, c := range []struct {
-		from, to string
-		allowed  bool
+		file, imported string
+		allowed        bool
 	}{
-		{"core/api", "core/state", true},
-		{"core/wire/wireconnect", "core/wire", true},
-		{"sdk/backfill", "sdk", true},
-		{"core/scheduler", "sdk", true},
-		{"plugins/policy/x", "sdk/backfill", true},
-		{"core/probe", "core", true},
-		{"core", "core/wire", false},
-		{"core/scheduler", "core/health", false},
-		{"core/state", "core/plugin", false},
-		{"core/config", "sdk/abi", false},
-		{"plugins/policy/x", "core", false},
-		{"sdk", "core", false},
-		{"core/api", "cmd/rowel", false},
+		{"core/api/a.go", ours + "core/state", true},
+		{"core/wire/wireconnect/a.go", ours + "core/wire", true},
+		{"sdk/backfill/a.go", ours + "sdk", true},
+		{"core/scheduler/a.go", ours + "sdk", true},
+		{"plugins/policy/x/a.go", ours + "sdk/backfill", true},
+		{"core/probe/a.go", ours + "core", true},
+		{"core/shadow/a_test.go", ours + "sdk/sdktest", true},
+		{"core/a.go", ours + "core/wire", false},
+		{"core/scheduler/a.go", ours + "core/health", false},
+		{"core/scheduler/a_test.go", ours + "core/health", false},
+		{"core/state/a.go", ours + "core/plugin", false},
+		{"core/state/a.go", ours + "core/config", false},
+		{"core/config/a.go", ours + "sdk/abi", false},
+		{"plugins/policy/x/a.go", ours + "core", false},
+		{"test/testdata/x/a.go", ours + "core", false},
+		{"sdk/a.go", ours + "core", false},
+		{"core/api/a.go", ours + "cmd/rowel", false},
+		{"core/api/client/a.go", ours + "core/api", false},
+		{"core/shadow/a.go", ours + "sdk/sdktest", false},
+		{"core/agent/a.go", ours + "test/testenv", false},
+		{"core/agent/a.go", "testing", false},
+		{"core/state/a.go", "github.com/tetratelabs/wazero/api", false},
 	} {
-		if why := refuse(c.from, c.to); (why == "") != c.allowed {
-			t.Errorf("%s imports %s: %q, want allowed %v", c.from, c.to, why, c.allowed)
+		if reason := violation(c.file, c.imported); (reason == "") != c.allowed {
+			t.Errorf("%s imports %s: %q, want allowed %v", c.file, c.imported, reason, c.allowed)
 		}
 	}
 }
 
-// refuse says why one package of ours must not import another, "" if it may.
-func refuse(from, to string) string {
-	switch limit, isNarrow := narrowed(from); {
-	case isNarrow && to != limit && !strings.HasPrefix(to, limit+"/"):
-		return "everything below " + path.Dir(from) + " imports of ours only " + limit
-	case isNarrow && !strings.HasPrefix(from, "sdk"):
+// violation returns the rule that an import breaks, or "".
+func violation(file, imported string) string {
+	pkg := path.Dir(file)
+	target, ours := strings.CutPrefix(imported, module+"/")
+	from, to := componentOf(pkg), componentOf(target)
+	testFile := strings.HasSuffix(file, "_test.go")
+	production := !testFile && !isTestPackage(pkg)
+	for library, owner := range confined {
+		if production && within(imported, library) && from.name != owner {
+			return "only " + owner + " uses this library"
+		}
+	}
+	sandboxed := from.name == "sdk" || from.name == "plugins" || strings.Contains(pkg, "/testdata")
+	switch {
+	case production && (ours && isTestPackage(target) || within(imported, "testing") || imported == "net/http/httptest"):
+		return "production code imports no test helper"
+	case !ours, testFile && isTestPackage(target), pkg == target:
 		return ""
-	case tree(from) == tree(to):
+	case sandboxed && to.name != "sdk":
+		return "code that is compiled into plugins imports only the SDK"
+	case isTestPackage(target), from.name == "", from == to:
 		return ""
-	case slices.Contains(selfish, from) && to != "core" && to != "core/inputfile" && tree(to) != "core/lobby":
-		return from + " stands alone on core"
-	case floorOf(to) < 0:
-		return to + " is on no floor"
-	case floorOf(to) >= floorOf(from):
-		return "it is not on a floor below; let the package above both hand over what is needed"
+	case testFile && pkg == "core/api/client": // its examples run against the real server
+		return ""
+	case production && to.part > from.part:
+		return fmt.Sprintf("part %q does not depend on part %q", parts[from.part].name, parts[to.part].name)
+	case to.layer >= from.layer:
+		return fmt.Sprintf("layer %d is not below layer %d; connect the two in a higher package", to.layer, from.layer)
 	}
 	return ""
 }
 
-func narrowed(pkg string) (limit string, isNarrow bool) {
-	for prefix, limit := range narrow {
-		if pkg == prefix || strings.HasPrefix(pkg, prefix+"/") {
-			return limit, true
-		}
-	}
-	return "", false
+type component struct {
+	name        string
+	part, layer int
 }
 
-func floorOf(pkg string) int {
-	return slices.IndexFunc(floors, func(floor []string) bool { return slices.Contains(floor, pkg) })
-}
-
-// tree is what counts as one package: all of sdk, all below core/wire.
-func tree(pkg string) string {
-	parts := strings.SplitN(pkg, "/", 3)
-	if parts[0] == "sdk" || len(parts) < 2 {
-		return parts[0]
-	}
-	return parts[0] + "/" + parts[1]
-}
-
-// readImports returns for each package of ours the packages of ours that its files
-// import, tests included, and a file that does.
-func readImports(t *testing.T) map[string]map[string]string {
-	t.Helper()
-	imports := map[string]map[string]string{}
-	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		name := entry.Name()
-		if entry.IsDir() && strings.HasPrefix(name, ".") && name != ".." {
-			return fs.SkipDir
-		}
-		if entry.IsDir() || !strings.HasSuffix(name, ".go") {
-			return nil
-		}
-		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
-		if err != nil {
-			return err
-		}
-		relative, err := filepath.Rel(root, file)
-		if err != nil {
-			return err
-		}
-		pkg := filepath.ToSlash(filepath.Dir(relative))
-		if imports[pkg] == nil {
-			imports[pkg] = map[string]string{}
-		}
-		for _, spec := range parsed.Imports {
-			imported, err := strconv.Unquote(spec.Path.Value)
-			if err != nil {
-				return err
-			}
-			if to, ours := strings.CutPrefix(imported, module+"/"); ours && to != pkg && to != "test/testenv" {
-				imports[pkg][to] = filepath.ToSlash(relative)
+// componentOf returns the component of a package, or the zero value. Package core does not include those below it.
+func componentOf(pkg string) component {
+	for name := pkg; name != "." && (name != "core" || name == pkg); name = path.Dir(name) {
+		for i, p := range parts {
+			if layer, listed := p.layers[name]; listed {
+				return component{name, i, layer}
 			}
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
-	return imports
+	return component{}
 }
+
+func isTestPackage(pkg string) bool {
+	return within(pkg, "test") || strings.HasSuffix(pkg, "test") || strings.Contains(pkg, "/testdata")
+}
+
+func within(pkg, tree string) bool { return pkg == tree || strings.HasPrefix(pkg, tree+"/") }
