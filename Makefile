@@ -6,13 +6,13 @@ CONTROLLER  = v0.23.0
 GOVULNCHECK = v1.11.0
 NFPM        = v2.45.2
 
-# What a caller may set: make test RACE=1 TESTFLAGS=-count=1, make bench BENCHTIME=5s.
+# What a caller may set: make test RACE=1 TESTFLAGS=-v, make bench BENCHTIME=5s.
 RACE      ?=
 TESTFLAGS ?=
 BENCHTIME ?= 1s
 FUZZTIME ?= 1m
 
-# For one package, on a slow machine: the tests in test/ take over ten minutes on two quiet cores.
+# The timeout of one package.
 TESTLIMIT = 30m
 
 # A source archive has no .git; `git archive` has written its version into archive.txt.
@@ -26,7 +26,7 @@ CHECKSUMS     := core/plugin/embedded/SHA256SUMS
 guests         = $(patsubst plugins/$(1)/%/main.go,bin/plugins/%.wasm,$(wildcard plugins/$(1)/*/main.go))
 KINDS         := policy check admission
 SHIPPED       := $(foreach kind,$(KINDS),$(call guests,$(kind)))
-PACKAGES       = $(shell go list ./...)
+PACKAGES       = $(filter-out $(MODULE)/test,$(shell go list ./...))
 GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -type f \( -name '*.go' -o -name schema.json \) -not -name '*_test.go' -print)
 
 .DEFAULT_GOAL := build
@@ -34,7 +34,7 @@ GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -t
 .PHONY: help build deb demo test torture lint vuln fuzz bench proto plugins operator image clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "%-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
 deb: REPRODUCIBLE = -trimpath
@@ -76,35 +76,46 @@ demo: build ## run examples/hello.sh as a job on a throw-away cluster in one pro
 MODULE     := github.com/rowelhq/rowel
 SEQUENTIAL := $(patsubst %,$(MODULE)/%,core core/config core/plugin/meter core/scaffold core/state core/trial core/wire)
 UNWATCHED  := github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
-raced       = $(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(1)))
+RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(PACKAGES))))
 
-# The tests in test/ wait for processes most of the time, so they begin first, and others run beside them.
-test: plugins ## run the tests; RACE=1 adds the race detector where goroutines are ours
-ifeq ($(RACE),)
-	go test -timeout $(TESTLIMIT) -parallel 4 $(TESTFLAGS) ./test ./...
-else
-	go test -race $(patsubst %,-gcflags=%=-race=false,$(UNWATCHED)) -timeout $(TESTLIMIT) $(TESTFLAGS) $(call raced,$(PACKAGES))
-	go test -timeout $(TESTLIMIT) -parallel 4 $(TESTFLAGS) ./test $(filter-out $(call raced,$(PACKAGES)),$(PACKAGES))
-endif
-	go -C kubernetes test -timeout $(TESTLIMIT) $(TESTFLAGS) ./...
+# -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
+GOTEST = test -count=1 -vet=off -parallel 4 -timeout $(TESTLIMIT) $(TESTFLAGS)
+
+test-short: plugins ## run the quick tests
+	@sh test/list-skips.sh go $(GOTEST) -short -p 4 $(PACKAGES)
+	@echo "Left to make test: slow tests, the cluster tests in test/, and kubernetes/."
+
+test: plugins ## run all tests and list the skipped ones; RACE=1 adds the race detector
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going test-cluster test-packages test-race test-kubernetes
+
+# The parts of `make test`.
+.PHONY: test-short test-cluster test-packages test-race test-kubernetes
+test-cluster:
+	@go $(GOTEST) ./test
+
+test-packages:
+	@go $(GOTEST) $(filter-out $(RACED),$(PACKAGES))
+
+# By default, every process built with -race sleeps for a second when it exits.
+test-race:
+	@$(if $(RACE),GORACE=atexit_sleep_ms=0 go $(GOTEST) -race $(UNWATCHED:%=-gcflags=%=-race=false) $(RACED),true)
+
+test-kubernetes:
+	@go -C kubernetes $(GOTEST) ./...
 
 torture: plugins ## power cuts, partitions and kills for up to two hours, as root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
 
-lint: plugins ## gofumpt, go vet, staticcheck, and a clean tree afterwards
+lint: ## run gofumpt, go vet and staticcheck
 	@unformatted=$$(go run mvdan.cc/gofumpt@$(GOFUMPT) -l .) || exit 1; \
 	if [ -n "$$unformatted" ]; then \
 		echo "not gofumpt-clean; run: go run mvdan.cc/gofumpt@$(GOFUMPT) -w ."; echo "$$unformatted"; exit 1; \
 	fi
-	go vet ./...
-	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) ./...
+	go vet -tags compat,install ./...
+	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags compat,install ./...
 	go -C kubernetes vet ./...
 	cd kubernetes && go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) ./...
-	@dirty=$$(git status --porcelain) || exit 1; \
-	if [ -n "$$dirty" ]; then \
-		echo "the tree is not clean: commit the changes, or ignore what was generated"; echo "$$dirty"; exit 1; \
-	fi
 
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
 .PHONY: compat

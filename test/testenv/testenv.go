@@ -5,6 +5,7 @@
 package testenv
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -18,9 +19,28 @@ func Missing(t testing.TB, format string, args ...any) {
 	reason := "requires " + fmt.Sprintf(format, args...)
 	switch strings.ToLower(os.Getenv("CI")) {
 	case "", "0", "false":
+		logSkip(t, reason)
 		t.Skip(reason)
 	default:
 		t.Fatal(reason + " (CI is set, so the test fails instead of being skipped)")
+	}
+}
+
+// logSkip appends "REASON<tab>PACKAGE TEST" to the file that ROWEL_SKIP_LOG names, for test/list-skips.sh.
+func logSkip(t testing.TB, reason string) {
+	path := os.Getenv("ROWEL_SKIP_LOG")
+	if path == "" {
+		return
+	}
+	root, _ := SourceDir()
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err == nil {
+		oneLine := strings.Join(strings.Fields(reason), " ")
+		_, err = fmt.Fprintf(file, "%s\t%s %s\n", oneLine, strings.TrimPrefix(startDir, root+"/"), t.Name())
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		t.Errorf("record the skipped test: %v", err)
 	}
 }
 
