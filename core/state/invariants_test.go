@@ -97,7 +97,12 @@ func checkInvariants(t *testing.T, v *View) {
 	for job := range v.Allocated() {
 		if v.billing {
 			held := cluster.Held(job.Spec, job.Placements)
-			running[v.rules.Payer(job.Spec)] += v.rules.Rate(job.Spec, &held)
+			if !job.Paused().Since.IsZero() {
+				held.CPUs = 0 // a suspended job does not pay for CPUs
+			}
+			if rate := v.rules.Rate(job.Spec, &held); rate > 0 {
+				running[v.rules.Payer(job.Spec)] += rate
+			}
 		}
 	}
 	want(t, "rates of bills", rates, running)
