@@ -113,7 +113,8 @@ func violation(file, imported string) string {
 			return "only " + owner + " uses this library"
 		}
 	}
-	sandboxed := from.name == "sdk" || from.name == "plugins" || strings.Contains(pkg, "/testdata")
+	sandboxed := from.name == "sdk" || from.name == "plugins" ||
+		strings.Contains(pkg, "/testdata") && !within(pkg, "test/compat")
 	switch {
 	case production && (ours && isTestPackage(target) || within(imported, "testing") || imported == "net/http/httptest"):
 		return "production code imports no test helper"
