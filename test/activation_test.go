@@ -39,6 +39,7 @@ func (c *cluster) install(t *testing.T, file string) core.PluginRef {
 // is placed by the policy that was activated, on the next leader as well, and no plugin
 // that fails gets in between. With ROWEL_TORTURE 10,000 jobs run through meanwhile.
 func TestActivationsUnderLoadLoseNoJob(t *testing.T) {
+	t.Parallel()
 	clients, jobs := 1, 0
 	if os.Getenv(torture) != "" {
 		clients, jobs = 4, 10_000
@@ -63,7 +64,7 @@ func TestActivationsUnderLoadLoseNoJob(t *testing.T) {
 		eventually(t, time.Minute, "jobs come", func() bool { return got.count() >= (i+1)*jobs/200 })
 		if i == 100 {
 			killed = c.leader()
-			killed.kill()
+			got.duringBurst(killed.kill)
 		}
 		activate(i + 1)
 		if i%100 == 50 {
@@ -112,6 +113,7 @@ func longestGaps(moments []time.Time, most int) []time.Duration {
 // and fails once a certain user submits: the embedded policy decides, status says what to
 // do, and the operator's commands help.
 func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	policy := c.installPolicy(t, "mode")
@@ -155,6 +157,7 @@ func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 // TestAdmissionRulesStandBeforeTheQueue activates a rule that refuses a user and marks
 // the jobs of others, and takes it out again.
 func TestAdmissionRulesStandBeforeTheQueue(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	rule := c.install(t, buildGuest(t, "admissions/gate"))
 	activate := func(config string) {

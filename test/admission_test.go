@@ -30,6 +30,7 @@ const admissionLimits = `{
 
 // TestAdmissionJudgesTheEffectiveRequest runs the shipped limits rule on nodes of 2, 4 and 16 CPUs.
 func TestAdmissionJudgesTheEffectiveRequest(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	c.addAgent("n2", 4)

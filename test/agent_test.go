@@ -18,6 +18,7 @@ import (
 // through it. Each must run once and end with its own exit code, and nothing that it
 // started may be left. With ROWEL_TORTURE it is 50 kills and 500 jobs of up to 5 s.
 func TestKilledAgentLosesNoJob(t *testing.T) {
+	t.Parallel()
 	kills, jobs, longest := 8, 80, 500
 	if os.Getenv(torture) != "" {
 		kills, jobs, longest = 50, 500, 5000
@@ -64,6 +65,7 @@ func TestKilledAgentLosesNoJob(t *testing.T) {
 // TestFullDiskFailsTheJobAndNeverItsAgent has a job write until the disk of the agent's
 // spool is full.
 func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	d := newDisk(t, 16)
 	if err := os.Symlink(d.path, filepath.Join(c.dir, "n1")); err != nil { // where addAgent puts the data

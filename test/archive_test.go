@@ -40,6 +40,7 @@ func rows(t *testing.T, db *postgrestest.Server) map[core.JobID]int {
 // TestDatabaseGetsEachJobOnce kills the database, the leader that copies to it, and both at once, while jobs
 // come and end all the time.
 func TestDatabaseGetsEachJobOnce(t *testing.T) {
+	t.Parallel()
 	db := postgrestest.New(t)
 	c := newCluster(t, 3, fmt.Sprintf("accounting {\n  postgres { dsn = %q }\n}\n", db.DSN()))
 	c.addAgent("n1", 8)
@@ -59,18 +60,18 @@ func TestDatabaseGetsEachJobOnce(t *testing.T) {
 	}
 
 	more()
-	db.Kill()
+	got.duringBurst(db.Kill)
 	submissions()
 	db.Start()
 	more()
 	leader := c.leader()
-	leader.kill()
+	got.duringBurst(leader.kill)
 	more()
 	leader.start()
 	eventually(t, time.Minute, "the killed leader is ready again", leader.ready) // without it the next one would leave no majority
 	db.Kill()
 	leader = c.leader()
-	leader.kill()
+	got.duringBurst(leader.kill)
 	submissions()
 	db.Start()
 	more()
@@ -93,6 +94,7 @@ func TestDatabaseGetsEachJobOnce(t *testing.T) {
 
 // TestArchiveIsReadFromTheCommandLine asks for a job by an account that only the database knows it by.
 func TestArchiveIsReadFromTheCommandLine(t *testing.T) {
+	t.Parallel()
 	db := postgrestest.New(t)
 	c := newCluster(t, 1, fmt.Sprintf("accounting {\n  postgres { dsn = %q }\n}\n", db.DSN()))
 	c.addAgent("n1", 2)

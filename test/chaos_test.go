@@ -31,6 +31,7 @@ const (
 // decides the configuration, the faults and their timing; the operating system's scheduling is not reproduced.
 // ROWEL_SEEDS=7 or ROWEL_SEEDS=1-50 chooses seeds. ROWEL_TORTURE runs 200.
 func TestChaos(t *testing.T) {
+	t.Parallel()
 	var first, last uint64 = 1, 4
 	if os.Getenv(torture) != "" {
 		last = 200

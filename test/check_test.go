@@ -13,6 +13,7 @@ import (
 // node out of service by itself, which a new controller does not forget, and back once there
 // is room; but not while an operator keeps it drained.
 func TestFullDiskKeepsJobsOffItsNodeUntilThereIsRoom(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	d := newDisk(t, 16)
 	c.addAgent("n1", 4)

@@ -104,6 +104,7 @@ const canShiftClock = runtime.GOARCH == "amd64"
 // TestTimeOfTheClusterNeverGoesBack sets the clock of a lone controller forward and back: jobs are
 // submitted at times that never go back, and go on with the clock once that has caught up.
 func TestTimeOfTheClusterNeverGoesBack(t *testing.T) {
+	t.Parallel()
 	if !canShiftClock {
 		testenv.Missing(t, "amd64 to shift the clock of a process")
 	}

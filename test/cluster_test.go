@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // cluster is some controllers and agents on this machine.
@@ -92,13 +93,10 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 	return c
 }
 
-// lendMachineCode gives a controller that has not started yet the machine code of its policy: to compile it is most of
-// what a first start takes.
+// lendMachineCode links a data directory to the shared code cache: compiling plugins is most of a first start.
 func lendMachineCode(t testing.TB, data string) {
 	t.Helper()
-	if err := os.CopyFS(filepath.Join(data, "cache"), os.DirFS(machineCode)); err != nil {
-		t.Fatal(err)
-	}
+	testguest.LinkCodeCache(t, filepath.Join(data, "cache"))
 }
 
 func (c *cluster) addresses() []string {

@@ -38,6 +38,7 @@ func (r *replica) crowd(t testing.TB) (leave func()) {
 // TestIdleConnectionsKeepNobodyOut surrounds the leader with them: a controller that was away
 // still finds the way back to it, and so do clients.
 func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
+	t.Parallel()
 	c := (&cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}).form(3, "", "")
 	leader := c.leader()
 	var away *replica

@@ -19,6 +19,7 @@ import (
 // TestProbesAnswerOnBothPorts checks the defaults that a kubelet and a local check rely
 // on.
 func TestProbesAnswerOnBothPorts(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	for _, port := range []string{r.probes, r.metrics} {
@@ -35,6 +36,7 @@ func TestProbesAnswerOnBothPorts(t *testing.T) {
 
 // TestDeadCoreExits70 takes the log store's file away from under a running controller.
 func TestDeadCoreExits70(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	var store string
@@ -61,6 +63,7 @@ func TestDeadCoreExits70(t *testing.T) {
 // TestReplicaWithoutQuorumIsNotReady kills two of three: the survivor lives, and takes
 // no traffic.
 func TestReplicaWithoutQuorumIsNotReady(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.replicas[0].kill()
 	c.replicas[1].kill()
@@ -75,6 +78,7 @@ func TestReplicaWithoutQuorumIsNotReady(t *testing.T) {
 
 // TestTakenPortIsNamed starts a second controller on one port after the other of the first.
 func TestTakenPortIsNamed(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	for _, taken := range []string{r.api, r.raft, r.probes, r.metrics} {
@@ -96,6 +100,7 @@ func (r *replica) twin(data string, kept ...string) *replica {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	lendMachineCode(r.t, data)
 	ports := freePorts(r.t, 4)
 	for i, port := range []string{r.api, r.raft, r.probes, r.metrics} {
 		if slices.Contains(kept, port) {
@@ -111,9 +116,12 @@ func (r *replica) twin(data string, kept ...string) *replica {
 
 // TestProbesThatAreOffOpenNoPort looks for them at the port that they would have.
 func TestProbesThatAreOffOpenNoPort(t *testing.T) {
+	t.Parallel()
+	data := t.TempDir()
+	lendMachineCode(t, data)
 	ports := freePorts(t, 4)
 	config := fmt.Sprintf("data_dir = %q\ninsecure = true\napi { listen = %q }\nraft { listen = %q }\nmetrics { listen = %q }\nprobes {\n  enabled = false\n  listen = %q\n}\n",
-		filepath.Join(t.TempDir(), "data"), ports[0], ports[1], ports[2], ports[3])
+		data, ports[0], ports[1], ports[2], ports[3])
 	start(t, "silent", "controller", "-config", writeFile(t, t.TempDir(), "silent.hcl", config, 0o644))
 	eventually(t, 30*time.Second, "the controller is ready", func() bool { return probe("http://"+ports[2]+"/readyz") == http.StatusOK })
 	if conn, err := net.Dial("tcp", ports[3]); !errors.Is(err, syscall.ECONNREFUSED) {
@@ -123,6 +131,7 @@ func TestProbesThatAreOffOpenNoPort(t *testing.T) {
 
 // TestLockedDataDirectoryIsNamed starts a second controller on the first one's data.
 func TestLockedDataDirectoryIsNamed(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	second := r.twin(r.data)
@@ -140,6 +149,7 @@ func TestLockedDataDirectoryIsNamed(t *testing.T) {
 // TestAgentsLeaveALeaderThatCannotEnd freezes the leader's disk. The kernel keeps its process, connections and
 // all, until the disk answers: it closes its agents' streams before that.
 func TestAgentsLeaveALeaderThatCannotEnd(t *testing.T) {
+	t.Parallel()
 	disks := []*disk{newDisk(t, 64), newDisk(t, 64), newDisk(t, 64)}
 	c := newClusterWith(t, 3, smallDisk, "", disks...)
 	agent := c.addAgent("n1", 2)
@@ -163,6 +173,7 @@ func TestAgentsLeaveALeaderThatCannotEnd(t *testing.T) {
 // TestPausedLeaderIsReplaced stops the leader's process for longer than its lease and
 // lets it go on: it comes back as a follower, and nothing acknowledged is lost.
 func TestPausedLeaderIsReplaced(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 2)
 	old := c.leader()

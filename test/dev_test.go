@@ -28,6 +28,7 @@ func dev(t *testing.T, args ...string) (stdout, stderr string, code int) {
 }
 
 func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
+	t.Parallel()
 	stdout, stderr, code := dev(t, "--port", "0", "--", "sh", "-c", "echo out; echo err >&2; exit 5")
 	if stdout != "out\n" || code != 5 {
 		t.Errorf("stdout %q, exit %d, want \"out\\n\" and 5", stdout, code)
@@ -41,6 +42,7 @@ func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
 
 // TestDemo runs what `make demo` runs once it has built.
 func TestDemo(t *testing.T) {
+	t.Parallel()
 	stdout, stderr, code := dev(t, "--port", "0", "--", "examples/hello.sh")
 	if code != core.ExitOK || !strings.Contains(stdout, "Hello from job 1") {
 		t.Errorf("exit %d\n%s\n%s", code, stdout, stderr)
@@ -48,6 +50,7 @@ func TestDemo(t *testing.T) {
 }
 
 func TestDevOnATakenPortNamesItAndTheRemedy(t *testing.T) {
+	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -61,6 +64,7 @@ func TestDevOnATakenPortNamesItAndTheRemedy(t *testing.T) {
 }
 
 func TestDevKeepsDataWhenToldTo(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	for want := range 2 {
 		stdout, stderr, code := dev(t, "--port", "0", "--data", data, "--", "sh", "-c", "echo job $SLURM_JOB_ID")
@@ -72,6 +76,7 @@ func TestDevKeepsDataWhenToldTo(t *testing.T) {
 
 // TestDevStaysUpUntilInterrupted uses the address that it prints.
 func TestDevStaysUpUntilInterrupted(t *testing.T) {
+	t.Parallel()
 	p := start(t, "dev", "dev", "--port", "0")
 	var address string
 	eventually(t, 20*time.Second, "dev prints an address", func() bool {

@@ -130,6 +130,9 @@ func (d *disk) device() string {
 func (d *disk) mountAgain() {
 	d.t.Helper()
 	command(d.t, "umount", d.path)
+	// A mount namespace of another test can keep the old file system alive. A copy of the image gets a new one.
+	command(d.t, "cp", "--sparse=always", d.image, d.image+".next")
+	d.image += ".next"
 	command(d.t, "mount", "-o", mountOptions, d.image, d.path)
 }
 

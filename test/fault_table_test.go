@@ -6,6 +6,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -32,16 +33,19 @@ func brief(d time.Duration) string {
 }
 
 // faultTable collects outcomes by the names of the faults: to a controller that is alone, and to the leader of three.
-type faultTable struct{ alone, leading map[string]outcome }
+type faultTable struct {
+	mu             sync.Mutex
+	alone, leading map[string]outcome // guarded by mu
+}
 
-var outcomes = faultTable{make(map[string]outcome), make(map[string]outcome)}
+var outcomes = faultTable{alone: make(map[string]outcome), leading: make(map[string]outcome)}
 
 const faultColumns = "| fault | alone: /readyz fails, process gone | leading three: likewise | the others take 20 more jobs by | the line about the death says |"
 
 var kindOfDeath = regexp.MustCompile(`kind=(\S+)`)
 
 // String is the table in Markdown.
-func (f faultTable) String() string {
+func (f *faultTable) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n|%s\n", faultColumns, strings.Repeat(" --- |", 5))
 	for _, fault := range deadly {
@@ -55,9 +59,12 @@ func (f faultTable) String() string {
 	return b.String()
 }
 
-// show prints the table once every fault has happened to both, and writes it into the manual if asked to.
-func (f faultTable) show(t *testing.T) {
+// record adds an outcome to one column. After the last one it prints the table, and with -update writes it to the manual.
+func (f *faultTable) record(t *testing.T, column map[string]outcome, fault string, o outcome) {
 	t.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	column[fault] = o
 	if len(f.alone) < len(deadly) || len(f.leading) < len(deadly) {
 		return
 	}

@@ -86,8 +86,10 @@ func (r *replica) store() string { return filepath.Join(r.data, "raft", "raft.db
 // while clients submit: its probe fails, its process says why in one line and exits 70,
 // the other two go on, and nothing acknowledged is lost.
 func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
+	t.Parallel()
 	for _, fault := range deadly {
 		t.Run(fault.name, func(t *testing.T) {
+			t.Parallel()
 			disks := []*disk{newDisk(t, 64), newDisk(t, 64), newDisk(t, 64)}
 			c := newClusterWith(t, 3, smallDisk+fault.keys, "", disks...)
 			for _, d := range disks {
@@ -107,7 +109,7 @@ func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
 			if code != core.ExitCoreDied {
 				t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 			}
-			outcomes.leading[fault.name] = outcome{<-unready, <-noticed, resumed, leader.saysOnce(fault.says)}
+			outcomes.record(t, outcomes.leading, fault.name, outcome{<-unready, <-noticed, resumed, leader.saysOnce(fault.says)})
 			c.checkQueued(acknowledged)
 		})
 	}
@@ -116,8 +118,10 @@ func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
 // TestFaultsEndASingleController does the same to a controller that is alone, and starts
 // it again where its disk allows: everything acknowledged is there.
 func TestFaultsEndASingleController(t *testing.T) {
+	t.Parallel()
 	for _, fault := range deadly {
 		t.Run(fault.name, func(t *testing.T) {
+			t.Parallel()
 			d := newDisk(t, 64)
 			c := newClusterWith(t, 1, smallDisk+fault.keys, "", d)
 			t.Cleanup(d.thaw) // before the process is waited for
@@ -132,7 +136,7 @@ func TestFaultsEndASingleController(t *testing.T) {
 			if code != core.ExitCoreDied {
 				t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 			}
-			outcomes.alone[fault.name] = outcome{unready: <-unready, gone: <-noticed, line: r.saysOnce(fault.says)}
+			outcomes.record(t, outcomes.alone, fault.name, outcome{unready: <-unready, gone: <-noticed, line: r.saysOnce(fault.says)})
 			if fault.repair == nil {
 				return
 			}
@@ -142,12 +146,12 @@ func TestFaultsEndASingleController(t *testing.T) {
 			c.checkQueued(acknowledged)
 		})
 	}
-	outcomes.show(t)
 }
 
 // TestFollowerThatCannotVoteDiesOfIt takes the writes away from a follower to which nothing
 // is written, and then its leader: the first that it has to write is its term and vote.
 func TestFollowerThatCannotVoteDiesOfIt(t *testing.T) {
+	t.Parallel()
 	const roomy = 256 // MiB
 	disks := []*disk{newDisk(t, roomy), newDisk(t, roomy), newDisk(t, roomy)}
 	c := newCluster(t, 3, "", disks...)
@@ -174,6 +178,7 @@ func TestFollowerThatCannotVoteDiesOfIt(t *testing.T) {
 // TestReplicaThatCannotApplyAnEntryDiesOfIt gives a follower an entry that its state machine
 // cannot read. It dies at every start, and the others go on.
 func TestReplicaThatCannotApplyAnEntryDiesOfIt(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	acknowledged := c.submitSome("honest", 5)
 	victim := c.replicas[(c.indexOf(c.leader())+1)%3]
@@ -196,8 +201,12 @@ func TestReplicaThatCannotApplyAnEntryDiesOfIt(t *testing.T) {
 // TestPowerCutsLoseNothingAcknowledged cuts the power of a machine at random moments of
 // a stream of submissions and starts from what its disk then holds, with the log kept in either way.
 func TestPowerCutsLoseNothingAcknowledged(t *testing.T) {
+	t.Parallel()
 	for _, log := range []string{config.LogStoreBolt, config.LogStoreRaftWAL} {
-		t.Run(log, func(t *testing.T) { cutPower(t, log) })
+		t.Run(log, func(t *testing.T) {
+			t.Parallel()
+			cutPower(t, log)
+		})
 	}
 }
 
@@ -242,6 +251,7 @@ func cutPower(t *testing.T, log string) {
 // TestDamagedStoreIsRefusedAndKept starts a controller on a log that was cut short: it
 // says which file, exits 73, and leaves the file as it is.
 func TestDamagedStoreIsRefusedAndKept(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	c.submitSome("before", 5)

@@ -21,6 +21,7 @@ const leastGuideScripts = 60
 // Slurm's names, on three nodes. A script checks for itself what it was given, and fails if
 // that is wrong. What the cluster does not act on yet must be refused by name.
 func TestBatchScriptsThatGuidesTeach(t *testing.T) {
+	t.Parallel()
 	archive, err := txtar.ParseFile("testdata/guides.txtar")
 	if err != nil {
 		t.Fatal(err)

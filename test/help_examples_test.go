@@ -109,6 +109,7 @@ var offlineSteps = []exampleStep{
 
 // TestHelpExamples runs every example in --help through a shell, against a real cluster, and expects success.
 func TestHelpExamples(t *testing.T) {
+	t.Parallel()
 	testenv.Root(t, "run jobs with a client certificate for root")
 	examples := helpExamples(t)
 	delete(examples, "operator") // only executes rowel-operator, which needs a Kubernetes API server

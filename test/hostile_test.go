@@ -15,6 +15,7 @@ import (
 // TestGarbageOnEveryPortHarmsNobody writes a MiB of noise to each port, and then runs a
 // job.
 func TestGarbageOnEveryPortHarmsNobody(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	r := c.replicas[0]
@@ -46,6 +47,7 @@ func TestGarbageOnEveryPortHarmsNobody(t *testing.T) {
 
 // TestHostileJobsAreRefusedInASentence gives the CLI what no controller should take.
 func TestHostileJobsAreRefusedInASentence(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	cases := []struct {
 		name  string
@@ -85,6 +87,7 @@ func TestHostileJobsAreRefusedInASentence(t *testing.T) {
 
 // TestJobThatNothingCanHoldSaysWhy asks for more than any node has.
 func TestJobThatNothingCanHoldSaysWhy(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	job := c.script("big", "true")
@@ -106,6 +109,7 @@ func TestJobThatNothingCanHoldSaysWhy(t *testing.T) {
 
 // TestMissingWorkingDirectoryFailsTheJob names the directory, and the next job runs.
 func TestMissingWorkingDirectoryFailsTheJob(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	job := c.script("lost", "true")
@@ -121,6 +125,7 @@ func TestMissingWorkingDirectoryFailsTheJob(t *testing.T) {
 
 // TestOutputReachesTheClient compares every byte of both streams.
 func TestOutputReachesTheClient(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	stdout, stderr, code := cli(t, c, "", "run", "--", "/bin/sh", "-c", "i=0; while [ $i -lt 20000 ]; do echo line $i; i=$((i+1)); done; echo oops >&2; exit 9")

@@ -224,6 +224,7 @@ func TestEmptyReplicasNeverFormAClusterBesideOne(t *testing.T) {
 	t.Parallel()
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
+			t.Parallel()
 			w, held := newSeed(t)
 			for _, i := range order {
 				w.start(i)
@@ -250,6 +251,7 @@ func TestEmptyReplicasWaitForTheOneThatIsLate(t *testing.T) {
 	t.Parallel()
 	for late := range 3 {
 		t.Run(fmt.Sprint(late), func(t *testing.T) {
+			t.Parallel()
 			w, held := newSeed(t)
 			for i := range w.replicas {
 				if i != late {
@@ -293,6 +295,7 @@ func TestEmptyReplicasWaitForTheOneTheyCannotReach(t *testing.T) {
 		"one that sees another": {func(n *network.Network) { n.Between(0, 1, network.Quality{Cut: true}) }, []int{1}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			w, held := newSeedOf(t, time.Hour) // the one with jobs stays the only voter, however bad its line
 			c.cut(w.net)
 			for i := range w.replicas {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,6 +21,20 @@ import (
 type acknowledged struct {
 	mu    sync.Mutex
 	names map[core.JobID]string // guarded by mu
+	burst atomic.Bool           // clients submit without a pause
+}
+
+// submitPause spaces one client's submissions. Every job costs two process starts.
+const submitPause = 80 * time.Millisecond
+
+// duringBurst calls fault while clients submit as fast as they can, so that it meets requests in flight.
+func (a *acknowledged) duringBurst(fault func()) {
+	a.burst.Store(true)
+	defer a.burst.Store(false)
+	for n, began := a.count(), time.Now(); a.count() < n+8 && time.Since(began) < 5*time.Second; {
+		time.Sleep(time.Millisecond)
+	}
+	fault()
 }
 
 func (a *acknowledged) add(id core.JobID, name string) {
@@ -37,6 +52,10 @@ func (a *acknowledged) count() int {
 // submitUntil sends one job after the other from several clients, each with the key it
 // would retry with, until ctx is done. Every job leaves a mark each time it runs.
 func (c *cluster) submitUntil(ctx context.Context, clients int, got *acknowledged, marks string) *sync.WaitGroup {
+	pause := submitPause
+	if os.Getenv(torture) != "" {
+		pause = 5 * time.Millisecond
+	}
 	var group sync.WaitGroup
 	for w := range clients {
 		group.Go(func() {
@@ -49,9 +68,8 @@ func (c *cluster) submitUntil(ctx context.Context, clients int, got *acknowledge
 					return
 				}
 				got.add(submitted.Jobs[0], name)
-				select {
-				case <-time.After(5 * time.Millisecond):
-				case <-ctx.Done():
+				for began := time.Now(); time.Since(began) < pause && !got.burst.Load(); {
+					time.Sleep(5 * time.Millisecond)
 				}
 			}
 		})
@@ -102,8 +120,10 @@ func seeded(t *testing.T) *rand.Rand {
 // TestKilledControllerForgetsNothingAcknowledged kills the only controller at random moments of a stream
 // of submissions, with its log kept in either way.
 func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
+	t.Parallel()
 	for _, log := range []string{config.LogStoreBolt, config.LogStoreRaftWAL} {
 		t.Run(log, func(t *testing.T) {
+			t.Parallel()
 			c := newClusterWith(t, 1, fmt.Sprintf("  log_store = %q\n", log), "")
 			c.addAgent("n1", 4)
 			marks, random := marksDir(t, c), seeded(t)
@@ -112,7 +132,7 @@ func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
 			group := c.submitUntil(ctx, 4, got, marks)
 			for range 10 {
 				<-time.After(time.Duration(50+random.IntN(500)) * time.Millisecond)
-				c.replicas[0].kill()
+				got.duringBurst(c.replicas[0].kill)
 				c.replicas[0].start()
 				eventually(t, 20*time.Second, "the controller is ready again", c.replicas[0].ready)
 			}
@@ -127,6 +147,7 @@ func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
 // know all three go on submitting. No client may see an error that its own retry with
 // the same request key does not cure.
 func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 4)
 	c.addAgent("n2", 4)
@@ -137,7 +158,7 @@ func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
 	for range 5 {
 		<-time.After(time.Duration(300+random.IntN(700)) * time.Millisecond)
 		leader := c.leader()
-		leader.kill()
+		got.duringBurst(leader.kill)
 		<-time.After(time.Duration(random.IntN(2000)) * time.Millisecond)
 		leader.start()
 		eventually(t, 30*time.Second, leader.name+" is ready again", leader.ready)
@@ -176,6 +197,7 @@ func TestJobsOutliveTheirController(t *testing.T) {
 // TestStoppedLeaderHandsOver ends the leader with SIGTERM: it exits 0 and another one
 // leads.
 func TestStoppedLeaderHandsOver(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	leader := c.leader()
 	if code := leader.stop(); code != core.ExitOK {

@@ -264,6 +264,7 @@ func answersOf(jobs []*core.Job, targets []*target) []answer {
 // explains everything that every client heard. ROWEL_TORTURE=1, or the number of rounds
 // of faults, makes it long.
 func TestHistoriesAreLinearizable(t *testing.T) {
+	t.Parallel()
 	runs, rounds := 2, 1
 	if asked := os.Getenv(torture); asked != "" {
 		n, _ := strconv.Atoi(asked)
@@ -271,6 +272,7 @@ func TestHistoriesAreLinearizable(t *testing.T) {
 	}
 	for run := range runs {
 		t.Run(fmt.Sprintf("run %d", run+1), func(t *testing.T) {
+			t.Parallel()
 			random := seeded(t)
 			disks := []*disk{newDisk(t, 256), newDisk(t, 256), newDisk(t, 256)}
 			w := newWiredCluster(t, 3, `on_removed = "wait"`, disks...)

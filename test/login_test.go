@@ -16,6 +16,7 @@ import (
 // TestPeopleLogInWithTheAccountsOfTheirSite has an OpenID provider name somebody by a claim of the site's own. Their job runs as the
 // account of that name; what the provider says for others, or said too long ago, counts for nothing.
 func TestPeopleLogInWithTheAccountsOfTheirSite(t *testing.T) {
+	t.Parallel()
 	testenv.Root(t, "run jobs of other users")
 	issuer := oidctest.New(t)
 	c := &cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}

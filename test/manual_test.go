@@ -15,6 +15,7 @@ import (
 // stands in each block of commands and saves each file under the name that the text before it gives,
 // in an empty directory where nothing can be fetched.
 func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
+	t.Parallel()
 	dev := start(t, "dev", "dev", "--port", "0")
 	var address string
 	eventually(t, 20*time.Second, "dev prints an address", func() bool {
@@ -37,6 +38,7 @@ func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
 
 // TestQuickstartCanBeFollowed types docs/quickstart.md in a checkout, which is ours.
 func TestQuickstartCanBeFollowed(t *testing.T) {
+	t.Parallel()
 	said := follow(t, "../docs/quickstart.md", "..", "TMPDIR="+t.TempDir(), "ROWEL_ADDR=")
 	for _, want := range []string{
 		"Submitted batch job 2", "168 primes up to 1000", "550 primes up to 4000", "must not start before", "still here",

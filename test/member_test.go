@@ -88,6 +88,7 @@ func edit(t testing.TB, path, old, with string) {
 // TestOperatorChangesTheMembership goes through what `rowel member` does to a cluster of
 // three, always asking a controller that does not lead first.
 func TestOperatorChangesTheMembership(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	first := c.leader()
 	followers := slices.DeleteFunc(slices.Clone(c.replicas), func(r *replica) bool { return r == first })

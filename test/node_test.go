@@ -37,6 +37,7 @@ func withoutControlGroups(t *testing.T, start func()) {
 
 // TestNodeShowTellsWhatIsWrongWithANode has an agent without control groups, whose clock is 90 seconds slow. It runs jobs all the same.
 func TestNodeShowTellsWhatIsWrongWithANode(t *testing.T) {
+	t.Parallel()
 	testenv.Root(t, "hide the cgroup file system")
 	if !canShiftClock {
 		testenv.Missing(t, "amd64 to shift the clock of a process")

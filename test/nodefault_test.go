@@ -10,6 +10,7 @@ import (
 )
 
 func TestJobsMoveAwayFromANodeThatCannotLaunch(t *testing.T) {
+	t.Parallel()
 	c, job := gang(t, 1, 3, 2, rowel+" run echo ran")
 	job.Spec.Nodes = 2
 	withBroken := func(node string, run func()) {

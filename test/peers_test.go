@@ -9,6 +9,7 @@ import (
 // address that is everybody's own, which forms nothing, and then lists of the other two,
 // which form a cluster.
 func TestPeersThatNameAControllerTwiceOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	w := newWired(t, 3)
 	for i, r := range w.replicas {
 		w.configure(i, w.all()...)

@@ -15,6 +15,7 @@ import (
 // not lead, kills the leader in the middle of the stream of them, and starts it again:
 // everyone has each plugin that was acknowledged, once.
 func TestInstalledPluginsOutliveTheLeader(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	leader := c.leader()
 	follower := c.replicas[(c.indexOf(leader)+1)%3]

@@ -4,22 +4,23 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // TestFaultyPolicyNeverStopsAJob gives a controller policies that panic, never answer,
 // or propose what cannot be. Each job still runs, placed by the embedded policy, the probes
 // answer throughout, and status names the culprit.
 func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []string{"trap", "loop", "lie"} {
 		t.Run(policy, func(t *testing.T) {
+			t.Parallel()
 			wasm := buildPolicy(t, policy)
 			c := newCluster(t, 1, fmt.Sprintf("plugins {\n  policy = %q\n  deadline = \"200ms\"\n}\n", wasm))
 			c.addAgent("n1", 2)
@@ -82,11 +83,5 @@ func buildPolicy(t *testing.T, name string) string {
 // buildGuest builds a plugin of testdata and returns its file.
 func buildGuest(t testing.TB, name string) string {
 	t.Helper()
-	wasm := filepath.Join(t.TempDir(), filepath.Base(name)+".wasm")
-	cmd := exec.Command("go", "build", "-buildmode=c-shared", "-trimpath", "-o", wasm, "./testdata/"+name)
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build guest %s: %v\n%s", name, err, out)
-	}
-	return wasm
+	return testguest.File(t, filepath.Join("test/testdata", name))
 }

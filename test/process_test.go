@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -113,7 +112,7 @@ func (p *process) kill() {
 	_ = p.cmd.Process.Kill()
 	<-p.done
 	for alive(daemon) { // it dies of its guard's death, a moment later
-		runtime.Gosched()
+		time.Sleep(time.Millisecond)
 	}
 }
 

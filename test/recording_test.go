@@ -16,6 +16,7 @@ import (
 // TestRecordingUnderLoadReplaysExactly records three controllers while jobs stream in, kills the
 // leader halfway, and asks the same policy again: every plan and all fuel are equal to the bit.
 func TestRecordingUnderLoadReplaysExactly(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 4)
 	file := filepath.Join(c.dir, "cycles.bin")

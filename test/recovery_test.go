@@ -16,6 +16,7 @@ import (
 // is recovered with every job that was acknowledged, but not while another one answers;
 // one that comes back with its old directory takes itself out, and joins with an empty one.
 func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	var held []core.JobID
 	for range 20 {

@@ -11,6 +11,7 @@ import (
 // TestShadowOutlivesTheLeader tries a policy beside the embedded one, kills the leader, and finds the trial going on
 // under the next one. No job is placed by it.
 func TestShadowOutlivesTheLeader(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 2)
 	policy := c.installPolicy(t, "mode")

@@ -16,6 +16,7 @@ import (
 // and restores it while one follower is dead and another one is killed on the way: every
 // controller ends with the saved queue, what still runs goes on, and nothing runs twice.
 func TestStateIsRestoredOnARunningCluster(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 4)
 	marks := t.TempDir()
@@ -140,6 +141,7 @@ func (c *cluster) mustRefuseDamaged(file string) {
 // TestSavedStateOutlivesAllControllers restores a saved state into a new cluster, after
 // the only controller and its disk are gone, while an agent still runs a job.
 func TestSavedStateOutlivesAllControllers(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	agent := c.addAgent("n1", 4)
 	marks := t.TempDir()

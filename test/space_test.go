@@ -33,6 +33,7 @@ func (d *disk) leaves(room int64) (filler string) {
 // TestNearlyFullDiskTakesNoJobInAndLetsTheOthersEnd leaves three controllers less room than their reserve: they refuse
 // submissions, and take everything else. Once there is room again they take jobs in by themselves.
 func TestNearlyFullDiskTakesNoJobInAndLetsTheOthersEnd(t *testing.T) {
+	t.Parallel()
 	d := newDisk(t, 768)
 	c := newClusterWith(t, 3, "  disk_reserve = \"128MiB\"\n", "", d, d, d)
 	c.addAgent("n1", 1)
@@ -79,6 +80,7 @@ func TestNearlyFullDiskTakesNoJobInAndLetsTheOthersEnd(t *testing.T) {
 // TestLeaderWithoutRoomGivesWayToOneThatHasIt fills the disk of the leader alone: jobs are taken in again by another controller, and
 // the one without room does not lead again.
 func TestLeaderWithoutRoomGivesWayToOneThatHasIt(t *testing.T) {
+	t.Parallel()
 	disks := []*disk{newDisk(t, 256), newDisk(t, 256), newDisk(t, 256)}
 	c := newClusterWith(t, 3, "  disk_reserve = \"128MiB\"\n", "", disks...)
 	full := c.indexOf(c.leader())

@@ -27,7 +27,6 @@ func TestWipedFounderServesNoSecondCluster(t *testing.T) {
 	restartEmpty := func() {
 		w.replicas[0].kill()
 		w.wipe(0)
-		lendMachineCode(t, w.replicas[0].data)
 		w.start(0)
 	}
 

@@ -44,6 +44,7 @@ func sortedLines(text string) []string {
 
 // TestRunStartsTasksOnEveryNodeOfAJob has a script on the first of three nodes start five tasks.
 func TestRunStartsTasksOnEveryNodeOfAJob(t *testing.T) {
+	t.Parallel()
 	c, job := gang(t, 1, 3, 5, rowel+` run -l sh -c 'echo $SLURM_LOCALID $SLURMD_NODENAME $SLURM_JOB_NODELIST $ROWEL_NODE_ADDRESSES; exit $SLURM_PROCID'`)
 	ended, lines := c.outputOf(job)
 	all := " n1,n2,n3 127.0.0.1,127.0.0.1,127.0.0.1"
@@ -56,6 +57,7 @@ func TestRunStartsTasksOnEveryNodeOfAJob(t *testing.T) {
 // TestHooksRunOnEveryNodeWithTasks runs two steps, and has first the epilog fail on the second node, then the prolog, until
 // the job itself has mended that.
 func TestHooksRunOnEveryNodeWithTasks(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	hook := writeFile(t, c.dir, "hook", fmt.Sprintf("#!/bin/sh\ncd %s\nat=$SLURM_SCRIPT_CONTEXT-$SLURMD_NODENAME\n"+
 		"echo $at $SLURM_NODEID >> hooks\n[ ! -e $at ] || { echo no scratch disk; exit 4; }\n", c.dir), 0o755)
@@ -104,6 +106,7 @@ func TestHooksRunOnEveryNodeWithTasks(t *testing.T) {
 
 // TestTaskHooksRunAroundTheScriptAndEachTask has a script with two tasks on each of two nodes.
 func TestTaskHooksRunAroundTheScriptAndEachTask(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	prolog := writeFile(t, c.dir, "prolog", "#!/bin/sh\necho export GREETING=hello-$SLURMD_NODENAME-$SLURM_PROCID\necho print prolog\n", 0o755)
 	epilog := writeFile(t, c.dir, "epilog", fmt.Sprintf("#!/bin/sh\necho $SLURM_SCRIPT_CONTEXT $SLURMD_NODENAME $SLURM_PROCID >> %s/hooks\n", c.dir), 0o755)
@@ -129,6 +132,7 @@ func TestTaskHooksRunAroundTheScriptAndEachTask(t *testing.T) {
 
 // TestUsageCountsTheTasksOnAllNodes has a task on each of two nodes. Even /bin/true and who starts it there take some time.
 func TestUsageCountsTheTasksOnAllNodes(t *testing.T) {
+	t.Parallel()
 	c, job := gang(t, 1, 2, 2, rowel+" run true")
 	ended := c.finish(c.submit(job)[0], time.Minute)
 	if ended.State != core.JobCompleted {
@@ -147,6 +151,7 @@ func TestUsageCountsTheTasksOnAllNodes(t *testing.T) {
 // TestStepOutlivesAgentsAndTheLeader kills the leader and both agents while tasks run that need
 // all of them to be heard.
 func TestStepOutlivesAgentsAndTheLeader(t *testing.T) {
+	t.Parallel()
 	c, job := gang(t, 3, 2, 2, rowel+` run sh -c 'echo began; while ! test -e go; do sleep 0.1; done; echo $SLURM_PROCID went; exit 3'`)
 	id := c.submit(job)[0]
 	eventually(t, 30*time.Second, "both tasks run", func() bool {
@@ -172,6 +177,7 @@ func TestStepOutlivesAgentsAndTheLeader(t *testing.T) {
 
 // TestAllocationIsUsedFromOutside starts tasks from a machine that is none of the job's.
 func TestAllocationIsUsedFromOutside(t *testing.T) {
+	t.Parallel()
 	c, _ := gang(t, 1, 2, 2, "")
 	stdout, stderr, code := cli(t, c, "a word\n", "alloc", "-N2", "-n2", "--", "sh", "-c", rowel+` run -l sh -c 'echo $SLURMD_NODENAME; cat'; env -u ROWEL_JOB_ID `+rowel+` run --jobid=$SLURM_JOB_ID -n1 echo by number; exit 5`)
 	lines := sortedLines(stdout)
@@ -201,6 +207,7 @@ func TestAllocationIsUsedFromOutside(t *testing.T) {
 
 // TestAttachFollowsAJobToItsEnd kills the leader in between.
 func TestAttachFollowsAJobToItsEnd(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 2)
 	job := c.script("talker", "echo one; while ! test -e go; do sleep 0.1; done; echo two; exit 7")

@@ -96,6 +96,7 @@ func (s *swarm) converse(ctx context.Context, address, node string) (welcomed bo
 
 // TestAgentsFindTheNextLeaderWithoutAStampede kills the leader of two hundred agents.
 func TestAgentsFindTheNextLeaderWithoutAStampede(t *testing.T) {
+	t.Parallel()
 	const agents = 200
 	c := newCluster(t, 3, "")
 	s := newSwarm(t, c, agents)

@@ -82,6 +82,7 @@ func (a *authority) options() []api.Option {
 // TestClusterInTLS runs a job through three controllers and an agent that speak nothing else,
 // while a certificate is renewed.
 func TestClusterInTLS(t *testing.T) {
+	t.Parallel()
 	testenv.Root(t, "run jobs with a client certificate for root")
 	c := (&cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}).form(3, "", "")
 	agent := c.addAgent("n1", 2)
@@ -140,6 +141,7 @@ func (r *replica) root() *api.Client {
 
 // TestPeopleAndMachinesComeInByToken does what docs/security.md says, on one controller.
 func TestPeopleAndMachinesComeInByToken(t *testing.T) {
+	t.Parallel()
 	c := &cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}
 	c.secure.signs = true
 	c.form(1, "", "")
@@ -197,6 +199,7 @@ func TestPeopleAndMachinesComeInByToken(t *testing.T) {
 // TestAuthorityIsReplacedWithoutARestart gives three controllers the certificates of another authority: the connections that they
 // have end, for whoever holds a key of the old one may be at their other end, and they find each other again.
 func TestAuthorityIsReplacedWithoutARestart(t *testing.T) {
+	t.Parallel()
 	c := (&cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}).form(3, "", "")
 	next := newAuthority(t)
 	files := []string{"ca.pem"}

@@ -17,6 +17,7 @@ import (
 // directory is one that the first version left: jobs that are over, wait, are held or depend on others, most of them in a
 // snapshot and the newest in the log.
 func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
+	t.Parallel()
 	c := &cluster{t: t, dir: t.TempDir()}
 	data := filepath.Join(c.dir, "ctl-1")
 	if err := os.Mkdir(data, 0o755); err != nil {
@@ -51,6 +52,7 @@ func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
 // TestClusterIsUpgradedWhileItWorks does what docs/upgrading.md says, with the version that was released last: the controllers one after
 // the other, the leader last, then the agent, whose job runs on.
 func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
+	t.Parallel()
 	c := &cluster{t: t, dir: t.TempDir(), binary: testenv.ReleaseBinary(t)}
 	c.form(3, "", "")
 	agent := c.addAgent("n1", 4)

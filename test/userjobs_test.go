@@ -14,6 +14,7 @@ import (
 // TestBatchScriptAsUsersWriteIt submits a script with #SBATCH lines and looks at what a
 // Slurm user would look at.
 func TestBatchScriptAsUsersWriteIt(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 4)
 	script := writeFile(t, c.dir, "train.sh", `#!/bin/bash
@@ -55,6 +56,7 @@ echo "$SLURM_JOB_NAME $SLURM_NTASKS $SLURM_CPUS_PER_TASK $1 $(basename "$PWD") $
 }
 
 func TestArrayRunsEachElementOnceAndNoMoreThanItsLimit(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 8)
 	marks := marksDir(t, c)
@@ -85,6 +87,7 @@ func TestArrayRunsEachElementOnceAndNoMoreThanItsLimit(t *testing.T) {
 }
 
 func TestDrainedNodeTakesNoJobsUntilResumed(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	if _, stderr, code := cli(t, c, "", "node", "drain", "n1", "--reason", "new disk"); code != 0 {
@@ -108,6 +111,7 @@ func TestDrainedNodeTakesNoJobsUntilResumed(t *testing.T) {
 
 // TestJobOverTwoNodesHoldsBoth runs its script on the first.
 func TestJobOverTwoNodesHoldsBoth(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	c.addAgent("n2", 2)

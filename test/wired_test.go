@@ -47,7 +47,6 @@ func newWiredOn(t testing.TB, net *network.Network, n int, disks ...*disk) *wire
 			r.data = filepath.Join(disks[i].path, r.name)
 		}
 		r.api = "unix:" + filepath.Join(r.data, "rowel.sock")
-		lendMachineCode(t, r.data)
 		w.replicas = append(w.replicas, r)
 	}
 	w.client, err = api.NewClient(w.addresses(), 30*time.Second)
@@ -101,6 +100,7 @@ func (w *wired) configure(i int, peers ...int) {
 func (w *wired) start(i int) {
 	w.t.Helper()
 	r := w.replicas[i]
+	lendMachineCode(w.t, r.data)
 	err := w.net.Hosts[i].Run(func() error {
 		if r.process == nil {
 			r.process = start(w.t, r.name, "controller", "-config", r.config)

@@ -22,6 +22,7 @@ type expectation struct {
 }
 
 func TestThousandTrueJobsComplete(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 8)
 	c.addAgent("n2", 8)
@@ -44,6 +45,7 @@ func TestThousandTrueJobsComplete(t *testing.T) {
 // TestMixedJobsReachTheRightEnds sends 200 scripts that succeed, fail, are killed, run
 // into their time limit, or are cancelled while queued or running.
 func TestMixedJobsReachTheRightEnds(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 4)
 	c.addAgent("n2", 4)
