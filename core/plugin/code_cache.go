@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/tetratelabs/wazero"
 
@@ -19,25 +20,65 @@ import (
 // buffers by the rest.
 type codeCache struct{ dir string }
 
-const sealFile = "sha256"
+const (
+	buildPattern = "build-*"
+	sealFile     = "sha256"
+	meteredFile  = "metered.wasm" // metering takes as long as the rest of a cached load
+)
 
 func openCodeCache(root, sha string) codeCache { return codeCache{filepath.Join(root, sha)} }
 
-// buildCached compiles with the cache, which is emptied first unless it is sealed. After
-// any error the cache is empty again, so that a damaged one heals.
-func buildCached(ctx context.Context, module []byte, c codeCache, sealed bool) (*engine, error) {
-	if !sealed {
-		if err := os.RemoveAll(c.dir); err != nil {
-			return nil, fmt.Errorf("empty the code cache: %w", err)
+// load returns an engine from the cached files, or an error unless they match their checksum.
+func (c codeCache) load(ctx context.Context) (*engine, error) {
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	metered, err := os.ReadFile(filepath.Join(c.dir, meteredFile))
+	if err != nil {
+		return nil, fmt.Errorf("read the code cache: %w", err)
+	}
+	return c.compile(ctx, metered)
+}
+
+// store compiles a metered module in a temporary directory, then renames that into place. Processes that share the
+// cache therefore never see, or delete, each other's unfinished work.
+func (c codeCache) store(ctx context.Context, metered []byte) (*engine, error) {
+	removeAbandonedBuilds(filepath.Dir(c.dir))
+	dir, err := os.MkdirTemp(filepath.Dir(c.dir), buildPattern)
+	if err != nil {
+		return nil, fmt.Errorf("write the code cache: %w", err)
+	}
+	defer os.RemoveAll(dir)
+	if err := os.WriteFile(filepath.Join(dir, meteredFile), metered, 0o600); err != nil {
+		return nil, fmt.Errorf("write the code cache: %w", err)
+	}
+	e, err := codeCache{dir}.compile(ctx, metered)
+	if err == nil && os.Rename(dir, c.dir) != nil && c.check() != nil {
+		_ = os.RemoveAll(c.dir)
+		_ = os.Rename(dir, c.dir) // after a failure, the next load compiles again
+	}
+	return e, err
+}
+
+// removeAbandonedBuilds deletes the temporary directories of processes that were killed while compiling.
+func removeAbandonedBuilds(root string) {
+	dirs, _ := filepath.Glob(filepath.Join(root, buildPattern))
+	for _, dir := range dirs {
+		if info, err := os.Stat(dir); err == nil && time.Since(info.ModTime()) > time.Hour {
+			_ = os.RemoveAll(dir)
 		}
 	}
+}
+
+// compile seals any machine code that wazero adds. It empties the cache if it fails.
+func (c codeCache) compile(ctx context.Context, metered []byte) (*engine, error) {
 	cache, err := wazero.NewCompilationCacheWithDir(filepath.Join(c.dir, "code"))
 	if err != nil {
 		return nil, fmt.Errorf("open the code cache: %w", err)
 	}
 	before := c.files()
-	e, err := newEngine(ctx, module, cache)
-	if err == nil && (!sealed || !slices.Equal(before, c.files())) { // another wazero adds its own file
+	e, err := newEngine(ctx, metered, cache)
+	if err == nil && (len(before) == 0 || !slices.Equal(before, c.files())) { // another wazero adds its own file
 		if err = c.seal(); err != nil {
 			e.close(ctx)
 		}
@@ -85,7 +126,7 @@ func (c codeCache) seal() error {
 func (c codeCache) sum() (string, error) {
 	hash := sha256.New()
 	fmt.Fprintf(hash, "meter %d\n", meter.Version)
-	for _, path := range c.files() {
+	for _, path := range append(c.files(), filepath.Join(c.dir, meteredFile)) {
 		code, err := os.ReadFile(path)
 		if err != nil {
 			return "", fmt.Errorf("read the code cache: %w", err)

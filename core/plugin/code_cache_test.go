@@ -40,6 +40,24 @@ func TestCompiledCodeIsKeptBetweenLoads(t *testing.T) {
 	}
 }
 
+func TestHostsThatShareACacheKeepTheFirstResult(t *testing.T) {
+	cfg := Config{CacheDir: t.TempDir()}
+	cache := openCodeCache(cfg.CacheDir, loadWith(t, cfg, minimal().bytes(), Limits{}).SHA256())
+	first, err := os.Open(machineCode(t, cfg.CacheDir)[0]) // held open, so that its inode is not reused
+	must(t, err)
+	defer first.Close()
+	metered, err := os.ReadFile(filepath.Join(cache.dir, meteredFile))
+	must(t, err)
+	slower, err := cache.store(t.Context(), metered)
+	must(t, err)
+	slower.close(t.Context())
+	must(t, cache.check())
+	before, _ := first.Stat()
+	if after, _ := os.Stat(machineCode(t, cfg.CacheDir)[0]); !os.SameFile(before, after) {
+		t.Error("the slower host replaced an intact cache")
+	}
+}
+
 func TestDamagedCacheIsThrownAwayAndWrittenAgain(t *testing.T) {
 	damages := map[string]func(t *testing.T, file string){
 		"truncated": func(t *testing.T, file string) { must(t, os.Truncate(file, 40)) },
@@ -49,6 +67,12 @@ func TestDamagedCacheIsThrownAwayAndWrittenAgain(t *testing.T) {
 		},
 		"the number of functions": func(t *testing.T, file string) {
 			flip(t, file, func(int) int { return 6 + 1 + 6 + 3 })
+		},
+		"a byte of the metered module": func(t *testing.T, file string) {
+			flip(t, filepath.Join(filepath.Dir(file), "..", "..", meteredFile), func(size int) int { return size - 8 })
+		},
+		"no metered module, as 0.1.0 left it": func(t *testing.T, file string) {
+			must(t, os.Remove(filepath.Join(filepath.Dir(file), "..", "..", meteredFile)))
 		},
 		"no seal": func(t *testing.T, file string) {
 			must(t, os.Remove(filepath.Join(filepath.Dir(file), "..", "..", sealFile)))
@@ -96,10 +120,13 @@ func TestCodeOfAnotherRewriterIsNotUsed(t *testing.T) {
 	must(t, cache.check())
 	code, err := os.ReadFile(machineCode(t, cfg.CacheDir)[0])
 	must(t, err)
+	metered, err := os.ReadFile(filepath.Join(cache.dir, meteredFile))
+	must(t, err)
 	for version, same := range map[int]bool{meter.Version: true, meter.Version + 1: false} {
 		hash := sha256.New()
 		fmt.Fprintf(hash, "meter %d\n%q %d\n", version, filepath.Base(machineCode(t, cfg.CacheDir)[0]), len(code))
 		hash.Write(code)
+		fmt.Fprintf(hash, "%q %d\n%s", meteredFile, len(metered), metered)
 		must(t, os.WriteFile(filepath.Join(cache.dir, sealFile), []byte(hex.EncodeToString(hash.Sum(nil))), 0o600))
 		if err := cache.check(); (err == nil) != same {
 			t.Errorf("version %d: %v", version, err)

@@ -140,18 +140,20 @@ func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, e
 		return nil, err
 	}
 	cache := openCodeCache(h.cacheDir, sha)
-	sealed := h.cacheDir != "" && cache.check() == nil
-	if !sealed { // what is sealed was valid when it was compiled
-		if err := validate(ctx, module); err != nil {
-			return nil, err
+	if h.cacheDir != "" {
+		if e, err := cache.load(ctx); err == nil {
+			return e, nil
 		}
+	}
+	if err := validate(ctx, module); err != nil {
+		return nil, err
 	}
 	metered, err := meter.Instrument(module) // knows what a module means only if it is valid
 	if err != nil {
 		return nil, err
 	}
 	if h.cacheDir != "" {
-		e, err := buildCached(ctx, metered, cache, sealed)
+		e, err := cache.store(ctx, metered)
 		if err == nil {
 			return e, nil
 		}
