@@ -128,12 +128,16 @@ func (b *restoration) countRates() error {
 		return nil
 	}
 	for job := range b.tables.jobs.in(phaseAllocated) {
+		held := billed(job)
+		rate := b.rules.Rate(job.Spec, &held)
+		if rate == 0 { // suspended or free of charge, so forgetBills may have dropped its bill
+			continue
+		}
 		stored := b.tables.bills.get(b.rules.Payer(job.Spec))
 		if stored == nil {
 			return fmt.Errorf("job %d runs and nobody is billed for it", job.ID)
 		}
-		held := billed(job)
-		stored.Rate += b.rules.Rate(job.Spec, &held)
+		stored.Rate += rate
 	}
 	return nil
 }

@@ -97,3 +97,17 @@ func TestRestoredBillsGrowAsTheyDid(t *testing.T) {
 	}
 	want(t, "bills", maps.Collect(copied.View().Bills()), maps.Collect(r.View().Bills()))
 }
+
+func TestSnapshotRestoresAfterTheUsageOfASuspendedJobExpired(t *testing.T) {
+	r := newReplica(t)
+	r.addNode("n1", 8, 0)
+	r.bill(func(s *core.ClusterSpec) { s.Priority.HalfLife = core.Duration(time.Minute) })
+	id := r.runFor("ann", "", "n1")
+	r.apply(core.SuspendJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}}, By: "root"})
+	r.now = r.now.Add(time.Hour)
+	one[core.Forgotten](r, core.Forget{})
+	want(t, "costs", r.costs(), map[cluster.Payer]uint64{})
+	if err := New().Restore(bytes.NewReader(snapshot(t, r.Store))); err != nil {
+		t.Fatal(err)
+	}
+}
