@@ -100,6 +100,9 @@ func TestHelpIsFoundWhereverItIsAskedFor(t *testing.T) {
 			t.Errorf("%q printed %.60q", typed, out)
 		}
 	}
+	if out := rowel(t, "sacct", "--help").ok(t); !strings.HasPrefix(out, "rowel sacct - ") {
+		t.Errorf("sacct took --help for --helpformat: %.60q", out)
+	}
 	for _, typed := range []string{"", "--help", "-h", "help"} {
 		if out := rowel(t, strings.Fields(typed)...).ok(t); !strings.HasPrefix(out, "rowel - ") {
 			t.Errorf("%q printed %.60q", typed, out)

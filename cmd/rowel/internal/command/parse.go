@@ -110,7 +110,7 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	name, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
 	flag := findFlag(flags, name)
 	single := !strings.HasPrefix(word, "--")
-	if flag == nil && !single {
+	if flag == nil && !single && name != "help" { // --help never abbreviates another flag
 		var err error
 		if flag, err = l.findByPrefix(flags, name); err != nil {
 			return nil, err
