@@ -79,14 +79,17 @@ UNWATCHED  := github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODU
 RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(PACKAGES))))
 
 # -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
-GOTEST = test -count=1 -vet=off -parallel 4 -timeout $(TESTLIMIT) $(TESTFLAGS)
+GOTEST = test -count=1 -vet=off -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
+
+# Compilers, linters and test processes are short-lived, and spend much of their time collecting garbage by default.
+test-short test test-install compat lint: export GOGC ?= 400
 
 test-short: plugins ## run the quick tests
 	@sh test/list-skips.sh go $(GOTEST) -short -p 4 $(PACKAGES)
 	@echo "Left to make test: slow tests, the cluster tests in test/, and kubernetes/."
 
 test: plugins ## run all tests and list the skipped ones; RACE=1 adds the race detector
-	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going test-cluster test-packages test-race test-kubernetes
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes
 
 # The parts of `make test`.
 .PHONY: test-short test-cluster test-packages test-race test-kubernetes

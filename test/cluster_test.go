@@ -8,11 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -77,7 +79,9 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 			text += fmt.Sprintf("raft {\n  listen = %q\n%s}\n", r.raft, raft)
 		}
 		r.config = writeFile(t, c.dir, r.name+".hcl", text+extra, 0o644)
-		lendMachineCode(t, r.data)
+		if c.binary == "" { // an older release would replace the cached code with its own
+			lendMachineCode(t, r.data)
+		}
 		r.process = startVersion(t, cmp.Or(c.binary, rowel), r.name, "controller", "-config", r.config)
 		c.replicas = append(c.replicas, r)
 	}
@@ -88,7 +92,7 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 	t.Cleanup(client.Close)
 	c.client = client
 	for _, r := range c.replicas {
-		eventually(t, 20*time.Second, r.name+" is ready", r.ready)
+		eventually(t, time.Minute, r.name+" is ready", r.ready) // it may have to compile its policy first
 	}
 	return c
 }
@@ -97,7 +101,21 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 func lendMachineCode(t testing.TB, data string) {
 	t.Helper()
 	testguest.LinkCodeCache(t, filepath.Join(data, "cache"))
+	compileDefaultPolicy.Do(func() {
+		host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		policy, err := host.Load(t.Context(), "backfill", plugin.Embedded(), plugin.Limits{})
+		if err != nil {
+			t.Fatalf("%v; run make plugins", err)
+		}
+		_ = policy.Close(t.Context())
+	})
 }
+
+// compileDefaultPolicy fills an empty cache before dozens of controllers would do so at once.
+var compileDefaultPolicy sync.Once
 
 func (c *cluster) addresses() []string {
 	var all []string

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/oidc/oidctest"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // exampleSite is a cluster and a working directory with the hosts, files and names that help examples mention.
@@ -101,6 +102,7 @@ func newExampleSite(t *testing.T) *exampleSite {
 		t.Fatal(err)
 	}
 	s.environment = append(os.Environ(), "PATH="+filepath.Dir(rowel)+":"+os.Getenv("PATH"), "SHELL=/bin/sh", "HISTFILE=/dev/null",
+		"ROWEL_CODE_CACHE="+testguest.CodeCache(t),
 		"ROWEL_ADDR="+c.replicas[0].api, "ROWEL_LOGIN="+filepath.Join(s.work, "login.json"),
 		"repository="+repository, "certificates="+c.secure.dir, "policy="+policy.String())
 	s.shell(t, exampleFiles)

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // TestFirstPolicyPageCanBeFollowed does what docs/plugins/first-policy.md says, to the letter: it types what
@@ -58,6 +60,7 @@ func follow(t *testing.T, page, directory string, environment ...string) string 
 	}
 	typing := exec.Command("bash", "-euo", "pipefail", "-c", typed(string(text)))
 	typing.Dir, typing.Env = directory, append(os.Environ(), environment...)
+	typing.Env = append(typing.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 	typing.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	said, err := typing.CombinedOutput()
 	_ = syscall.Kill(-typing.Process.Pid, syscall.SIGKILL) // what a page that failed has left

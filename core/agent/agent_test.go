@@ -318,6 +318,7 @@ func processAlive(pid int) bool {
 }
 
 func TestNewNamesWhatToCorrect(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -348,6 +349,7 @@ func TestNewNamesWhatToCorrect(t *testing.T) {
 }
 
 func TestRunRefusesSpoolOfAnotherAgent(t *testing.T) {
+	t.Parallel()
 	n, _ := connected(t)
 	second, err := New(n.cfg, nil, hclog.NewNullLogger())
 	if err != nil {
@@ -359,6 +361,7 @@ func TestRunRefusesSpoolOfAnotherAgent(t *testing.T) {
 }
 
 func TestStopEndsJobsWhereTheyAreToEndWithTheAgent(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t, func(a *Agent) { a.cfg.EndJobs = true })
 	job := testJob(t, 1)
 	s.launch(job, script("touch here; exec sleep 300"))

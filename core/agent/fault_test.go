@@ -18,6 +18,7 @@ import (
 )
 
 func TestBrokenSpoolIsTheNodesFault(t *testing.T) {
+	t.Parallel()
 	for _, dir := range []string{"tmp", "jobs", "scripts", "output"} {
 		t.Run(dir, func(t *testing.T) {
 			n, s := connected(t)
@@ -34,6 +35,7 @@ func TestBrokenSpoolIsTheNodesFault(t *testing.T) {
 }
 
 func TestCgroupThatCannotBeMadeIsTheNodesFault(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t, func(a *Agent) {
 		if len(a.lacks) > 0 {
 			testenv.Missing(t, "writable cgroups: %v", a.lacks)
@@ -47,6 +49,7 @@ func TestCgroupThatCannotBeMadeIsTheNodesFault(t *testing.T) {
 }
 
 func TestUsersMistakeDrainsNothing(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	for i, mistake := range []func(*core.JobSpec, *core.Payload){
 		func(s *core.JobSpec, _ *core.Payload) { s.WorkDir = "/nonexistent" },
@@ -67,6 +70,7 @@ func TestUsersMistakeDrainsNothing(t *testing.T) {
 }
 
 func TestHookOutputNeedNotBeUTF8(t *testing.T) {
+	t.Parallel()
 	path := hook(t, `printf 'caf\351\n'; exit 1`)
 	for _, hooks := range []Hooks{{Prolog: path}, {TaskProlog: path}, {Epilog: path}} {
 		s := hooked(t, hooks)
@@ -78,6 +82,7 @@ func TestHookOutputNeedNotBeUTF8(t *testing.T) {
 }
 
 func TestOutputFilesFollowTheSubmittersUmask(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	for _, mask := range []fs.FileMode{0o077, 0o002} {
 		job, payload := testJob(t, core.JobID(mask)), script("true")
@@ -99,6 +104,8 @@ func TestOutputFilesFollowTheSubmittersUmask(t *testing.T) {
 
 // A traced process stops on its way out, even after SIGKILL, until its tracer lets it go.
 func TestNodeIsDrainedOnlyAfterTheUnkillableTimeout(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	runtime.LockOSThread() // the tracer is a thread
 	defer runtime.UnlockOSThread()
 	for _, timeout := range []time.Duration{0, 100 * time.Millisecond} {

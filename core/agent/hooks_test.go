@@ -30,6 +30,7 @@ func hooked(t *testing.T, hooks Hooks) *fakeStream {
 }
 
 func TestHooksRunAroundTheJob(t *testing.T) {
+	t.Parallel()
 	log := filepath.Join(t.TempDir(), "log")
 	note := func(what string) string { return hook(t, `echo "`+what+`" >> `+log) }
 	s := hooked(t, Hooks{
@@ -56,6 +57,7 @@ func TestHooksRunAroundTheJob(t *testing.T) {
 }
 
 func TestFailingPrologDrainsTheNodeAndRunsNothing(t *testing.T) {
+	t.Parallel()
 	tests := []struct{ name, script, want string }{
 		{"exit code", "echo checking; echo no scratch disk >&2; exit 4", "on n1: exit code 4: no scratch disk"},
 		{"too slow", "sleep 300", "on n1: not over after 300ms"},
@@ -86,6 +88,7 @@ func TestFailingPrologDrainsTheNodeAndRunsNothing(t *testing.T) {
 }
 
 func TestFailingEpilogDrainsTheNodeAndKeepsTheJobsEnd(t *testing.T) {
+	t.Parallel()
 	s := hooked(t, Hooks{Epilog: hook(t, "exit 1")})
 	s.launch(testJob(t, 1), script(""))
 	if report := s.report(); report.State != core.JobCompleted || report.Unstarted || !strings.Contains(report.Drain, "epilog") {
@@ -94,6 +97,7 @@ func TestFailingEpilogDrainsTheNodeAndKeepsTheJobsEnd(t *testing.T) {
 }
 
 func TestFailingTaskPrologFailsItsJobAlone(t *testing.T) {
+	t.Parallel()
 	s := hooked(t, Hooks{TaskProlog: hook(t, "exit 1")})
 	s.launch(testJob(t, 1), script(""))
 	if report := s.report(); report.State != core.JobFailed || report.Drain != "" || !strings.Contains(report.Message, "exit code 1") {

@@ -35,6 +35,7 @@ func limiting(t *testing.T, changes ...func(*Agent)) (*testNode, *fakeStream) {
 }
 
 func TestMemoryHogEndsAsOutOfMemory(t *testing.T) {
+	t.Parallel()
 	_, s := limiting(t)
 	job := testJob(t, 1)
 	s.launch(job, script("head -c 200M /dev/zero | tail -n 1 > /dev/null; echo survived > here; exit 3"))
@@ -47,6 +48,7 @@ func TestMemoryHogEndsAsOutOfMemory(t *testing.T) {
 }
 
 func TestForkBombStaysWithinItsProcesses(t *testing.T) {
+	t.Parallel()
 	_, s := limiting(t, func(a *Agent) { a.cfg.MaxProcs = 40 })
 	job := testJob(t, 1)
 	makePipe(t, job.Spec.WorkDir+"/pipe")
@@ -63,6 +65,7 @@ func TestForkBombStaysWithinItsProcesses(t *testing.T) {
 }
 
 func TestDaemonEndsWithItsJob(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script(`setsid sh -c 'setsid sh -c "echo \$\$ > daemon; exec sleep 300" & exit' & while ! test -s daemon; do sleep 0.01; done`))
@@ -75,6 +78,7 @@ func TestDaemonEndsWithItsJob(t *testing.T) {
 }
 
 func TestJobHasATemporaryDirectoryWhileItRuns(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.Output = "out"
@@ -90,6 +94,7 @@ func TestJobHasATemporaryDirectoryWhileItRuns(t *testing.T) {
 }
 
 func TestJobHasTheUmaskAndLimitsOfItsSubmission(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.Output = "out"

@@ -60,6 +60,7 @@ func runVictim(dir string) {
 }
 
 func TestKilledAgentsJobRunsOnAndIsReportedByTheNext(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	victim := exec.Command(os.Args[0])
 	victim.Env = append(os.Environ(), victimVariable+"="+dir)

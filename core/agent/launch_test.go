@@ -17,6 +17,7 @@ import (
 var anyUsage = cmpopts.IgnoreFields(core.JobReport{}, "Usage", "EndedAt", "Ran")
 
 func TestLaunchReportsHowTheJobEnded(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name    string
 		payload core.Payload
@@ -52,6 +53,7 @@ func TestLaunchReportsHowTheJobEnded(t *testing.T) {
 }
 
 func TestReportSaysWhatTheJobUsed(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	s.launch(testJob(t, 1), script("sh -c 'i=0; while [ $i -lt 50000 ]; do i=$((i+1)); done' & wait"))
 	worked := s.report().Usage
@@ -63,6 +65,7 @@ func TestReportSaysWhatTheJobUsed(t *testing.T) {
 }
 
 func TestScriptReadsTheInputThatItAskedFor(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.Terms = &core.Terms{Input: "in-%j"}
@@ -76,6 +79,7 @@ func TestScriptReadsTheInputThatItAskedFor(t *testing.T) {
 }
 
 func TestLaunchFailureNamesTheCause(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name    string
 		change  func(*core.Job)
@@ -108,6 +112,7 @@ func TestLaunchFailureNamesTheCause(t *testing.T) {
 }
 
 func TestLaunchRunsInTheJobsDirectoryWithItsEnvironment(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 12)
 	job.Spec.Output = "out.txt"
@@ -122,6 +127,7 @@ func TestLaunchRunsInTheJobsDirectoryWithItsEnvironment(t *testing.T) {
 }
 
 func TestLaunchWritesWhereTheJobAsks(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name          string
 		output, error string
@@ -159,6 +165,7 @@ func TestLaunchWritesWhereTheJobAsks(t *testing.T) {
 }
 
 func TestLaunchRefusesPipeThatNobodyReads(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.Output = "pipe"
@@ -170,6 +177,7 @@ func TestLaunchRefusesPipeThatNobodyReads(t *testing.T) {
 }
 
 func TestLaunchOfKnownAttemptRunsOnce(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	payload := script("echo run >> runs")
@@ -186,6 +194,7 @@ func TestLaunchOfKnownAttemptRunsOnce(t *testing.T) {
 }
 
 func TestLaunchOfOlderAttemptIsIgnored(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Attempt = 2
@@ -200,6 +209,7 @@ func TestLaunchOfOlderAttemptIsIgnored(t *testing.T) {
 }
 
 func TestLaunchOfNewerAttemptEndsTheOlder(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("touch first; exec sleep 300"))
@@ -214,6 +224,7 @@ func TestLaunchOfNewerAttemptEndsTheOlder(t *testing.T) {
 }
 
 func TestAcknowledgedEndLeavesNothingButOutput(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	s.launch(testJob(t, 1), script("echo hello"))
 	s.report()
@@ -228,6 +239,7 @@ func TestAcknowledgedEndLeavesNothingButOutput(t *testing.T) {
 }
 
 func TestLaunchPassesOnNoDescriptors(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	s.launch(testJob(t, 1), script("exec ls -l /proc/self/fd"))
 	s.report()
@@ -238,6 +250,7 @@ func TestLaunchPassesOnNoDescriptors(t *testing.T) {
 }
 
 func TestJobsTimersAreAsPreciseAsEverywhere(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	s.launch(testJob(t, 1), script("test $(cat /proc/self/timerslack_ns) = 50000"))
 	if report := s.report(); report.State != core.JobCompleted {

@@ -15,9 +15,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestHelloRegistersTheNode(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir(), func(a *Agent) { a.cfg.Labels = map[string]string{"rack": "r1"} })
 	hello := n.accept().welcome()
 	want := &wire.RegisterNode{
@@ -33,6 +35,7 @@ func TestHelloRegistersTheNode(t *testing.T) {
 }
 
 func TestHeartbeatsFollowTheLeadersInterval(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	if heartbeat := s.next().GetHeartbeat(); heartbeat == nil || heartbeat.GetSentAt() == nil {
 		t.Errorf("the next message is no heartbeat")
@@ -40,6 +43,7 @@ func TestHeartbeatsFollowTheLeadersInterval(t *testing.T) {
 }
 
 func TestLostStreamLeavesJobsRunningAndListsThem(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	job := testJob(t, 7)
 	s.launch(job, script("touch started; while ! test -e go; do sleep 0.01; done"))
@@ -57,6 +61,7 @@ func TestLostStreamLeavesJobsRunningAndListsThem(t *testing.T) {
 }
 
 func TestReconnectRepeatsUnacknowledgedReports(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	s.launch(testJob(t, 7), script("exit 3"))
 	first := s.reports()
@@ -77,6 +82,7 @@ func TestReconnectRepeatsUnacknowledgedReports(t *testing.T) {
 }
 
 func TestReportWithoutAnswerIsRepeatedOnTheSameStream(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t, func(a *Agent) { a.pace.resend = time.Nanosecond })
 	s.launch(testJob(t, 7), script("exit 3"))
 	first := s.reports()
@@ -86,6 +92,7 @@ func TestReportWithoutAnswerIsRepeatedOnTheSameStream(t *testing.T) {
 }
 
 func TestEndsThatComeTogetherGoTogether(t *testing.T) {
+	t.Parallel()
 	o := newOutbox()
 	for id := core.JobID(1); id <= maxReports+10; id++ {
 		o.add(core.JobReport{Job: id, Attempt: 1, State: core.JobCompleted})
@@ -107,6 +114,7 @@ func TestEndsThatComeTogetherGoTogether(t *testing.T) {
 }
 
 func TestNotLeaderIsFollowedToTheLeader(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir())
 	s := n.accept()
 	s.refused <- &NotLeaderError{Leader: "c9:6817"}
@@ -119,6 +127,7 @@ func TestNotLeaderIsFollowedToTheLeader(t *testing.T) {
 }
 
 func TestEveryControllerIsTriedInTurn(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir())
 	var addresses []string
 	for range 4 {
@@ -132,6 +141,7 @@ func TestEveryControllerIsTriedInTurn(t *testing.T) {
 }
 
 func TestControllersThatNameEachOtherAreAskedWithPauses(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir(), func(a *Agent) { a.pace.backoffMin, a.pace.backoffMax = time.Hour, time.Hour })
 	for range maxRedirects + 1 {
 		n.accept().refused <- &NotLeaderError{Leader: "c9:6817"}
@@ -144,6 +154,7 @@ func TestControllersThatNameEachOtherAreAskedWithPauses(t *testing.T) {
 }
 
 func TestSilentControllerIsLeft(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir(), func(a *Agent) { a.pace.welcome = 10 * time.Millisecond })
 	n.accept()
 	if second := n.accept(); second.address != "c2:6817" {
@@ -152,6 +163,7 @@ func TestSilentControllerIsLeft(t *testing.T) {
 }
 
 func TestControllerThatDoesNotWelcomeFirstIsLeft(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir())
 	s := n.accept()
 	job := testJob(t, 1)
@@ -163,6 +175,7 @@ func TestControllerThatDoesNotWelcomeFirstIsLeft(t *testing.T) {
 }
 
 func TestStuckStreamIsLeft(t *testing.T) {
+	t.Parallel()
 	n := startNode(t, t.TempDir(), func(a *Agent) { a.pace.send = 10 * time.Millisecond })
 	s := n.accept()
 	s.welcome()
@@ -173,6 +186,7 @@ func TestStuckStreamIsLeft(t *testing.T) {
 }
 
 func TestFailedDialIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	dialled := make(chan string, 16)
 	dial := func(_ context.Context, address string) (Stream, error) {
 		dialled <- address
@@ -197,6 +211,8 @@ func TestFailedDialIsTriedAgain(t *testing.T) {
 }
 
 func TestRegistryForgetsOnlyWhatIsLongPast(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	r := newRegistry()
 	take := func(id core.JobID, attempt uint32) bool {
 		j := newJob(spool.Attempt{Job: id, Number: attempt})
@@ -225,6 +241,7 @@ func TestRegistryForgetsOnlyWhatIsLongPast(t *testing.T) {
 }
 
 func TestMemTotal(t *testing.T) {
+	t.Parallel()
 	got, err := memTotalMiB([]byte("MemFree: 12 kB\nMemTotal:       16384256 kB\n"))
 	if err != nil || got != 16000 {
 		t.Errorf("got %d, %v, want 16000", got, err)
@@ -235,6 +252,7 @@ func TestMemTotal(t *testing.T) {
 }
 
 func TestCapacityIsMeasuredWhereNotConfigured(t *testing.T) {
+	t.Parallel()
 	got, _, err := measureCapacity(Config{Capacity: core.Resources{MemoryMiB: 5}})
 	if err != nil || got.CPUs == 0 || got.MemoryMiB != 5 {
 		t.Errorf("got %v, %v, want some CPUs and 5 MiB", got, err)

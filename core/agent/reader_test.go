@@ -41,6 +41,7 @@ func (s *fakeStream) rest(request, offset uint64) (string, string) {
 }
 
 func TestReadOutputOfJobThatIsOver(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("echo hello; echo oops >&2"))
@@ -70,6 +71,7 @@ func TestReadOutputOfJobThatIsOver(t *testing.T) {
 }
 
 func TestReadOutputComesInChunks(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("head -c 300000 /dev/zero"))
@@ -81,6 +83,7 @@ func TestReadOutputComesInChunks(t *testing.T) {
 }
 
 func TestFollowEndsWithTheJob(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.Output = "out"
@@ -102,6 +105,7 @@ func TestFollowEndsWithTheJob(t *testing.T) {
 }
 
 func TestStopOutputEndsAReader(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("echo one; exec sleep 300"))
@@ -116,6 +120,7 @@ func TestStopOutputEndsAReader(t *testing.T) {
 }
 
 func TestReaderThatIsDoneLeavesItsNumberToTheNext(t *testing.T) {
+	t.Parallel()
 	r := newReaders(nil, nil)
 	old, next := &reader{}, &reader{}
 	r.serving[1] = next // the leader stopped the old one and used its number again
@@ -130,6 +135,7 @@ func TestReaderThatIsDoneLeavesItsNumberToTheNext(t *testing.T) {
 }
 
 func TestReadOutputSaysWhyThereIsNone(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	never := testJob(t, 9)
 	nowhere := testJob(t, 10)
@@ -155,6 +161,7 @@ func TestReadOutputSaysWhyThereIsNone(t *testing.T) {
 }
 
 func TestReadersAreBounded(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("exec sleep 300"))
@@ -168,6 +175,7 @@ func TestReadersAreBounded(t *testing.T) {
 }
 
 func TestOutputDoesNotHoldUpReports(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	big := testJob(t, 1)
 	big.Spec.Output = "big"

@@ -26,6 +26,7 @@ func wantLost(t *testing.T, report core.JobReport, id core.JobID) {
 }
 
 func TestJobsRunOnWithoutTheirAgent(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	job := testJob(t, 5)
 	s.launch(job, script("touch here; while ! test -e go; do sleep 0.01; done; exit 9"))
@@ -44,6 +45,7 @@ func TestJobsRunOnWithoutTheirAgent(t *testing.T) {
 }
 
 func TestNodeWithoutItsSpoolIsLikeOneThatWasStartedAnew(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	boot := func() string {
 		n := startNode(t, dir)
@@ -63,6 +65,7 @@ func TestNodeWithoutItsSpoolIsLikeOneThatWasStartedAnew(t *testing.T) {
 }
 
 func TestJobOfAnEarlierAgentCanBeTerminated(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	job := testJob(t, 5)
 	s.launch(job, script("touch here; exec sleep 300"))
@@ -78,6 +81,7 @@ func TestJobOfAnEarlierAgentCanBeTerminated(t *testing.T) {
 }
 
 func TestEndWithoutAcknowledgementSurvivesRestart(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	job := testJob(t, 5)
 	s.launch(job, script("echo run >> runs; exit 9"))
@@ -114,6 +118,7 @@ func shimOf(t *testing.T, pid int) int {
 }
 
 func TestJobWhoseShimIsKilledIsLost(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("setsid sleep 300 & echo $! > child; echo $$ > leader; wait"))
@@ -129,6 +134,7 @@ func TestJobWhoseShimIsKilledIsLost(t *testing.T) {
 }
 
 func TestSpareShimThatWasKilledCostsNoJob(t *testing.T) {
+	t.Parallel()
 	n, s := connected(t)
 	fence(t, s)
 	n.agent.shims.mu.Lock()
@@ -150,6 +156,7 @@ func TestSpareShimThatWasKilledCostsNoJob(t *testing.T) {
 }
 
 func TestLostJobIsReportedAgainUntilAcknowledged(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := spool.Open(dir)
 	if err != nil {
@@ -173,6 +180,7 @@ func TestLostJobIsReportedAgainUntilAcknowledged(t *testing.T) {
 }
 
 func TestJobThatRanWhenTheMachineWasStartedAnewIsLost(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s, err := spool.Open(dir)
 	if err != nil {
@@ -194,6 +202,7 @@ func TestJobThatRanWhenTheMachineWasStartedAnewIsLost(t *testing.T) {
 }
 
 func TestUnreadableRecordIsReportedAndKept(t *testing.T) {
+	t.Parallel()
 	tests := map[string]string{
 		"empty":     "",
 		"torn":      `{"begun":{"job":3,"att`,
@@ -223,6 +232,7 @@ func TestUnreadableRecordIsReportedAndKept(t *testing.T) {
 }
 
 func TestFilesThatAreNoRecordsAreLeftAlone(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if _, err := spool.Open(dir); err != nil {
 		t.Fatal(err)

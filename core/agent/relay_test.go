@@ -18,6 +18,7 @@ import (
 // TestNobodyTakesThePlaceOfAnothersHost: a user who waits under the number of the next job gets
 // nothing of it, and does not keep its own host out.
 func TestNobodyTakesThePlaceOfAnothersHost(t *testing.T) {
+	t.Parallel()
 	const bob, eve = 1001, 1002
 	started := make(chan core.JobID, 1)
 	r := &relay{
@@ -57,6 +58,7 @@ func TestNobodyTakesThePlaceOfAnothersHost(t *testing.T) {
 // TestWhoComesUnderTheSameNameTakesThePlace: with the connection from before left open, one user could have
 // as many as the agent has files.
 func TestWhoComesUnderTheSameNameTakesThePlace(t *testing.T) {
+	t.Parallel()
 	r := &relay{up: make(chan *wire.StepTransit, bufferedSteps), ends: map[endName]*end{}, logger: hclog.NewNullLogger()}
 	spoolDir := t.TempDir()
 	socket, err := step.Listen(spoolDir)
@@ -96,6 +98,7 @@ func TestWhoComesUnderTheSameNameTakesThePlace(t *testing.T) {
 
 // TestNextHostWaitsForTheAcknowledgementOfTheLast: that removes what the spool has under the attempt's name.
 func TestNextHostWaitsForTheAcknowledgementOfTheLast(t *testing.T) {
+	t.Parallel()
 	ended, started := true, make(chan core.JobID, 1)
 	r := &relay{
 		up: make(chan *wire.StepTransit, bufferedSteps), ends: map[endName]*end{}, logger: hclog.NewNullLogger(),

@@ -14,6 +14,7 @@ import (
 )
 
 func TestPickCPUsLeavesLargeRunsWhole(t *testing.T) {
+	t.Parallel()
 	all := []uint32{0, 4, 1, 5, 2, 6, 3, 7} // hyper-threads beside each other
 	tests := []struct {
 		name  string
@@ -39,6 +40,7 @@ func TestPickCPUsLeavesLargeRunsWhole(t *testing.T) {
 }
 
 func TestJobsShareNoCPUAndNoDevice(t *testing.T) {
+	t.Parallel()
 	s := &shares{cpus: []uint32{0, 1, 2, 3}, devices: devicesOf("gpu:a100:2,gpu:v100:1,nic:1"), held: map[spool.Attempt]*wire.Share{}}
 	first, second, third := spool.Attempt{Job: 1, Number: 1}, spool.Attempt{Job: 2, Number: 1}, spool.Attempt{Job: 3, Number: 1}
 	gpu := func(kind string, index uint32) *wire.Device {
@@ -57,6 +59,7 @@ func TestJobsShareNoCPUAndNoDevice(t *testing.T) {
 }
 
 func TestFindGPUsAsSysfsShowsThem(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	write := func(path, text string) {
 		path = filepath.Join(root, path)

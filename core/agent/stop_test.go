@@ -19,6 +19,7 @@ func makePipe(t *testing.T, path string) {
 }
 
 func TestTimeLimitKillsWhatIgnoresSIGTERM(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.TimeLimit = time.Second
@@ -37,6 +38,7 @@ func TestTimeLimitKillsWhatIgnoresSIGTERM(t *testing.T) {
 }
 
 func TestNoticeComesBeforeTheTimeLimit(t *testing.T) {
+	t.Parallel()
 	for name, toScript := range map[string]bool{"script": true, "child": false} {
 		t.Run(name, func(t *testing.T) {
 			_, s := connected(t)
@@ -61,6 +63,7 @@ sh -c 'trap "echo child > told; exit" USR1; while :; do sleep 0.01; done' & wait
 }
 
 func TestTerminateEndsTheWholeSession(t *testing.T) {
+	t.Parallel()
 	tests := []struct{ name, script string }{
 		{"background child", `sleep 300 & echo $! > child; wait`},
 		{"child in a group of its own", `timeout 300 sh -c 'echo $$ > child; exec sleep 300'`},
@@ -86,6 +89,7 @@ func TestTerminateEndsTheWholeSession(t *testing.T) {
 }
 
 func TestTerminateLeavesAProgramItsGraceWhenItsShellIsGone(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t, func(a *Agent) { a.killWait = time.Minute })
 	job := testJob(t, 1)
 	s.launch(job, script(`sh -c 'trap "echo saved > checkpoint; exit" TERM; echo $$ > child; while :; do sleep 0.01; done'; true`))
@@ -100,12 +104,14 @@ func TestTerminateLeavesAProgramItsGraceWhenItsShellIsGone(t *testing.T) {
 }
 
 func TestTerminateOfUnknownJobReportsNothing(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	s.terminate(testJob(t, 5))
 	fence(t, s)
 }
 
 func TestEndKillsWhatTheJobLeftBehind(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script("sleep 300 & echo $! > child"))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func (s *fakeStream) suspend(job *core.Job, suspended bool) {
@@ -37,6 +38,8 @@ func grows(t *testing.T, path string, within time.Duration) bool {
 }
 
 func TestSuspendedJobStandsStillAndSoDoesItsTime(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.TimeLimit = 2 * time.Second
@@ -64,6 +67,7 @@ func TestSuspendedJobStandsStillAndSoDoesItsTime(t *testing.T) {
 }
 
 func TestSuspendedJobCanBeCancelled(t *testing.T) {
+	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
 	s.launch(job, script(`echo $$ > child; while :; do sleep 0.01; done`))
@@ -76,6 +80,7 @@ func TestSuspendedJobCanBeCancelled(t *testing.T) {
 }
 
 func TestSignalReachesThoseWhoAreMeant(t *testing.T) {
+	t.Parallel()
 	for want, scope := range map[string]wire.SignalScope{
 		"child\n":  wire.SignalScope_SIGNAL_SCOPE_UNSPECIFIED,
 		"script\n": wire.SignalScope_SIGNAL_SCOPE_SCRIPT,

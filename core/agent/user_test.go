@@ -45,6 +45,7 @@ func nobodysJob(t *testing.T) (*fakeStream, *core.Job) {
 }
 
 func TestRootsAgentRunsTheJobAsItsUser(t *testing.T) {
+	t.Parallel()
 	s, job := nobodysJob(t)
 	job.Spec.Output = "out"
 	s.launch(job, script("id -u; id -g; id -G; touch mine"))
@@ -60,6 +61,7 @@ func TestRootsAgentRunsTheJobAsItsUser(t *testing.T) {
 }
 
 func TestSpooledOutputBelongsToTheJobsUser(t *testing.T) {
+	t.Parallel()
 	s, job := nobodysJob(t)
 	s.launch(job, script("echo hello"))
 	s.report()
@@ -70,6 +72,7 @@ func TestSpooledOutputBelongsToTheJobsUser(t *testing.T) {
 }
 
 func TestOutputGoesNowhereTheUserCannotWrite(t *testing.T) {
+	t.Parallel()
 	s, job := nobodysJob(t)
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte("secret"), 0o600); err != nil {
@@ -98,6 +101,7 @@ func TestOutputGoesNowhereTheUserCannotWrite(t *testing.T) {
 // TestOutputGoesToTheUsersFilesWhateverLinksDo has the user turn a link between a file of theirs
 // and one of root's while root's agent opens it.
 func TestOutputGoesToTheUsersFilesWhateverLinksDo(t *testing.T) {
+	t.Parallel()
 	s, job := nobodysJob(t)
 	secret := filepath.Join(filepath.Dir(job.Spec.WorkDir), "secret")
 	if err := os.WriteFile(secret, []byte("secret"), 0o600); err != nil {
@@ -140,6 +144,7 @@ func TestOutputGoesToTheUsersFilesWhateverLinksDo(t *testing.T) {
 }
 
 func TestDirectoryTheUserCannotEnterIsALaunchFailure(t *testing.T) {
+	t.Parallel()
 	s, job := nobodysJob(t)
 	if err := os.Chown(job.Spec.WorkDir, 0, 0); err != nil {
 		t.Fatal(err)
@@ -152,6 +157,7 @@ func TestDirectoryTheUserCannotEnterIsALaunchFailure(t *testing.T) {
 
 // TestAgentThatUsersCannotReachSaysWhatToChange, for the administrator at once and for whoever has a job there.
 func TestAgentThatUsersCannotReachSaysWhatToChange(t *testing.T) {
+	t.Parallel()
 	s, job := nobodysJob(t)
 	shut := filepath.Dir(job.Spec.WorkDir)
 	lacks := func() string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestReportIsAcknowledgedOnceItIsDurable(t *testing.T) {
@@ -61,6 +62,7 @@ func TestReportsGatherWhileAProposalIsUnderWay(t *testing.T) {
 }
 
 func TestOneProposalHasAtMostAThousandReports(t *testing.T) {
+	testenv.Slow(t)
 	inRoom(t, func(t *testing.T, r *room) {
 		_ = r.connect("n1", "a1").hangUp()
 		jobs := make([]core.JobID, 2500)

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // weigh gives the cluster another specification, and has jobs billed.
@@ -25,6 +26,7 @@ func (c *cluster) weigh(change func(*core.ClusterSpec)) {
 // TestFairShareConvergesToTheShares has everybody submit more than fits for ever, in jobs of all
 // sizes, and compares what each got in the end with what they have shares of.
 func TestFairShareConvergesToTheShares(t *testing.T) {
+	testenv.Slow(t)
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // backlog is one way in which many jobs are blocked on newBackloggedCluster.
@@ -122,6 +123,7 @@ func TestRunnableJobStartsInTheMiddleOfABlockedQueue(t *testing.T) {
 }
 
 func TestWindowDoesNotChangeAStrictSchedule(t *testing.T) {
+	testenv.Slow(t)
 	for name, order := range map[string]func(*sdk.Cycle, uint32) int64{
 		"priority": nil,
 		"fifo":     func(c *sdk.Cycle, job uint32) int64 { return -c.Jobs.Submitted[job] },

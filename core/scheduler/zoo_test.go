@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -18,6 +16,8 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // guest is a plugin in the real host as the scheduler sees one. The zoo takes the picture's seed as what to do.
@@ -39,17 +39,9 @@ func (g guest) Strike(kind string, cause error) { g.Plugin.Strike(plugin.FaultKi
 // Whatever a guest does, the fallback decides the same cycle, the strike has its own kind, no
 // node holds more than it has, and the memory is given back.
 func TestZooOfBadGuestsNeverStopsScheduling(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "zoo.wasm")
-	build := exec.Command("go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "-o", file, "../plugin/testdata/zoo")
-	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
-	}
-	module, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	host, err := plugin.Open(t.Context(), plugin.Config{})
+	testenv.Slow(t)
+	module := testguest.Module(t, "core/plugin/testdata/zoo")
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
@@ -41,7 +42,9 @@ func compareWithModel(t *testing.T, m *model, v *View) {
 			add(elementName{j.ID, index}, s)
 		}
 	}
-	want(t, "elements", actual, expected)
+	if !maps.Equal(actual, expected) { // much faster than a diff
+		want(t, "elements", actual, expected)
+	}
 	for node := range v.Nodes() {
 		used, jobs := m.used(node.Name)
 		want(t, "allocated on "+node.Name, node.Allocated, used)

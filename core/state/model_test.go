@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // model says in the plainest way what the state machine has to do: every element of an
@@ -358,6 +359,7 @@ func comparableResult(result core.Result) any {
 }
 
 func TestStateDoesWhatThePlainModelDoes(t *testing.T) {
+	testenv.Slow(t)
 	compareStateWithModel(t, 1500, func(*replica, *model, *random) {})
 }
 

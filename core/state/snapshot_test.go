@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // busy returns a replica with something in every table.
@@ -184,6 +185,7 @@ func mustRefuse(t *testing.T, data []byte) error {
 }
 
 func TestRestoreRefusesEveryShorterStream(t *testing.T) {
+	testenv.Slow(t)
 	data := snapshot(t, busy(t).Store)
 	for n := range data {
 		if err := mustRefuse(t, data[:n]); !strings.Contains(err.Error(), "cut short") {
@@ -193,6 +195,7 @@ func TestRestoreRefusesEveryShorterStream(t *testing.T) {
 }
 
 func TestRestoreRefusesEveryFlippedBit(t *testing.T) {
+	testenv.Slow(t)
 	data := snapshot(t, busy(t).Store)
 	for i := range data {
 		flipped := bytes.Clone(data)

@@ -232,6 +232,9 @@ func TestGuardPassesStandardInputAndOutput(t *testing.T) {
 }
 
 func TestGuardedChildSeesNothingOfBeingGuarded(t *testing.T) {
+	for fd := 3; fd <= 4; fd++ { // the guard's pipes replace these; make passes its job server on them
+		syscall.CloseOnExec(fd)
+	}
 	cmd, stdout, _ := guarded(t, "describe", "controller", "-config", "x")
 	if err := cmd.Run(); err != nil {
 		t.Fatal(err)

@@ -14,10 +14,11 @@ import (
 )
 
 var (
-	codeBlocks = regexp.MustCompile("(?ms)^```.*?^```$")
-	codeSpans  = regexp.MustCompile("`[^`\n]+`")
-	links      = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	headings   = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	codeBlocks  = regexp.MustCompile("(?ms)^```.*?^```$")
+	codeSpans   = regexp.MustCompile("`[^`\n]+`")
+	links       = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	headings    = regexp.MustCompile(`(?m)^#+ (.+)$`)
 )
 
 // TestLinksLeadSomewhere follows each link of every page: to a file, and to a heading in it.
@@ -67,7 +68,7 @@ func deadEnd(t *testing.T, page, link string) string {
 func anchors(page string) []string {
 	var names []string
 	for _, heading := range headings.FindAllStringSubmatch(codeBlocks.ReplaceAllString(page, ""), -1) {
-		name := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(heading[1]), "")
+		name := notInAnchor.ReplaceAllString(strings.ToLower(heading[1]), "")
 		names = append(names, strings.ReplaceAll(name, " ", "-"))
 	}
 	return names

@@ -143,6 +143,7 @@ func limited(t *testing.T, controller string, limits Limits) *Group {
 }
 
 func TestMemoryHogIsKilledAndToldApart(t *testing.T) {
+	testenv.Slow(t)
 	g := limited(t, "memory", Limits{MemoryMiB: 40})
 	if _, err := run(t, g, "exit 0"); err != nil || g.OutOfMemory() {
 		t.Errorf("a small process: %v, out of memory: %v", err, g.OutOfMemory())
@@ -154,6 +155,7 @@ func TestMemoryHogIsKilledAndToldApart(t *testing.T) {
 }
 
 func TestMemoryIsThatOfAllProcesses(t *testing.T) {
+	testenv.Slow(t)
 	g := limited(t, "memory", Limits{})
 	out, err := os.CreateTemp(t.TempDir(), "")
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // moody is a check that does what the kernel's release tells it to; codeOfMoody is a directory
@@ -151,6 +152,7 @@ func TestCheckIsAskedAgainAndAgain(t *testing.T) {
 }
 
 func TestCheckThatFailsHasItsOnFailureUntilItIsReset(t *testing.T) {
+	testenv.Slow(t)
 	n := newNode(t, nil)
 	for _, fault := range []string{"trap", "hang"} {
 		t.Run(fault, func(t *testing.T) {
@@ -204,6 +206,7 @@ func TestOnlyTheModuleThatWasActivatedIsRun(t *testing.T) {
 }
 
 func TestModuleIsFetchedOnce(t *testing.T) {
+	testenv.Slow(t)
 	dir := t.TempDir()
 	first := newNode(t, func(c *Config) { c.Dir = dir })
 	first.broken.Store(true)

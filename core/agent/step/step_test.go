@@ -93,6 +93,7 @@ func TestTasksRunOnAllNodesOverAWayThatLosesMessages(t *testing.T) {
 
 // TestInputGoesWholeToThoseWhoReadIt has some tasks end without reading a byte: the others must not wait for them.
 func TestInputGoesWholeToThoseWhoReadIt(t *testing.T) {
+	testenv.Slow(t)
 	const lines = 60_000 // more than what may be under way
 	text, second := strings.Repeat("a line of some length\n", lines), uint32(1)
 	for _, test := range []struct {

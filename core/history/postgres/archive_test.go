@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/history/postgres/postgrestest"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func open(t testing.TB, s *postgrestest.Server) *Archive {
@@ -118,6 +119,7 @@ func wantJobs(t testing.TB, a *Archive, n int) {
 }
 
 func TestNoRowIsLostOrDoubled(t *testing.T) {
+	testenv.Slow(t)
 	s := postgrestest.New(t)
 	first, second := newReplica(t), newReplica(t)
 	a, b := open(t, s), open(t, s)
