@@ -118,6 +118,7 @@ func TestJobsRunInImages(t *testing.T) {
 		{[]string{"alloc", "--container-image=layout", "--", rowel, "run", "/bin/tell", "word"}, "word /work 0 image job true\n<nil>\n"},
 	} {
 		stdout, stderr, code := cli(t, c, "", test.words...)
+		test.want = strings.Replace(test.want, " 0 ", fmt.Sprintf(" %d ", os.Getuid()), 1)
 		if stdout != test.want || code != 0 {
 			t.Errorf("%s: exit code %d, output %q, want %q\n%s", strings.Join(test.words, " "), code, stdout, test.want, stderr)
 		}
