@@ -6,16 +6,14 @@ import (
 	"math/rand/v2"
 
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
 	"github.com/rowelhq/rowel/core/plugin/meter"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// offer puts the host's functions into the engine. All of WASI is there, but inspect has
-// refused every module that imports more of it than wasiFunctions.
+// offer puts the host's functions into the engine.
 func (e *engine) offer(ctx context.Context, out *output) error {
-	if _, err := wasi_snapshot_preview1.Instantiate(ctx, e.runtime); err != nil {
+	if err := linkWASI(ctx, e.runtime); err != nil {
 		return fmt.Errorf("offer WASI: %w", err)
 	}
 	log := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {

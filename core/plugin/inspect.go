@@ -9,27 +9,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"github.com/rowelhq/rowel/core/plugin/meter"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
-
-const wasiModule = "wasi_snapshot_preview1"
-
-// wasiFunctions is what Go guests import: the first ten all of them, the others those that
-// use package fmt or os. None reaches anything: arguments and environment are empty, clock
-// and random numbers are not real, and the only descriptors are the standard three.
-var wasiFunctions = []string{
-	"args_get", "args_sizes_get", "clock_time_get", "environ_get", "environ_sizes_get",
-	"fd_write", "poll_oneoff", "proc_exit", "random_get", "sched_yield",
-	"fd_close", "fd_fdstat_get", "fd_fdstat_set_flags", "fd_prestat_dir_name", "fd_prestat_get",
-}
-
-// fileFunctions is what a check may import besides, to read what it is granted: directories
-// that are read only, and nothing without a grant.
-var fileFunctions = []string{
-	"fd_filestat_get", "fd_pread", "fd_read", "fd_readdir", "fd_seek", "fd_tell",
-	"path_filestat_get", "path_open", "path_readlink",
-}
 
 // signature is what an export must look like.
 type signature struct {
@@ -61,20 +42,14 @@ var (
 	}
 )
 
-// inspect refuses, before it runs, a module that is no plugin of this ABI, asks for more than
-// a guest gets, or starts with more memory than its limit.
+// inspect refuses, before it runs, a module that is no plugin of this ABI
+// or starts with more memory than its limit.
 func inspect(module wazero.CompiledModule, memoryLimit int64) error {
 	if err := inspectVersion(module.ExportedFunctions()); err != nil {
 		return err
 	}
 	if len(module.ImportedMemories()) > 0 {
 		return fmt.Errorf("the module imports its memory; a plugin exports its own")
-	}
-	isCheck := module.ExportedFunctions()[abi.ExportCheck] != nil
-	for _, f := range module.ImportedFunctions() {
-		if from, name, _ := f.Import(); !offered(from, name, isCheck) {
-			return fmt.Errorf("the module imports %q from %q, which no such plugin is given", name, from)
-		}
 	}
 	memory := module.ExportedMemories()[abi.ExportMemory]
 	if memory == nil {
@@ -89,24 +64,18 @@ func inspect(module wazero.CompiledModule, memoryLimit int64) error {
 	return inspectWork(module.ExportedFunctions())
 }
 
-// offered reports whether a module may import the function.
-func offered(from, name string, toCheck bool) bool {
-	switch from {
-	case abi.ImportModule:
-		return name == abi.ImportLog
-	case wasiModule:
-		return slices.Contains(wasiFunctions, name) || toCheck && slices.Contains(fileFunctions, name)
-	}
-	return from == meter.ImportModule // the meter has put it there itself
-}
-
-// inspectFiles refuses a module that opens files and turns out to be no check: one SDK's
-// guests export the work of every kind.
-func inspectFiles(module wazero.CompiledModule, kind string) error {
-	for _, f := range module.ImportedFunctions() {
-		if from, name, _ := f.Import(); !offered(from, name, kind == abi.KindCheck) {
-			return fmt.Errorf("the module imports %q from %q, which no plugin of kind %s is given", name, from, kind)
+// inspectImports names every imported function that the host does not provide.
+func (e *engine) inspectImports() error {
+	var unknown []string
+	for _, f := range e.module.ImportedFunctions() {
+		from, name, _ := f.Import()
+		if host := e.runtime.Module(from); host == nil || host.ExportedFunctionDefinitions()[name] == nil {
+			unknown = append(unknown, fmt.Sprintf("%q from %q", name, from))
 		}
+	}
+	if len(unknown) > 0 {
+		return fmt.Errorf("the module imports %s: plugins can import only WASI preview 1 and the functions in docs/plugins/abi.md",
+			shorten(strings.Join(unknown, ", ")))
 	}
 	return nil
 }

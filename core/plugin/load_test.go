@@ -43,20 +43,19 @@ func TestModuleIsRefusedInASentenceBeforeItRuns(t *testing.T) {
 		module []byte
 		want   string
 	}{
-		"empty":            {nil, "not a valid WebAssembly module"},
-		"not wasm":         {[]byte("#!/bin/sh\n"), "not a valid WebAssembly module"},
-		"truncated":        {minimal().bytes()[:90], "not a valid WebAssembly module"},
-		"too large":        {make([]byte, MaxModuleSize+1), "the most is 33554432"},
-		"no plugin":        {(&asm{pages: 1, exports: []asmFunction{{name: "run"}}}).bytes(), "not a Rowel plugin: it exports no function rowel_abi_v1"},
-		"future ABI":       {minimal().rename(abi.ExportVersion, "rowel_abi_v2").bytes(), "built for ABI 2, this controller speaks ABI 1"},
-		"no cycle":         {minimal().rename(abi.ExportPolicyCycle, "").bytes(), "exports none of the functions rowel_policy_cycle (a policy), rowel_check (a check) and rowel_admit"},
-		"wrong type":       {wrongType.bytes(), "rowel_alloc has type () -> (), it must have (i32) -> (i32)"},
-		"foreign import":   {withImport(asmImport{"env", "abort", 4}), `imports "abort" from "env"`},
-		"WASI file access": {withImport(asmImport{wasiModule, "path_open", 9}), `imports "path_open" from "wasi_snapshot_preview1"`},
-		"WASI sockets":     {withImport(asmImport{wasiModule, "sock_send", 9}), `imports "sock_send" from "wasi_snapshot_preview1"`},
-		"host import":      {withImport(asmImport{abi.ImportModule, "exec", 2}), `imports "exec" from "rowel"`},
-		"no memory":        {(&asm{pages: -1, exports: minimal().exports}).bytes(), `exports no memory named "memory"`},
-		"4 GiB at once":    {(&asm{pages: 65536, exports: minimal().exports}).bytes(), "starts with 4096 MiB of memory, its limit is 256 MiB"},
+		"empty":          {nil, "not a valid WebAssembly module"},
+		"not wasm":       {[]byte("#!/bin/sh\n"), "not a valid WebAssembly module"},
+		"truncated":      {minimal().bytes()[:90], "not a valid WebAssembly module"},
+		"too large":      {make([]byte, MaxModuleSize+1), "the most is 33554432"},
+		"no plugin":      {(&asm{pages: 1, exports: []asmFunction{{name: "run"}}}).bytes(), "not a Rowel plugin: it exports no function rowel_abi_v1"},
+		"future ABI":     {minimal().rename(abi.ExportVersion, "rowel_abi_v2").bytes(), "built for ABI 2, this controller speaks ABI 1"},
+		"no cycle":       {minimal().rename(abi.ExportPolicyCycle, "").bytes(), "exports none of the functions rowel_policy_cycle (a policy), rowel_check (a check) and rowel_admit"},
+		"wrong type":     {wrongType.bytes(), "rowel_alloc has type () -> (), it must have (i32) -> (i32)"},
+		"foreign import": {withImport(asmImport{"env", "abort", 4}), `imports "abort" from "env"`},
+		"not in WASI":    {withImport(asmImport{wasiModule, "sock_open", 9}), `imports "sock_open" from "wasi_snapshot_preview1"`},
+		"host import":    {withImport(asmImport{abi.ImportModule, "exec", 2}), `imports "exec" from "rowel"`},
+		"no memory":      {(&asm{pages: -1, exports: minimal().exports}).bytes(), `exports no memory named "memory"`},
+		"4 GiB at once":  {(&asm{pages: 65536, exports: minimal().exports}).bytes(), "starts with 4096 MiB of memory, its limit is 256 MiB"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

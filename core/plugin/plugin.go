@@ -54,6 +54,9 @@ func (p *Plugin) introduce(ctx context.Context) error {
 	if err := p.engine.offer(ctx, &p.output); err != nil {
 		return err
 	}
+	if err := p.engine.inspectImports(); err != nil {
+		return err
+	}
 	err := p.guarded(ctx, func(ctx context.Context, i *instance) error {
 		answer, err := i.ask(ctx, i.describe, maxManifest)
 		if err != nil {
@@ -65,9 +68,6 @@ func (p *Plugin) introduce(ctx context.Context) error {
 		}
 		if work := workExport[p.manifest.Kind]; i.module.ExportedFunction(work) == nil {
 			return &Fault{FaultMalformed, fmt.Errorf("the manifest says kind %s, and the module exports no function %s", p.manifest.Kind, work)}
-		}
-		if err := inspectFiles(p.engine.module, p.manifest.Kind); err != nil {
-			return &Fault{FaultMalformed, err}
 		}
 		if p.schema, err = compileSchema(p.manifest.ConfigSchema); err != nil {
 			return &Fault{FaultMalformed, err}
