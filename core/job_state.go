@@ -131,6 +131,7 @@ type Reason string
 // The reasons Rowel gives today.
 const (
 	ReasonNone              Reason = ""
+	ReasonPolicy            Reason = "Policy"            // the policy defers it; the message has its name and reason
 	ReasonPriority          Reason = "Priority"          // jobs of higher priority are ahead
 	ReasonResources         Reason = "Resources"         // fits, but not now
 	ReasonBadConstraints    Reason = "BadConstraints"    // no node could ever hold it

@@ -12,6 +12,9 @@ type Admission struct {
 	Info
 	Configure Configure
 
+	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
+	Inputs []string
+
 	// OnFailure says what becomes of a submission about which the rule itself fails:
 	// abi.OnFailureAllow or abi.OnFailureDeny. There is no default.
 	OnFailure string
@@ -37,7 +40,9 @@ func Amend(set abi.Amendment, note string) abi.AdmissionAnswer {
 	return abi.AdmissionAnswer{Verdict: abi.VerdictAmend, Message: note, Set: &set}
 }
 
-func (a Admission) describe() []byte     { return a.manifest(abi.KindAdmission, nil, a.OnFailure) }
+func (a Admission) describe() []byte {
+	return a.manifest(abi.KindAdmission, a.Inputs, nil, a.OnFailure)
+}
 func (a Admission) configure() Configure { return a.Configure }
 
 func (a Admission) work(request, out []byte) []byte {

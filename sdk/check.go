@@ -11,6 +11,9 @@ type Check struct {
 	Info
 	Configure Configure
 
+	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
+	Inputs []string
+
 	// Grants is what it needs to read besides the facts, such as "read:/proc"; an operator
 	// gives it, or the check is not used.
 	Grants []string
@@ -24,7 +27,7 @@ type Check struct {
 	Judge func(node *abi.CheckRequest) (unfit string)
 }
 
-func (c Check) describe() []byte     { return c.manifest(abi.KindCheck, c.Grants, c.OnFailure) }
+func (c Check) describe() []byte     { return c.manifest(abi.KindCheck, c.Inputs, c.Grants, c.OnFailure) }
 func (c Check) configure() Configure { return c.Configure }
 
 func (c Check) work(request, out []byte) []byte {

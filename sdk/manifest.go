@@ -8,7 +8,7 @@ import (
 )
 
 // manifest writes abi.Manifest as JSON.
-func (i Info) manifest(kind string, grants []string, onFailure string) []byte {
+func (i Info) manifest(kind string, inputs, grants []string, onFailure string) []byte {
 	out := strconv.AppendInt(json.AppendField([]byte{'{'}, "abi"), abi.Major, 10)
 	for _, field := range [...][2]string{
 		{"kind", kind},
@@ -22,15 +22,20 @@ func (i Info) manifest(kind string, grants []string, onFailure string) []byte {
 			out = json.AppendString(json.AppendField(out, field[0]), field[1])
 		}
 	}
-	if len(grants) > 0 {
-		out = append(json.AppendField(out, "grants"), '[')
-		for n, grant := range grants {
-			if n > 0 {
-				out = append(out, ',')
-			}
-			out = json.AppendString(out, grant)
-		}
-		out = append(out, ']')
+	return append(appendList(appendList(out, "grants", grants), "inputs", inputs), '}')
+}
+
+// appendList appends a field with a list of strings, unless the list is empty.
+func appendList(out []byte, field string, items []string) []byte {
+	if len(items) == 0 {
+		return out
 	}
-	return append(out, '}')
+	out = append(json.AppendField(out, field), '[')
+	for n, item := range items {
+		if n > 0 {
+			out = append(out, ',')
+		}
+		out = json.AppendString(out, item)
+	}
+	return append(out, ']')
 }

@@ -20,6 +20,9 @@ type Policy struct {
 	Info
 	Configure Configure
 
+	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
+	Inputs []string
+
 	// Priority says which job is considered first: the one with the most, and of equal ones
 	// the one with the lowest ID. By default it is the priority in the picture.
 	Priority func(c *Cycle, job uint32) int64
@@ -43,6 +46,7 @@ type Policy struct {
 
 // Run decides one cycle natively, as a guest would. The picture is not changed.
 func (p Policy) Run(picture *abi.Picture) *abi.Plan {
+	picture = picture.Select(p.Inputs)
 	if p.Schedule != nil {
 		return Run(p.Schedule, picture)
 	}
@@ -59,7 +63,7 @@ func Run(schedule Schedule, picture *abi.Picture) *abi.Plan {
 	return c.Plan()
 }
 
-func (p Policy) describe() []byte     { return p.manifest(abi.KindPolicy, nil, "") }
+func (p Policy) describe() []byte     { return p.manifest(abi.KindPolicy, p.Inputs, nil, "") }
 func (p Policy) configure() Configure { return p.Configure }
 
 func (p Policy) work(request, out []byte) []byte {

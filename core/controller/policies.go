@@ -23,6 +23,9 @@ var _ scheduler.Policy = policy{}
 // Name says what placed a job, such as "backfill@1.0.0".
 func (p policy) Name() string { return p.Manifest().Name + "@" + p.Manifest().Version }
 
+// Inputs implements scheduler.InputReader.
+func (p policy) Inputs() []string { return p.Manifest().Inputs }
+
 // Strike counts an illegal proposal.
 func (p policy) Strike(kind string, cause error) { p.Plugin.Strike(plugin.FaultKind(kind), cause) }
 

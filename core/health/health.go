@@ -157,6 +157,16 @@ func (m *Monitor) LastHeard(node string) (at time.Time, vitals core.Vitals, ok b
 	return b.heard, vitals, true
 }
 
+// Load returns the load average in a node's last heartbeat.
+func (m *Monitor) Load(node string) (average float64, measured bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if b := m.beats[node]; b != nil && !b.heard.IsZero() {
+		return b.vitals.Load, true
+	}
+	return 0, false
+}
+
 // beatOf returns what is known of the registration that speaks for a node. A new one
 // starts with a whole grace period. The caller holds mu.
 func (m *Monitor) beatOf(node *core.Node, now time.Time) *beat {

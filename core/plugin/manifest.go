@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -58,7 +59,20 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 	case m.ConfigSchema != "" && !json.Valid([]byte(m.ConfigSchema)):
 		return m, fmt.Errorf("the configuration schema is not JSON")
 	}
-	return m, errors.Join(checkOnFailure(m), checkGrants(m))
+	return m, errors.Join(checkOnFailure(m), checkGrants(m), checkInputs(m))
+}
+
+// checkInputs refuses an input that the host cannot give to a plugin of this kind.
+func checkInputs(m abi.Manifest) error {
+	known := map[string][]string{
+		abi.KindPolicy: abi.PolicyInputs(),
+	}[m.Kind]
+	for _, input := range m.Inputs {
+		if !slices.Contains(known, input) {
+			return fmt.Errorf("unknown input %q in the manifest: kind %s has the inputs %q", shorten(input), m.Kind, known)
+		}
+	}
+	return nil
 }
 
 // failureModes is what the author of each kind may choose between.

@@ -100,6 +100,7 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	if p.manifest.Kind != abi.KindPolicy {
 		return nil, fmt.Errorf("%s %s is not a policy but of kind %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
 	}
+	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
 	err := p.work(ctx, func(ctx context.Context, i *instance) (err error) {
 		if p.Native() {

@@ -35,6 +35,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 		w.turn, w.turned = w.turn+1, now
 	}
 	s.picture.hidden = s.absent.hiddenNodes()
+	s.declareInputs(s.picture, policy)
 	s.picture.recall(s.promisedBy(policy))
 	s.picture.draw(of, s.number, at, s.config.MaxJobs)
 	out := Outcome{
@@ -47,7 +48,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 
 	var decided decision
 	var failed error
-	if !out.Unchanged && len(s.picture.jobs) > 0 {
+	if !out.Unchanged && len(s.picture.jobs)+s.picture.inputs.finished.unseen > 0 {
 		decided, failed = s.decide(ctx, policy, &out)
 		if failed == nil && s.disappointed() {
 			s.number++
@@ -70,6 +71,9 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 	decided.starts = s.absent.deferStarts(s.picture, decided.starts, now)
 	if ctx.Err() == nil {
 		failed = errors.Join(failed, s.apply(ctx, decided, s.reasonsDue(force), &out))
+	}
+	if failed == nil && out.Policy != "" && !out.FellBack {
+		s.picture.inputs.finished.unseen = 0
 	}
 	s.record(out, failed)
 	return out, mark, failed
@@ -123,7 +127,7 @@ func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decis
 		if wrong == nil {
 			out.Policy = policy.Name()
 			s.ledger.deferOvertakers(plan)
-			s.ledger.waits(plan)
+			s.ledger.waits(plan, policy.Name())
 			s.ledger.stretch(s.ledger.starts)
 			return s.ledger.decision, nil
 		}

@@ -1,5 +1,7 @@
 package scheduler
 
+import "hash/crc32"
+
 // fingerprint is a number that differs, in all likelihood, when anything differs that a
 // policy could act on: what waits, in its order, what runs and what the nodes have. It leaves
 // out the time, priorities, which change with it, and everything that only records what was
@@ -33,6 +35,30 @@ func (p *picture) fingerprint() uint64 {
 	}
 	for i, job := range p.Running.Job {
 		h = mix(mix(h, job<<1|uint64(p.Running.Ending[i])), uint64(p.Running.Node[i])<<32|uint64(p.Running.CPUs[i]))
+	}
+	if len(p.inputs.names) > 0 {
+		h = p.mixInputs(h)
+	}
+	return h
+}
+
+// mixInputs adds the optional inputs, except load and usage: they change constantly, and the safety cycle shows them.
+func (p *picture) mixInputs(h uint64) uint64 {
+	h = mix(h, uint64(crc32.ChecksumIEEE(p.StringBytes)))
+	jobs := &p.Jobs
+	for _, column := range [][]uint32{
+		jobs.Account, jobs.QOS, jobs.Partition, jobs.Name, jobs.Comment, jobs.Hints, jobs.Licenses,
+		p.Nodes.Labels, p.Nodes.Features, p.Pairs.Key, p.Pairs.Value, p.Usage.Parent, p.Usage.Shares,
+	} {
+		for _, value := range column {
+			h = mix(h, uint64(value))
+		}
+	}
+	for _, limit := range p.Quotas.Max {
+		h = mix(h, limit)
+	}
+	if n := p.Finished.Len(); n > 0 {
+		h = mix(h, p.Finished.Sequence[n-1])
 	}
 	return h
 }

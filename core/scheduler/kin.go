@@ -60,7 +60,7 @@ func (f *families) of(spec *core.JobSpec, order *cluster.Priorities) uint32 {
 func (p *picture) drawKin(number uint32) *kin {
 	k := &p.kin.all[number]
 	if !k.drawn {
-		k.drawn, k.user, k.level = true, p.userString(k.spec.User), p.levels.of(p.gate.levelOf(k.spec))
+		k.drawn, k.user, k.level = true, p.sharedString(k.spec.User), p.levels.of(p.gate.levelOf(k.spec))
 	}
 	return k
 }

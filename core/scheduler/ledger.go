@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -51,6 +52,7 @@ type ledger struct {
 	taken   taken              // of the limits
 	limited map[uint32]verdict // by job row: the limit that left no room for a start
 
+	texts    map[uint32]string         // by job row: the reason for which the policy defers it
 	flexible map[core.JobID]*candidate // those started that a shorter time limit will do for
 	deferred map[core.JobID]bool       // left to the next cycle by deferOvertakers
 
@@ -67,7 +69,7 @@ func (l *ledger) open(p *picture) {
 	l.seenBy, l.closed = zeroed(l.seenBy, len(p.nodes)), zeroed(l.closed, len(p.nodes))
 	l.taken, l.limited = append(l.taken[:0], p.gate.taken...), nil
 	l.decision, l.expected = decision{}, nil // handed out
-	l.flexible, l.deferred = map[core.JobID]*candidate{}, nil
+	l.flexible, l.deferred, l.texts = map[core.JobID]*candidate{}, nil, nil
 }
 
 // admit turns a policy's whole plan into the core's, or says which proposal is illegal.
@@ -87,7 +89,7 @@ func (l *ledger) admit(plan *abi.Plan) *illegal {
 		case abi.Start:
 			wrong = l.start(proposal.Job, plan.NodesOf(proposal), uint32(i+1))
 		case abi.Skip:
-			wrong = l.skip(proposal.Job, proposal.Reason)
+			wrong = l.skip(plan, proposal)
 		case abi.Preempt:
 			wrong = l.preempt(plan, proposal, uint32(i+1))
 		case abi.Reserve:
@@ -208,8 +210,14 @@ func (l *ledger) exceed(job uint32, because verdict) {
 	l.limited[job] = because
 }
 
-func (l *ledger) skip(job uint32, because abi.SkipReason) *illegal {
+func (l *ledger) skip(plan *abi.Plan, proposal abi.Proposal) *illegal {
+	job, because := proposal.Job, proposal.Reason
 	switch because {
+	case abi.BecausePolicy:
+		if l.texts == nil {
+			l.texts = map[uint32]string{}
+		}
+		l.told[job], l.texts[job] = core.ReasonPolicy, cmp.Or(l.texts[job], plan.ReasonOf(proposal))
 	case abi.BecauseResources:
 		l.tell(job, core.ReasonResources)
 	case abi.BecausePriority:

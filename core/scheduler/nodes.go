@@ -48,7 +48,7 @@ func (p *picture) drawNodes(nodes iter.Seq[*core.Node], stands bool) bool {
 		p.lasting.strings, p.lasting.bytes = len(p.StringEnds), len(p.StringBytes)
 	}
 	p.StringEnds, p.StringBytes = p.StringEnds[:p.lasting.strings], p.StringBytes[:p.lasting.bytes]
-	clear(p.users)
+	clear(p.strings)
 	p.demands.draw(p)
 	return stands
 }
@@ -68,7 +68,7 @@ func (p *picture) drawNode(row int) {
 func (p *picture) nameNodes() {
 	p.StringEnds, p.StringBytes = p.StringEnds[:0], p.StringBytes[:0]
 	if p.rows == nil {
-		p.rows, p.users = map[string]uint32{}, map[string]uint32{}
+		p.rows, p.strings = map[string]uint32{}, map[string]uint32{}
 	}
 	clear(p.rows)
 	for row, node := range p.nodes {

@@ -37,6 +37,7 @@ type picture struct {
 	choices map[ask]choice
 	reasons reasons
 
+	inputs   inputs
 	promises promises
 	demands  demands
 	levels   levels
@@ -65,7 +66,7 @@ type picture struct {
 	hidden  map[string]bool              // see absentNodes
 	rows    map[string]uint32            // node name -> row
 	changed []int                        // rows of nodes whose records are others than in the last picture
-	users   map[string]uint32            // user -> string
+	strings map[string]uint32            // see sharedString
 	lasting struct{ strings, bytes int } // of the dictionary: names of nodes and of what they have
 }
 
@@ -117,6 +118,7 @@ func (p *picture) draw(of scene, cycle uint64, now time.Time, maxJobs int) {
 	p.drawRunning(of.Allocated())
 	p.levels.draw(&p.Levels, of.Rules())
 	p.drawPromises()
+	p.drawInputs(of)
 }
 
 // prepare draws the nodes, and what is needed to judge jobs.
@@ -314,11 +316,12 @@ func (p *picture) intern(s string) uint32 {
 	return uint32(len(p.StringEnds) - 1)
 }
 
-func (p *picture) userString(user string) uint32 {
-	at, known := p.users[user]
+// sharedString adds a string to the dictionary once, so that equal strings have equal numbers.
+func (p *picture) sharedString(s string) uint32 {
+	at, known := p.strings[s]
 	if !known {
-		at = p.intern(user)
-		p.users[user] = at
+		at = p.intern(s)
+		p.strings[s] = at
 	}
 	return at
 }

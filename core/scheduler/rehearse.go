@@ -31,6 +31,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, policy Policy) error {
 
 func (s *Scheduler) rehearse(ctx context.Context, policy Policy, of scene, cycle uint64) error {
 	var p picture
+	s.declareInputs(&p, policy)
 	p.draw(of, cycle, s.clock(), s.config.MaxJobs)
 	plan, err := policy.Cycle(ctx, &p.Picture)
 	if err != nil {

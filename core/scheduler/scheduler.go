@@ -52,6 +52,12 @@ type Agents interface {
 	Connected(node *core.Node) bool
 }
 
+// Loads knows the load of nodes, which changes too often to be replicated.
+type Loads interface {
+	// Load returns the last one-minute load average of a node. It must not block.
+	Load(node string) (average float64, measured bool)
+}
+
 // Config bounds the scheduler. The zero value of a field stands for its default.
 type Config struct {
 	// MaxJobs is how many pending records a policy is shown. A longer queue shares
@@ -76,6 +82,9 @@ type Config struct {
 
 	// Agents tells which nodes can be sent a job now. Nil: every node that is not down.
 	Agents Agents
+
+	// Loads supplies abi.InputLoad. Nil: no node is measured.
+	Loads Loads
 }
 
 func (c Config) withDefaults() Config {

@@ -1,9 +1,12 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -43,7 +46,7 @@ func (p *picture) backlogWaits(used taken) (more bool) {
 }
 
 // waits notes why the jobs in the window stay pending after an admitted plan.
-func (l *ledger) waits(plan *abi.Plan) {
+func (l *ledger) waits(plan *abi.Plan, policy string) {
 	l.correctHeads(plan)
 	for row, c := range l.picture.jobs {
 		limited, isLimited := l.limited[uint32(row)]
@@ -51,6 +54,8 @@ func (l *ledger) waits(plan *abi.Plan) {
 		case l.deferred[c.id]:
 			l.picture.wait(c.job, verdict{Reason: core.ReasonPriority})
 		case l.started[row] == c.count:
+		case reason == core.ReasonPolicy:
+			l.picture.wait(c.job, deferredBy(policy, l.texts[uint32(row)]))
 		case isLimited:
 			l.picture.wait(c.job, limited)
 		case reason == core.ReasonResources:
@@ -63,6 +68,13 @@ func (l *ledger) waits(plan *abi.Plan) {
 	}
 }
 
+// deferredBy turns a policy's text into one printable line behind its name.
+func deferredBy(policy, text string) verdict {
+	words := strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	name, _, _ := strings.Cut(policy, "@")
+	return verdict{Reason: core.ReasonPolicy, Message: name + ": " + cmp.Or(strings.Join(words, " "), "no reason given")}
+}
+
 // correctHeads gives the reason Resources to a job that does not fit and has no job waiting ahead of it for any
 // of its nodes. Policies with one queue for all partitions say Priority there.
 func (l *ledger) correctHeads(plan *abi.Plan) {
@@ -70,7 +82,7 @@ func (l *ledger) correctHeads(plan *abi.Plan) {
 	wanted, seen := make(nodeSet, p.shapes.words), make([]bool, len(p.shapes.sizes))
 	visit := func(row uint32) {
 		c := p.jobs[row]
-		if seen[c.set] || l.started[row] == c.count || !l.taken.allows(c.takes) {
+		if seen[c.set] || l.started[row] == c.count || l.told[row] == core.ReasonPolicy || !l.taken.allows(c.takes) {
 			return
 		}
 		seen[c.set] = true

@@ -22,6 +22,9 @@ var _ scheduler.Policy = (*observed)(nil)
 // Name says what placed a job, such as "backfill@1.0.0".
 func (o *observed) Name() string { return o.Manifest().Name + "@" + o.Manifest().Version }
 
+// Inputs implements scheduler.InputReader.
+func (o *observed) Inputs() []string { return o.Manifest().Inputs }
+
 // Strike counts an illegal proposal.
 func (o *observed) Strike(kind string, cause error) { o.Plugin.Strike(plugin.FaultKind(kind), cause) }
 

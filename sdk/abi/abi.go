@@ -18,7 +18,7 @@ package abi
 // minor is above the host's.
 const (
 	Major = 1
-	Minor = 2
+	Minor = 3
 )
 
 // The functions that a guest exports. Pointers and lengths are u32 in guest memory; a

@@ -31,4 +31,5 @@ type Manifest struct {
 	ConfigSchema string   `json:"config_schema,omitempty"` // a JSON Schema, as text; empty: takes no configuration
 	Grants       []string `json:"grants,omitempty"`        // what it needs, such as "read:/proc"; only a check may ask
 	OnFailure    string   `json:"on_failure,omitempty"`    // of a check: keep or drain; of an admission: allow or deny
+	Inputs       []string `json:"inputs,omitempty"`        // the optional inputs that it reads, such as InputLabels
 }

@@ -39,6 +39,11 @@ type Picture struct {
 	Levels   LevelColumns
 	Promises PromiseColumns
 
+	Pairs    PairColumns     // the lists that other optional columns refer to
+	Usage    UsageColumns    // with InputUsage
+	Quotas   QuotaColumns    // with InputUsage
+	Finished FinishedColumns // with InputFinished
+
 	// Sets holds the node sets one after another, each of SetWords words: bit n of a
 	// set is word n/64, bit n%64. A job may run on the nodes of its set.
 	Sets []uint64
@@ -57,6 +62,10 @@ type NodeColumns struct {
 	MemoryFree []uint32
 	Weight     []uint32 // lower is used first
 	Name       []uint32 // string
+
+	Labels   []uint32 // with InputLabels: a list of Pairs
+	Features []uint32 // with InputLabels: a list of Pairs with empty values
+	Load     []uint32 // with InputLoad: the one-minute load average times 100; Unmeasured
 }
 
 // Len returns the number of nodes.
@@ -78,6 +87,8 @@ type JobColumns struct {
 	Demand    []uint32 // what else it needs on each node: a row of Demands
 	Takes     []uint32 // what a start takes of limits: a list of Limits
 	Level     []uint32
+
+	JobDetails // with InputJobs
 }
 
 // Len returns the number of jobs.
@@ -94,6 +105,11 @@ type RunningColumns struct {
 	Demand   []uint32 // what else it holds there: a row of Demands
 	Level    []uint32
 	Ending   []uint8 // 1: it was told to end, and what it holds is free soon
+
+	// With InputRunning.
+	JobDetails
+	User  []uint32 // string
+	Start []int64
 }
 
 // Len returns the number of placements.
@@ -109,12 +125,14 @@ func (p *Picture) Set(i uint32) []uint64 {
 }
 
 // String returns string i of the dictionary.
-func (p *Picture) String(i uint32) string {
+func (p *Picture) String(i uint32) string { return string(p.stringBytes(i)) }
+
+func (p *Picture) stringBytes(i uint32) []byte {
 	start := uint32(0)
 	if i > 0 {
 		start = p.StringEnds[i-1]
 	}
-	return string(p.StringBytes[start:p.StringEnds[i]])
+	return p.StringBytes[start:p.StringEnds[i]]
 }
 
 // The columns of a picture. Numbers are never reused.
@@ -231,6 +249,9 @@ func (p *Picture) ownColumns() []column {
 		sets = len(p.Sets) / words
 	}
 	all := p.columns(p.Nodes.Len(), p.Jobs.Len(), p.Running.Len(), sets, len(p.StringEnds))
+	if p.hasInputs() {
+		all = appendInputs(all, p.inputColumns(p.Nodes.Len(), p.Jobs.Len(), p.Running.Len()))
+	}
 	return slices.DeleteFunc(all, func(c column) bool { return c.omissible && c.len() == 0 })
 }
 
@@ -317,10 +338,16 @@ func OpenPicture(src []byte) (*Picture, error) {
 		sizes[i] = int(n)
 	}
 	known := p.columns(sizes[0], sizes[1], sizes[2], sizes[3], sizes[4])
+	var inputs []inputColumn
 	next := 0 // columns stand in this order as a rule
 	for i := range count {
 		entry := src[PictureHeaderSize+ColumnEntrySize*i:]
 		at := find(known, le.Uint16(entry), next)
+		if at < 0 && inputs == nil {
+			inputs = p.inputColumns(sizes[0], sizes[1], sizes[2])
+			known = appendInputs(known, inputs)
+			at = find(known, le.Uint16(entry), next)
+		}
 		if at < 0 {
 			continue
 		}
@@ -333,6 +360,9 @@ func OpenPicture(src []byte) (*Picture, error) {
 		if !known[i].seen && !known[i].omissible {
 			return nil, malformed("picture lacks column #", int(known[i].id))
 		}
+	}
+	if err := p.checkInputs(inputs); err != nil {
+		return nil, err
 	}
 	return p, p.check(sizes[3])
 }

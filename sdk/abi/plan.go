@@ -30,14 +30,16 @@ const (
 	BecauseResources SkipReason = 1 // it is its turn, but it does not fit now
 	BecausePriority  SkipReason = 2 // jobs ahead of it need what it could use
 	BecauseLimit     SkipReason = 3 // what starts ahead of it leaves too little under a limit
+	BecausePolicy    SkipReason = 4 // the policy defers it; Proposal.Text says why
 )
 
-// Proposal is one record of a plan, of 32 bytes: {kind u8, reason u8, reserved u16,
+// Proposal is one record of a plan, of 32 bytes: {kind u8, reason u8, text u16,
 // job row u32, first u32 and count u32 in the plan's node list, at i64, first u32 and count
 // u32 in the plan's list of victims}.
 type Proposal struct {
 	Kind      ProposalKind
 	Reason    SkipReason // of a Skip or Reserve
+	Text      uint16     // of BecausePolicy: its place in Plan.Reasons, from 1; 0: none
 	Job       uint32     // row
 	FirstNode uint32     // in Plan.Nodes
 	NodeCount uint32
@@ -50,12 +52,13 @@ type Proposal struct {
 // Plan is a policy's answer to one picture: proposals in the order in which they are
 // to be admitted. The layout: a header of 32 bytes {magic u32, major u16, minor u16,
 // size u32, proposals u32, nodes u32, victims u32, cycle u64}, the proposals, then the
-// node list and the list of victims as u32 rows.
+// node list and the list of victims as u32 rows, then any sections.
 type Plan struct {
 	Cycle     uint64
 	Proposals []Proposal
 	Nodes     []uint32 // rows, shared by the proposals
 	Victims   []uint32 // rows of RunningColumns, any of each job; shared by the proposals
+	Reasons   []string // pending reasons in words, shared by the proposals
 }
 
 // NodesOf returns the node rows of a proposal.
@@ -68,6 +71,14 @@ func (p *Plan) VictimsOf(proposal Proposal) []uint32 {
 	return p.Victims[proposal.FirstVictim : proposal.FirstVictim+proposal.VictimCount]
 }
 
+// ReasonOf returns a proposal's pending reason in words, or "".
+func (p *Plan) ReasonOf(proposal Proposal) string {
+	if proposal.Text == 0 || int(proposal.Text) > len(p.Reasons) {
+		return ""
+	}
+	return p.Reasons[proposal.Text-1]
+}
+
 // Add appends a proposal with its nodes.
 func (p *Plan) Add(proposal Proposal, nodes ...uint32) {
 	proposal.FirstNode, proposal.NodeCount = uint32(len(p.Nodes)), uint32(len(nodes))
@@ -77,7 +88,7 @@ func (p *Plan) Add(proposal Proposal, nodes ...uint32) {
 
 // Size returns the bytes that Encode writes.
 func (p *Plan) Size() int {
-	return PlanHeaderSize + RecordSize*len(p.Proposals) + 4*(len(p.Nodes)+len(p.Victims))
+	return PlanHeaderSize + RecordSize*len(p.Proposals) + 4*(len(p.Nodes)+len(p.Victims)) + p.sectionsSize()
 }
 
 // Encode writes the plan into dst, which must have exactly Size bytes.
@@ -94,7 +105,7 @@ func (p *Plan) Encode(dst []byte) {
 	at := PlanHeaderSize
 	for i := range p.Proposals {
 		r, record := &p.Proposals[i], (*[RecordSize]byte)(dst[at:])
-		le.PutUint32(record[0:], uint32(r.Kind)|uint32(r.Reason)<<8)
+		le.PutUint32(record[0:], uint32(r.Kind)|uint32(r.Reason)<<8|uint32(r.Text)<<16)
 		le.PutUint32(record[4:], r.Job)
 		le.PutUint32(record[8:], r.FirstNode)
 		le.PutUint32(record[12:], r.NodeCount)
@@ -109,6 +120,7 @@ func (p *Plan) Encode(dst []byte) {
 			at += 4
 		}
 	}
+	p.encodeSections(dst[at:])
 }
 
 // DecodePlan reads a plan that answers a picture. It copies what it keeps. It checks
@@ -124,13 +136,18 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 		return nil, malformed("plan of ABI version #, this is version #", int(major), Major)
 	}
 	proposals, listed, victims := uint64(le.Uint32(src[12:])), uint64(le.Uint32(src[16:])), uint64(le.Uint32(src[20:]))
-	if want := PlanHeaderSize + RecordSize*proposals + 4*(listed+victims); want != uint64(len(src)) || uint64(le.Uint32(src[8:])) != want {
+	fixed, size := PlanHeaderSize+RecordSize*proposals+4*(listed+victims), uint64(len(src))
+	hasSections := le.Uint16(src[6:]) >= sectionsMinor
+	if fixed > size || fixed < size && !hasSections || uint64(le.Uint32(src[8:])) != size {
 		return nil, malformed("plan of # bytes cannot hold # proposals, # nodes and # victims", len(src), int(proposals), int(listed), int(victims))
 	}
 	if got := le.Uint64(src[24:]); got != cycle {
 		return nil, malformed("plan answers cycle #, this is cycle #", int(got), int(cycle))
 	}
 	p := &Plan{Cycle: cycle, Proposals: make([]Proposal, proposals), Nodes: make([]uint32, listed)}
+	if err := p.decodeSections(src[fixed:]); err != nil {
+		return nil, err
+	}
 	if victims > 0 {
 		p.Victims = make([]uint32, victims)
 	}
@@ -153,6 +170,11 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 			Kind: ProposalKind(r[0]), Reason: SkipReason(r[1]), Job: le.Uint32(r[4:]),
 			FirstNode: le.Uint32(r[8:]), NodeCount: le.Uint32(r[12:]), At: int64(le.Uint64(r[16:])),
 			FirstVictim: le.Uint32(r[24:]), VictimCount: le.Uint32(r[28:]),
+		}
+		if text := le.Uint16(r[2:]); hasSections && text != 0 {
+			if p.Proposals[i].Text = text; int(text) > len(p.Reasons) {
+				return nil, malformed("proposal # names reason # of #", i, int(text), len(p.Reasons))
+			}
 		}
 		if err := p.Proposals[i].check(i, jobs, listed, victims); err != nil {
 			return nil, err

@@ -26,6 +26,8 @@ type Cycle struct {
 	stamps []uint32 // by node: the last call of Start that named it
 	calls  uint32
 	plan   abi.Plan
+
+	reasons map[string]uint16 // the numbers of plan.Reasons
 }
 
 // New opens a cycle over a picture, which is not changed. Columns that it leaves out are there in

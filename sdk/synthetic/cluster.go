@@ -23,7 +23,8 @@ type Cluster struct {
 
 	pending, running []Job // by row
 	offers           map[int][]item
-	limits           []string // by row
+	limits           []string            // by row
+	labels, features []map[string]string // by node
 }
 
 // Job is a job, pending or running. Zero fields take their defaults.
@@ -45,6 +46,12 @@ type Job struct {
 	Tier      uint32            // of its partition; jobs of a higher one may take the place of those that Preempt lets
 	Preempt   uint8             // what becomes of it then: one of abi.PreemptNever (the default) to abi.PreemptSuspend
 	Ending    bool              // of a running job: it was told to end
+
+	Account, QOS, Partition, Name, Comment string
+
+	Hints    map[string]string
+	Licenses string        // such as "matlab:2"
+	Elapsed  time.Duration // the run time of a running or finished job
 }
 
 // New returns a cluster without nodes.
@@ -62,6 +69,8 @@ func (c *Cluster) Nodes(count int, cpus, memory uint32) *Cluster {
 		nodes.CPUs, nodes.Memory = append(nodes.CPUs, cpus), append(nodes.Memory, memory)
 		nodes.CPUsFree, nodes.MemoryFree = append(nodes.CPUsFree, cpus), append(nodes.MemoryFree, memory)
 		nodes.Weight = append(nodes.Weight, 1)
+		nodes.Load = append(nodes.Load, abi.Unmeasured)
+		c.labels, c.features = append(c.labels, map[string]string{}), append(c.features, map[string]string{})
 	}
 	return c
 }
@@ -140,6 +149,7 @@ func (c *Cluster) Picture() *abi.Picture {
 	c.addGres(&p)
 	c.addTakes(&p)
 	c.addLevels(&p)
+	c.addInputs(&p)
 	words := p.SetWords()
 	p.Sets = make([]uint64, len(c.sets)*words)
 	for i, set := range c.sets {

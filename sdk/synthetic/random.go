@@ -2,6 +2,7 @@ package synthetic
 
 import (
 	"math/rand/v2"
+	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -18,6 +19,7 @@ func Random(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 	}
 	id := uint64(1)
 	for n := range nodes {
+		c.Label("rack", "r"+strconv.Itoa(n/32), n).Load(n, 64*load)
 		for free := int(64*load + rng.Float64()); free > 0; id++ {
 			j := randomJob(rng, id)
 			j.CPUs = min(j.CPUs, uint32(free))
@@ -34,13 +36,20 @@ func Random(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 		c.Queue(j)
 		id++
 	}
+	for range min(jobs, 256) {
+		c.Finish(randomJob(rng, id))
+		id++
+	}
 	return c.Picture()
 }
 
 func randomJob(rng *rand.Rand, id uint64) Job {
 	cpus := []uint32{1, 1, 2, 4, 8, 16, 32}[rng.IntN(7)]
-	return Job{
+	j := Job{
 		ID: id, Priority: rng.Uint32N(1000), CPUs: cpus, Memory: cpus * (500 + 250*rng.Uint32N(8)),
 		Limit: time.Duration(1+rng.IntN(48)) * 30 * time.Minute, User: string(rune('a' + rng.IntN(26))),
 	}
+	j.Account, j.Partition, j.Name = "account"+strconv.Itoa(int(j.User[0]%5)), "main", "job"+strconv.Itoa(int(id%50))
+	j.Elapsed = j.Limit / time.Duration(1+id%7)
+	return j
 }

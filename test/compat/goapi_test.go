@@ -22,7 +22,7 @@ import (
 const module = "github.com/rowelhq/rowel"
 
 // allowedChanges matches the changes that apidiff calls incompatible, but that are the purpose of the name.
-var allowedChanges = regexp.MustCompile(`^Rowel/core/wire\.FeatureLevel: value changed`)
+var allowedChanges = regexp.MustCompile(`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed`)
 
 func TestGoAPI(t *testing.T) {
 	t.Parallel()

@@ -1,0 +1,105 @@
+package abi
+
+// inputColumn is a column of an optional input.
+type inputColumn struct {
+	column
+	input  string // empty: several inputs share it
+	refers reference
+}
+
+// reference is the table that a column's values point into.
+type reference uint8
+
+const (
+	toNothing reference = iota
+	toString
+	toList
+	toUsage
+)
+
+// inputColumns lists the columns of the optional inputs. Within one input, consecutive numbers form a table.
+func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
+	return []inputColumn{
+		{u32Column(7, nodes, &p.Nodes.Labels), InputLabels, toList},
+		{u32Column(8, nodes, &p.Nodes.Features), InputLabels, toList},
+		{u32Column(9, nodes, &p.Nodes.Load), InputLoad, toNothing},
+		{u32Column(33, jobs, &p.Jobs.Account), InputJobs, toString},
+		{u32Column(34, jobs, &p.Jobs.QOS), InputJobs, toString},
+		{u32Column(35, jobs, &p.Jobs.Partition), InputJobs, toString},
+		{u32Column(36, jobs, &p.Jobs.Name), InputJobs, toString},
+		{u32Column(37, jobs, &p.Jobs.Comment), InputJobs, toString},
+		{u32Column(38, jobs, &p.Jobs.Hints), InputJobs, toList},
+		{u32Column(39, jobs, &p.Jobs.Licenses), InputJobs, toList},
+		{u32Column(49, running, &p.Running.Account), InputRunning, toString},
+		{u32Column(50, running, &p.Running.QOS), InputRunning, toString},
+		{u32Column(51, running, &p.Running.Partition), InputRunning, toString},
+		{u32Column(52, running, &p.Running.Name), InputRunning, toString},
+		{u32Column(53, running, &p.Running.Comment), InputRunning, toString},
+		{u32Column(54, running, &p.Running.Hints), InputRunning, toList},
+		{u32Column(55, running, &p.Running.Licenses), InputRunning, toList},
+		{u32Column(56, running, &p.Running.User), InputRunning, toString},
+		{i64Column(57, running, &p.Running.Start), InputRunning, toNothing},
+		{u32Column(110, -1, &p.Pairs.End), "", toNothing},
+		{u32Column(112, -1, &p.Pairs.Key), "", toString},
+		{u32Column(113, -1, &p.Pairs.Value), "", toString},
+		{u32Column(120, -1, &p.Usage.Account), InputUsage, toString},
+		{u32Column(121, -1, &p.Usage.User), InputUsage, toString},
+		{u32Column(122, -1, &p.Usage.Parent), InputUsage, toUsage},
+		{u32Column(123, -1, &p.Usage.Shares), InputUsage, toNothing},
+		{u64Column(124, -1, &p.Usage.Used), InputUsage, toNothing},
+		{u32Column(130, -1, &p.Quotas.Scope), InputUsage, toString},
+		{u32Column(131, -1, &p.Quotas.Name), InputUsage, toString},
+		{u32Column(132, -1, &p.Quotas.User), InputUsage, toString},
+		{u32Column(133, -1, &p.Quotas.Resource), InputUsage, toString},
+		{u64Column(134, -1, &p.Quotas.Max), InputUsage, toNothing},
+		{u64Column(135, -1, &p.Quotas.Used), InputUsage, toNothing},
+		{u64Column(140, -1, &p.Finished.Job), InputFinished, toNothing},
+		{u64Column(141, -1, &p.Finished.Sequence), InputFinished, toNothing},
+		{u32Column(142, -1, &p.Finished.User), InputFinished, toString},
+		{u32Column(143, -1, &p.Finished.Account), InputFinished, toString},
+		{u32Column(144, -1, &p.Finished.Name), InputFinished, toString},
+		{u32Column(145, -1, &p.Finished.State), InputFinished, toString},
+		{i64Column(146, -1, &p.Finished.Submitted), InputFinished, toNothing},
+		{i64Column(147, -1, &p.Finished.Start), InputFinished, toNothing},
+		{i64Column(148, -1, &p.Finished.End), InputFinished, toNothing},
+		{u32Column(149, -1, &p.Finished.RunTime), InputFinished, toNothing},
+		{u32Column(150, -1, &p.Finished.Limit), InputFinished, toNothing},
+		{u32Column(151, -1, &p.Finished.Nodes), InputFinished, toNothing},
+		{u32Column(152, -1, &p.Finished.CPUs), InputFinished, toNothing},
+	}
+}
+
+// hasInputs reports whether p has any optional input. Pictures without one skip the work on their columns.
+func (p *Picture) hasInputs() bool {
+	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
+		p.Usage.Len()+p.Quotas.Len()+p.Finished.Len() > 0
+}
+
+func appendInputs(columns []column, inputs []inputColumn) []column {
+	for i := range inputs {
+		columns = append(columns, inputs[i].optional())
+	}
+	return columns
+}
+
+// checkInputs verifies that the columns of each table are equally long, and that their references are in range.
+func (p *Picture) checkInputs(columns []inputColumn) error {
+	sizes := [...]int{toString: len(p.StringEnds), toList: max(len(p.Pairs.End), 1), toUsage: p.Usage.Len()}
+	for i := range columns {
+		c, before := &columns[i], &columns[max(i-1, 0)]
+		if before.id+1 == c.id && before.input == c.input && before.len() != c.len() {
+			return malformed("picture column # has # elements, not #", int(c.id), c.len(), before.len())
+		}
+		if c.refers == toNothing {
+			continue
+		}
+		values := *(*[]uint32)(c.at)
+		if at := beyond(values, sizes[c.refers]); at >= 0 {
+			return malformed("picture column # names row # of #", int(c.id), int(values[at]), sizes[c.refers])
+		}
+	}
+	if at := unbounded(p.Pairs.End, len(p.Pairs.Key)); at >= 0 {
+		return malformed("picture list # of pairs is out of bounds", at)
+	}
+	return nil
+}

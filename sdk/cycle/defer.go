@@ -1,0 +1,32 @@
+package cycle
+
+import (
+	"unicode/utf8"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// Defer keeps a job pending in this cycle, with a reason that `rowel queue` and `rowel explain` show beside the
+// policy's name. It overrides the reason of a Skip or Reserve, and later calls of Start for the job fail.
+//
+// The reason is cut to abi.MaxReasonSize bytes. Each change of it is replicated, so prefer "until 18:00" to a countdown.
+func (c *Cycle) Defer(job uint32, reason string) {
+	c.left[job] = 0
+	if end := abi.MaxReasonSize; len(reason) > end {
+		for end > 0 && !utf8.RuneStart(reason[end]) {
+			end--
+		}
+		reason = reason[:end]
+	}
+	if c.reasons == nil {
+		c.reasons = map[string]uint16{"": 0}
+	}
+	number, known := c.reasons[reason]
+	if !known && len(c.plan.Reasons) < abi.MaxReasons {
+		c.plan.Reasons = append(c.plan.Reasons, reason)
+		number = uint16(len(c.plan.Reasons))
+		c.reasons[reason] = number
+	}
+	p := c.propose(abi.Skip, job)
+	p.Reason, p.Text = abi.BecausePolicy, number
+}
