@@ -23,6 +23,10 @@ type Policy struct {
 	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
 	Inputs []string
 
+	// Defer keeps a job pending in this cycle by returning the reason, which users see; "" lets it be scheduled.
+	// A deferred job gets no reservation and blocks no other job.
+	Defer func(c *Cycle, job uint32) (reason string)
+
 	// Priority says which job is considered first: the one with the most, and of equal ones
 	// the one with the lowest ID. By default it is the priority in the picture.
 	Priority func(c *Cycle, job uint32) int64
@@ -51,7 +55,9 @@ func (p Policy) Run(picture *abi.Picture) *abi.Plan {
 		return Run(p.Schedule, picture)
 	}
 	return Run(func(c *Cycle) {
-		backfill.Schedule(c, backfill.Options{Priority: p.Priority, Filter: p.Filter, Score: p.Score, Victims: p.Victims})
+		backfill.Schedule(c, backfill.Options{
+			Defer: p.Defer, Priority: p.Priority, Filter: p.Filter, Score: p.Score, Victims: p.Victims,
+		})
 	}, picture)
 }
 

@@ -8,6 +8,10 @@ import "github.com/rowelhq/rowel/sdk/cycle"
 // The functions must answer equal questions equally within a cycle. They are asked about the
 // cycle as it stands, also when a place is sought for later.
 type Options struct {
+	// Defer keeps a job pending in this cycle by returning the reason, which users see; "" lets it be scheduled.
+	// A deferred job gets no reservation and blocks no other job.
+	Defer func(c *cycle.Cycle, job uint32) (reason string)
+
 	// Priority says which job is considered first: the one with the most, and of equal ones
 	// the one with the lowest ID. nil: Queue's order.
 	Priority func(c *cycle.Cycle, job uint32) int64

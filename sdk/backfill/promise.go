@@ -27,6 +27,9 @@ func (s *scheduler) recall() {
 	}
 	s.booked, s.chooses = s.newBookings(), true
 	for turn, job := range told.Job {
+		if s.c.Left(job) == 0 {
+			continue
+		}
 		p := promise{
 			request: requestOf(s.c, job), job: job, turn: turn, at: max(told.At[turn], s.c.Now),
 			duration: lasting(s.c.Jobs.Limit[job]), nodes: told.Nodes(turn),

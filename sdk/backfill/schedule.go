@@ -1,6 +1,8 @@
 package backfill
 
 import (
+	"slices"
+
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
@@ -11,9 +13,10 @@ func EASY(c *cycle.Cycle) { Schedule(c, Options{}) }
 // Schedule schedules one cycle. Jobs are taken in order and start on the nodes that
 // fit best. One that does not fit gets a reservation where and when it will, if every job runs
 // to its limit, and the mode says who may start behind it. A job that no amount of waiting
-// would make fit holds nobody up. Every job that does not start is given a reason.
+// would make fit holds nobody up. Every job that does not start is given a reason. Jobs that the
+// policy has already started or deferred in this cycle are left out.
 func Schedule(c *cycle.Cycle, o Options) {
-	order := orderOf(c, o)
+	order := withoutDeferred(c, o, orderOf(c, o))
 	if c.Nodes.Len() == 0 {
 		for _, job := range order {
 			c.Skip(job, abi.BecauseResources)
@@ -36,6 +39,24 @@ func orderOf(c *cycle.Cycle, o Options) []uint32 {
 		return Queue(c.Picture)
 	}
 	return queueBy(c, o.Priority)
+}
+
+// withoutDeferred applies Options.Defer, and removes the jobs that have no start left.
+func withoutDeferred(c *cycle.Cycle, o Options, order []uint32) []uint32 {
+	if o.Defer != nil {
+		for _, job := range order {
+			if c.Left(job) == 0 {
+				continue
+			}
+			if reason := o.Defer(c, job); reason != "" {
+				c.Defer(job, reason)
+			}
+		}
+	}
+	if len(c.Plan().Proposals) == 0 {
+		return order
+	}
+	return slices.DeleteFunc(order, func(job uint32) bool { return c.Left(job) == 0 })
 }
 
 // scheduler is the state of one cycle.
@@ -98,7 +119,7 @@ func (s *scheduler) consider(job uint32) {
 		left--
 	}
 	switch {
-	case left == 0:
+	case left == 0 || s.c.Left(job) == 0: // started, or deferred by one of the options
 	case !s.permits(job, false):
 		s.c.Skip(job, abi.BecauseLimit)
 	case !s.permits(job, beside):
