@@ -43,6 +43,9 @@ func TestRegisterRefusesASecondPlugin(t *testing.T) {
 
 // fill gives every field a value of its own, so that one that is forgotten on the way shows.
 func fill(v reflect.Value, next *uint64) {
+	if v.Type() == reflect.TypeFor[*abi.Data]() {
+		return // not part of the JSON
+	}
 	*next++
 	switch v.Kind() {
 	case reflect.Struct:

@@ -17,6 +17,7 @@ var errOpen = &Fault{FaultOpen, errors.New("its circuit is open: it has failed t
 
 // consult makes one call in JSON. The error is the caller's when ctx is done or the plugin
 // is closed or of another kind; anything else, an open circuit included, is fault.
+// A call without a fault commits its state changes to the request's Data.
 func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, check func() error) (fault, err error) {
 	if p.manifest.Kind != kind {
 		return nil, fmt.Errorf("plugin %s %s is no %s but of kind %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
@@ -28,7 +29,9 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 	if err != nil {
 		return nil, fmt.Errorf("write the request for plugin %s: %w", p.manifest.Name, err)
 	}
+	data := dataOf(request).Select(p.manifest.Inputs)
 	err = p.work(ctx, func(ctx context.Context, i *instance) error {
+		p.imports.data = data
 		if err := i.writeBytes(ctx, text); err != nil {
 			return err
 		}
@@ -46,6 +49,9 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 	})
 	if ctx.Err() != nil || errors.Is(err, ErrClosed) {
 		return nil, err
+	}
+	if err == nil {
+		dataOf(request).Commit(data.Changes())
 	}
 	return err, nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // offer puts the host's functions into the engine.
-func (e *engine) offer(ctx context.Context, out *output) error {
+func (e *engine) offer(ctx context.Context, out *output, data *dataImports) error {
 	if err := linkWASI(ctx, e.runtime); err != nil {
 		return fmt.Errorf("offer WASI: %w", err)
 	}
@@ -24,7 +24,9 @@ func (e *engine) offer(ctx context.Context, out *output) error {
 		}
 		out.logLine(level, line)
 	})
-	_, err := e.runtime.NewHostModuleBuilder(abi.ImportModule).NewFunctionBuilder().
+	builder := e.runtime.NewHostModuleBuilder(abi.ImportModule)
+	data.export(builder)
+	_, err := builder.NewFunctionBuilder().
 		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).
 		Export(abi.ImportLog).Instantiate(ctx)
 	if err != nil {

@@ -68,6 +68,11 @@ func checkInputs(m abi.Manifest) error {
 		abi.KindPolicy: abi.PolicyInputs(),
 	}[m.Kind]
 	for _, input := range m.Inputs {
+		if isData, err := checkDataInput(m.Kind, input); err != nil {
+			return err
+		} else if isData {
+			continue
+		}
 		if !slices.Contains(known, input) {
 			return fmt.Errorf("unknown input %q in the manifest: kind %s has the inputs %q", shorten(input), m.Kind, known)
 		}

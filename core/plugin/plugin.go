@@ -35,6 +35,7 @@ type Plugin struct {
 	current *instance // nil: the next call starts one
 	output  output
 	tank    tank
+	imports dataImports
 
 	settings Settings
 }
@@ -42,6 +43,7 @@ type Plugin struct {
 func newPlugin(sha string, limits Limits, log hclog.Logger) *Plugin {
 	p := &Plugin{sha256: sha, limits: limits, log: log, breaker: newBreaker(limits), turn: make(chan struct{}, 1)}
 	p.output.log, p.output.tank, p.output.perMinute, p.output.mostOnce = log, &p.tank, limits.LogLines, limits.LogBurst
+	p.imports.tank = &p.tank
 	p.turn <- struct{}{}
 	return p
 }
@@ -51,7 +53,7 @@ func (p *Plugin) introduce(ctx context.Context) error {
 	if err := inspect(p.engine.module, p.limits.Memory); err != nil {
 		return err
 	}
-	if err := p.engine.offer(ctx, &p.output); err != nil {
+	if err := p.engine.offer(ctx, &p.output, &p.imports); err != nil {
 		return err
 	}
 	if err := p.engine.inspectImports(); err != nil {
@@ -102,7 +104,9 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	}
 	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
+	data := picture.Data.Select(p.manifest.Inputs)
 	err := p.work(ctx, func(ctx context.Context, i *instance) (err error) {
+		p.imports.data = data
 		if p.Native() {
 			plan, err = p.native.plan(ctx, picture, p.settings.Config, p.limits)
 		} else {
@@ -113,6 +117,7 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	if err != nil {
 		return nil, fmt.Errorf("policy %s %s: %w", p.manifest.Name, p.manifest.Version, err)
 	}
+	plan.State = data.Changes()
 	return plan, nil
 }
 
@@ -128,6 +133,7 @@ func (p *Plugin) work(ctx context.Context, f func(context.Context, *instance) er
 	}
 	began := time.Now()
 	err := p.guarded(ctx, f)
+	p.imports.data = nil
 	took := time.Since(began)
 	var pages uint32
 	if err == nil && !p.Native() {
@@ -203,8 +209,11 @@ func (p *Plugin) ensure(ctx context.Context) error {
 // blame says whose fault an error is: the caller's, if it gave up, or the guest's.
 func (p *Plugin) blame(ctx context.Context, err error) error {
 	var fault *Fault
-	if err == nil || errors.As(err, &fault) {
-		return err
+	if err == nil {
+		return nil
+	}
+	if errors.As(err, &fault) {
+		return fault // without the text that wazero adds to the panic of a host function
 	}
 	if errors.Is(err, errCallerGone) {
 		return fmt.Errorf("call the guest: %w", context.Cause(ctx))

@@ -8,6 +8,8 @@ type AdmissionRequest struct {
 	GID        uint32      `json:"gid"`
 	Job        Submission  `json:"job"`
 	Partitions []Partition `json:"partitions"`
+
+	Data *Data `json:"-"` // the state and the feeds
 }
 
 // Submission is what is asked for, under the names of sbatch's options.

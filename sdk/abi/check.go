@@ -5,6 +5,8 @@ type CheckRequest struct {
 	Node  string `json:"node"`
 	Now   int64  `json:"now"` // Unix milliseconds; the guest's own clock is not real
 	Facts Facts  `json:"facts"`
+
+	Data *Data `json:"-"` // the feeds
 }
 
 // Facts is what the agent measured on its node. What it could not measure is left out.

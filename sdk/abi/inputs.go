@@ -131,10 +131,13 @@ func (c *PairColumns) bounds(list uint32) (first, end uint32) {
 // Select returns the picture with exactly the given optional inputs, and shares p's memory. An input that p lacks,
 // as in the recording of another policy, gets empty strings and lists, unmeasured load, and Now as the start time.
 func (p *Picture) Select(inputs []string) *Picture {
-	if len(inputs) == 0 && !p.hasInputs() {
+	if len(inputs) == 0 && !p.hasInputs() && p.Data == nil {
 		return p
 	}
 	selected, hasLists := *p, false
+	if p.Data != nil {
+		selected.Data = p.Data.Select(inputs)
+	}
 	for _, c := range selected.inputColumns(p.Nodes.Len(), p.Jobs.Len(), p.Running.Len()) {
 		switch {
 		case c.input == "":

@@ -44,6 +44,9 @@ type Picture struct {
 	Quotas   QuotaColumns    // with InputUsage
 	Finished FinishedColumns // with InputFinished
 
+	// Data holds the state and the feeds. It is not encoded: a guest reads it through host functions.
+	Data *Data
+
 	// Sets holds the node sets one after another, each of SetWords words: bit n of a
 	// set is word n/64, bit n%64. A job may run on the nodes of its set.
 	Sets []uint64

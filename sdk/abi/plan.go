@@ -59,6 +59,9 @@ type Plan struct {
 	Nodes     []uint32 // rows, shared by the proposals
 	Victims   []uint32 // rows of RunningColumns, any of each job; shared by the proposals
 	Reasons   []string // pending reasons in words, shared by the proposals
+
+	// State holds the changes made through Picture.Data, sorted by key. It is not encoded.
+	State []Entry
 }
 
 // NodesOf returns the node rows of a proposal.

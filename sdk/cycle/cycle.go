@@ -34,6 +34,7 @@ type Cycle struct {
 // the cycle.
 func New(p *abi.Picture) *Cycle {
 	p = p.Complete()
+	p.Data = p.Data.Clone()
 	return &Cycle{
 		Picture: p,
 		Free:    freeIn(p),
@@ -48,7 +49,10 @@ func New(p *abi.Picture) *Cycle {
 }
 
 // Plan returns what has been proposed so far.
-func (c *Cycle) Plan() *abi.Plan { return &c.plan }
+func (c *Cycle) Plan() *abi.Plan {
+	c.plan.State = c.Data.Changes()
+	return &c.plan
+}
 
 // Left returns how many more times the job may be started in this cycle: 1 or 0, or
 // more for an array.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // HostVariable is the environment variable in which `rowel plugin test` says where it listens: the URL of
@@ -21,20 +22,67 @@ const HostVariable = "ROWEL_PLUGIN_HOST"
 type Question struct {
 	Config  string `json:"config"`  // empty: it keeps the one that it has
 	Request []byte `json:"request"` // as it crosses the line to a guest
+
+	// Data holds the state and the feeds. If it is set, the host answers with a Reply.
+	Data *QuestionData `json:"data,omitempty"`
 }
 
-// answer gives a plugin its configuration, "" for none, and makes one call.
-func answer(t testing.TB, p sdk.Plugin, config string, request []byte) []byte {
+// QuestionData is an abi.Data as JSON.
+type QuestionData struct {
+	State [][2][]byte `json:"state"` // keys and values; a key need not be UTF-8
+	Feeds []*abi.Feed `json:"feeds"`
+}
+
+// Reply answers a Question that has Data.
+type Reply struct {
+	Answer  []byte      `json:"answer"`
+	Changes [][2][]byte `json:"changes"` // keys and values
+}
+
+// answer gives a plugin its configuration, "" for none, and makes one call. It returns the state changes too.
+func answer(t testing.TB, p sdk.Plugin, config string, request []byte, data *abi.Data) ([]byte, []abi.Entry) {
 	t.Helper()
 	if host := os.Getenv(HostVariable); host != "" {
-		return answerCompiled(t, host, Question{Config: config, Request: request})
+		return answerCompiled(t, host, Question{Config: config, Request: request}), nil
 	}
 	if config != "" {
 		if err := sdk.SetUp(p, []byte(config)); err != nil {
 			t.Fatalf("the plugin refuses the configuration %s: %v", config, err)
 		}
 	}
-	return sdk.Work(p, request)
+	return answerNatively(t, p, request, data)
+}
+
+// answerNatively supplies the data that a guest would get from host functions.
+func answerNatively(t testing.TB, p sdk.Plugin, request []byte, data *abi.Data) ([]byte, []abi.Entry) {
+	t.Helper()
+	switch plugin := p.(type) {
+	case sdk.Policy:
+		picture, err := abi.OpenPicture(request)
+		if err != nil {
+			t.Fatalf("open the scheduling input: %v", err)
+		}
+		picture.Data = data.Clone()
+		plan := plugin.Run(picture)
+		encoded := make([]byte, plan.Size())
+		plan.Encode(encoded)
+		return encoded, plan.State
+	case sdk.Check:
+		plugin.Judge = before(plugin.Judge, func(r *abi.CheckRequest) { r.Data = data })
+		p, data = plugin, data.Select(plugin.Inputs)
+	case sdk.Admission:
+		plugin.Judge = before(plugin.Judge, func(r *abi.AdmissionRequest) { r.Data = data })
+		p, data = plugin, data.Select(plugin.Inputs)
+	}
+	return sdk.Work(p, request), data.Changes()
+}
+
+// before returns a function that calls prepare and then judge.
+func before[Request, Answer any](judge func(Request) Answer, prepare func(Request)) func(Request) Answer {
+	return func(r Request) Answer {
+		prepare(r)
+		return judge(r)
+	}
 }
 
 func answerCompiled(t testing.TB, host string, q Question) []byte {

@@ -13,26 +13,30 @@ import (
 func Judge(t testing.TB, check sdk.Check, config string, node abi.CheckRequest) abi.CheckAnswer {
 	t.Helper()
 	var answer abi.CheckAnswer
-	ask(t, check, config, node, &answer)
+	ask(t, check, config, node, node.Data, &answer)
 	return answer
 }
 
 // Admit gives an admission rule its configuration, "" for none, and asks it about one
-// submission, as Judge does.
+// submission, as Judge does. Unless the rule rejects it, state changes are committed to its Data.
 func Admit(t testing.TB, rule sdk.Admission, config string, submission abi.AdmissionRequest) abi.AdmissionAnswer {
 	t.Helper()
 	var answer abi.AdmissionAnswer
-	ask(t, rule, config, submission, &answer)
+	if changes := ask(t, rule, config, submission, submission.Data, &answer); answer.Verdict != abi.VerdictReject {
+		submission.Data.Commit(changes)
+	}
 	return answer
 }
 
-func ask(t testing.TB, p sdk.Plugin, config string, request, to any) {
+func ask(t testing.TB, p sdk.Plugin, config string, request any, data *abi.Data, to any) []abi.Entry {
 	t.Helper()
 	text, err := json.Marshal(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := json.Unmarshal(answer(t, p, config, text), to); err != nil {
+	said, changes := answer(t, p, config, text, data)
+	if err := json.Unmarshal(said, to); err != nil {
 		t.Fatalf("the answer is not JSON: %v", err)
 	}
+	return changes
 }

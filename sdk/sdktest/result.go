@@ -30,10 +30,15 @@ func Schedule(t testing.TB, c *Cluster, schedule sdk.Schedule) *Result {
 // cluster, as Schedule does. Picture and plan cross the line to the host as they do in a cluster.
 func Propose(t testing.TB, c *Cluster, policy sdk.Policy, config string) *Result {
 	t.Helper()
-	p := c.Picture()
+	return propose(t, c.Picture(), policy, config)
+}
+
+func propose(t testing.TB, p *abi.Picture, policy sdk.Policy, config string) *Result {
+	t.Helper()
 	request := make([]byte, p.Size())
 	p.Encode(request)
-	plan, err := abi.DecodePlan(answer(t, policy, config, request), p)
+	encoded, changes := answer(t, policy, config, request, p.Data)
+	plan, err := abi.DecodePlan(encoded, p)
 	if err != nil {
 		t.Fatalf("the core would refuse this plan: %v", err)
 	}
@@ -46,6 +51,8 @@ func Propose(t testing.TB, c *Cluster, policy sdk.Policy, config string) *Result
 			t.Fatalf("the core would drop the start of job %d: it lacks generic resources, nodes for itself or room under a limit", p.Jobs.ID[proposal.Job])
 		}
 	}
+	plan.State = changes
+	p.Data.Commit(changes)
 	return &Result{Picture: p, Plan: plan, t: t}
 }
 

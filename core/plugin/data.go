@@ -1,0 +1,162 @@
+package plugin
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/api"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// The fuel that the data functions cost. Changing it changes the fuel of recorded cycles.
+const (
+	dataCallFuel     = 32
+	dataBytesPerFuel = 16
+)
+
+// checkDataInput reports whether an input is state or a feed, and why a plugin of the kind cannot have it.
+func checkDataInput(kind, input string) (isData bool, err error) {
+	pattern, isFeed := strings.CutPrefix(input, abi.InputFeed)
+	switch {
+	case isFeed && !abi.ValidFeedPattern(pattern):
+		err = fmt.Errorf("invalid input %q in the manifest: use feed:NAME or feed:PREFIX*, with up to %d of a-z, 0-9, '.', '_' and '-'",
+			shorten(input), abi.MaxFeedName)
+	case input == abi.InputState && kind == abi.KindCheck:
+		err = errors.New(`unsupported input "state" in the manifest: only policies and admission rules have state; a health check can read feeds`)
+	}
+	return isFeed || input == abi.InputState, err
+}
+
+// dataOf returns the state and feeds of a JSON request.
+func dataOf(request any) *abi.Data {
+	switch r := request.(type) {
+	case *abi.CheckRequest:
+		return r.Data
+	case *abi.AdmissionRequest:
+		return r.Data
+	}
+	return nil
+}
+
+// dataImports serves a guest's calls on state and feeds. Only the holder of the plugin's turn uses it.
+type dataImports struct {
+	tank *tank
+	data *abi.Data // nil outside a cycle, check or admission call
+}
+
+// dataCall is one call of a data function. It panics with a *Fault to end the guest's call.
+type dataCall struct {
+	*dataImports
+	memory api.Memory
+	args   []uint64
+}
+
+func (d *dataImports) export(builder wazero.HostModuleBuilder) {
+	types := []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}
+	for _, f := range []struct {
+		name            string
+		params, results int
+		run             func(dataCall) int
+	}{
+		{abi.ImportFeedInfo, 3, 1, dataCall.feedInfo},
+		{abi.ImportFeedRead, 4, 1, dataCall.feedRead},
+		{abi.ImportStateGet, 4, 1, func(c dataCall) int { return c.reply(c.data.Get(c.name())) }},
+		{abi.ImportStateSet, 4, 0, dataCall.stateSet},
+		{abi.ImportStateKeys, 4, 1, dataCall.stateKeys},
+		{abi.ImportStateFree, 0, 1, func(c dataCall) int { return c.data.Free() }},
+	} {
+		call := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {
+			if d.data == nil {
+				panic(&Fault{FaultMalformed, fmt.Errorf("%s called during start or configuration: state and feeds are available only in a cycle, check or admission call", f.name)})
+			}
+			defer faultOnMisuse()
+			d.charge(dataCallFuel)
+			stack[0] = uint64(f.run(dataCall{d, guest.Memory(), stack}))
+		})
+		builder.NewFunctionBuilder().WithGoModuleFunction(call, types[:f.params], types[:f.results]).Export(f.name)
+	}
+}
+
+func faultOnMisuse() {
+	switch cause := recover().(type) {
+	case nil:
+	case abi.DataError:
+		panic(&Fault{FaultMalformed, cause})
+	default:
+		panic(cause)
+	}
+}
+
+func (d *dataImports) charge(fuel int) {
+	if d.tank.used += int64(fuel); d.tank.used > d.tank.limit {
+		panic(errOutOfFuel)
+	}
+}
+
+// buffer returns the guest memory at the pointer in an argument.
+func (c dataCall) buffer(arg int, size uint32) []byte {
+	buffer, ok := c.memory.Read(uint32(c.args[arg]), size)
+	if !ok {
+		panic(&Fault{FaultMalformed, fmt.Errorf("a state or feed buffer of %d bytes at %#x is outside the guest's memory", size, uint32(c.args[arg]))})
+	}
+	return buffer
+}
+
+// name returns the key, prefix or feed name in the first two arguments.
+func (c dataCall) name() string {
+	name := c.buffer(0, uint32(c.args[1]))
+	if len(name) > abi.MaxKeySize {
+		panic(&Fault{FaultMalformed, fmt.Errorf("invalid state key or feed name of %d bytes: the limit is %d", len(name), abi.MaxKeySize)})
+	}
+	return string(name)
+}
+
+// reply copies a result into the buffer in the last two arguments, if it fits, and returns its size.
+func (c dataCall) reply(result []byte) int {
+	c.charge(len(result) / dataBytesPerFuel)
+	if buffer := c.buffer(2, uint32(c.args[3])); len(result) <= len(buffer) {
+		copy(buffer, result)
+	}
+	return len(result)
+}
+
+func (c dataCall) feedInfo() int {
+	info, found := c.data.Feed(c.name())
+	if !found {
+		return 0
+	}
+	buffer := c.buffer(2, 24)
+	binary.LittleEndian.PutUint64(buffer, info.Version)
+	binary.LittleEndian.PutUint64(buffer[8:], uint64(info.Updated))
+	binary.LittleEndian.PutUint64(buffer[16:], uint64(info.Size))
+	return 1
+}
+
+func (c dataCall) feedRead() int {
+	name := c.name()
+	if info, _ := c.data.Feed(name); info.Size > int64(uint32(c.args[3])) {
+		return int(info.Size)
+	}
+	return c.reply(c.data.ReadFeed(name))
+}
+
+func (c dataCall) stateSet() int {
+	value := c.buffer(2, uint32(c.args[3]))
+	c.data.Set(c.name(), value)
+	c.charge(len(value) / dataBytesPerFuel)
+	return 0
+}
+
+func (c dataCall) stateKeys() int {
+	c.charge((abi.MaxStateSize - c.data.Free()) / abi.EntryOverhead) // listing may visit every entry
+	var list []byte
+	for _, key := range c.data.Keys(c.name()) {
+		list = append(append(list, byte(len(key))), key...)
+	}
+	return c.reply(list)
+}

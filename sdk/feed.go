@@ -1,0 +1,35 @@
+package sdk
+
+import (
+	"errors"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// ErrNoFeed is the error of FeedCache.Get for a feed that does not exist.
+var ErrNoFeed = errors.New("data feed not found: create it with rowel plugin data put")
+
+// FeedCache parses a data feed once for each version. Keep it in a package variable, one for each feed.
+type FeedCache[T any] struct {
+	// Parse must depend only on the content, which it may keep.
+	Parse func(content []byte) (T, error)
+
+	version uint64
+	value   T
+	err     error
+}
+
+// Get returns the result of Parse for the feed's current content, or ErrNoFeed. The caller must not change the value.
+func (c *FeedCache[T]) Get(data *abi.Data, name string) (T, error) {
+	var zero T
+	info, found := data.Feed(name)
+	if !found {
+		return zero, ErrNoFeed
+	}
+	if info.Version != c.version {
+		c.value, c.version = zero, 0 // the collector may free the old value during the parse
+		c.value, c.err = c.Parse(data.ReadFeed(name))
+		c.version = info.Version
+	}
+	return c.value, c.err
+}
