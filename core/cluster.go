@@ -49,6 +49,9 @@ type Partition struct {
 	Preempt  string `json:"preempt,omitempty"`  // what becomes of its jobs if a higher tier needs their place: see PreemptOff
 	QOS      string `json:"qos,omitempty"`      // whose limits hold for the whole partition
 
+	// PreemptPeers lets a policy that declares the input "peers" preempt one job of the partition for another.
+	PreemptPeers bool `json:"preempt_peers,omitempty"`
+
 	Plugins []PluginUse `json:"plugins,omitempty" hcl:"plugin"` // its own policy, or none
 }
 

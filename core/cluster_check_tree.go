@@ -32,6 +32,9 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	}
 	c.oneOf(at+".state", p.State, PartitionUp, PartitionDown, PartitionDrain, PartitionInactive)
 	c.oneOf(at+".preempt", p.Preempt, PreemptOff, PreemptCancel, PreemptRequeue, PreemptSuspend)
+	if p.PreemptPeers && p.Preempt != PreemptRequeue && p.Preempt != PreemptCancel {
+		c.addf(at+".preempt_peers", "requires preempt = %q or %q", PreemptRequeue, PreemptCancel)
+	}
 	c.duration(at+".max_time", p.MaxTime)
 	c.duration(at+".time_limit", p.TimeLimit)
 	if p.MaxTime > 0 && p.TimeLimit > p.MaxTime {

@@ -47,7 +47,7 @@ func (p *picture) mixInputs(h uint64) uint64 {
 	h = mix(h, uint64(crc32.ChecksumIEEE(p.StringBytes)))
 	jobs := &p.Jobs
 	for _, column := range [][]uint32{
-		jobs.Account, jobs.QOS, jobs.Partition, jobs.Name, jobs.Comment, jobs.Hints, jobs.Licenses,
+		jobs.Account, jobs.QOS, jobs.Partition, jobs.Name, jobs.Comment, jobs.Hints, jobs.Licenses, jobs.Peers,
 		p.Nodes.Labels, p.Nodes.Features, p.Pairs.Key, p.Pairs.Value, p.Usage.Parent, p.Usage.Shares,
 	} {
 		for _, value := range column {

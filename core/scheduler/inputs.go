@@ -55,6 +55,9 @@ func (p *picture) drawInputs(of scene) {
 	if p.inputs.has(abi.InputLabels) {
 		p.drawLabels(of.Rules())
 	}
+	if p.inputs.has(abi.InputPeers) {
+		p.drawPeers(of)
+	}
 	if p.inputs.has(abi.InputLoad) {
 		p.drawLoad()
 	}

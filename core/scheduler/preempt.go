@@ -27,7 +27,8 @@ func (l *ledger) preempt(plan *abi.Plan, proposal abi.Proposal, number uint32) *
 			return breach(strikeWrongVictims, "placement %d of %d makes way for job %s", row, running.Len(), c.job.DisplayID())
 		}
 		id := core.JobID(running.Job[row])
-		if running.Ending[row] != 0 || !l.picture.Levels.May(level, running.Level[row]) || slices.Contains(victims, id) {
+		allowed := l.picture.Levels.May(level, running.Level[row]) || l.picture.MayPreemptPeer(proposal.Job, row)
+		if running.Ending[row] != 0 || !allowed || slices.Contains(victims, id) {
 			return breach(strikeWrongVictims, "job %d does not make way for job %s, is ending or is named twice", id, c.job.DisplayID())
 		}
 		victims = append(victims, id)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // vacancy tells which requests fit into the resources that are free or preemptible now.
@@ -111,7 +112,7 @@ func (p *picture) poolOf(level cluster.Level) *pool {
 		return known
 	}
 	made := &pool{free: p.free, mask: make(nodeSet, p.shapes.words), sets: map[uint32]poolSet{}}
-	if p.gate.levelled {
+	if p.gate.levelled || p.inputs.has(abi.InputPeers) {
 		made.free = p.freeAfterPreemption(level)
 	}
 	for row := range made.free {
@@ -128,7 +129,7 @@ func (p *picture) poolOf(level cluster.Level) *pool {
 func (p *picture) freeAfterPreemption(by cluster.Level) []core.Resources {
 	free := slices.Clone(p.free)
 	for job := range p.outlook.running() {
-		if !p.gate.rules.MakesWay(p.gate.levelOf(job.Spec), by) {
+		if !p.gate.rules.MakesWay(p.gate.levelOf(job.Spec), by) && p.victimGroup(job) == 0 {
 			continue
 		}
 		for _, placement := range job.Placements {

@@ -52,10 +52,17 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 		return core.Errorf(core.NotFound, "job %d does not exist", id)
 	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
 		return core.Errorf(core.Conflict, "job %s is %s and cannot make way for job %s", victim.DisplayID(), victim.State, job.DisplayID())
-	case !e.rules.MakesWay(e.classes.Of(e.rules, victim.Spec).Level, level):
+	case !e.rules.MakesWay(e.classes.Of(e.rules, victim.Spec).Level, level) && !e.yieldsToPeer(victim, job, level):
 		return core.Errorf(core.Denied, "job %s does not make way for job %s: neither tier nor QOS says so", victim.DisplayID(), job.DisplayID())
 	}
 	return nil
+}
+
+// yieldsToPeer reports whether preempt_peers lets a job of the given level preempt the victim.
+func (e *entry) yieldsToPeer(victim, job *core.Job, level cluster.Level) bool {
+	own := e.classes.Of(e.rules, victim.Spec).Level
+	group := e.rules.VictimGroup(victim, own)
+	return group != 0 && group == e.rules.PeerGroup(job.Spec.Partition) && !e.rules.MakesWay(level, own)
 }
 
 // suffices reports whether a node has room for a need once the victims have made way and those

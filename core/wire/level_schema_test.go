@@ -119,6 +119,7 @@ func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 	}{
 		"spec.priority.favor_small":        {1, replace(core.ClusterSpec{Priority: core.PriorityRules{FavorSmall: true}})},
 		`spec.partitions.preempt = "gang"`: {3, replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}})},
+		"spec.partitions.preempt_peers":    {3, replace(core.ClusterSpec{Partitions: []core.Partition{{PreemptPeers: true}}})},
 		`Routine.when = "boot"`:            {3, core.ActivatePlugin{Routine: core.Routine{When: "boot"}}},
 		`HoldJobs.hold = "9"`:              {3, core.HoldJobs{Hold: 9}},
 	} {

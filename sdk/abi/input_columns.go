@@ -23,6 +23,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(7, nodes, &p.Nodes.Labels), InputLabels, toList},
 		{u32Column(8, nodes, &p.Nodes.Features), InputLabels, toList},
 		{u32Column(9, nodes, &p.Nodes.Load), InputLoad, toNothing},
+		{u32Column(19, jobs, &p.Jobs.Peers), InputPeers, toNothing},
 		{u32Column(33, jobs, &p.Jobs.Account), InputJobs, toString},
 		{u32Column(34, jobs, &p.Jobs.QOS), InputJobs, toString},
 		{u32Column(35, jobs, &p.Jobs.Partition), InputJobs, toString},
@@ -39,6 +40,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(55, running, &p.Running.Licenses), InputRunning, toList},
 		{u32Column(56, running, &p.Running.User), InputRunning, toString},
 		{i64Column(57, running, &p.Running.Start), InputRunning, toNothing},
+		{u32Column(58, running, &p.Running.Peers), InputPeers, toNothing},
 		{u32Column(110, -1, &p.Pairs.End), "", toNothing},
 		{u32Column(112, -1, &p.Pairs.Key), "", toString},
 		{u32Column(113, -1, &p.Pairs.Value), "", toString},
@@ -72,7 +74,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 // hasInputs reports whether p has any optional input. Pictures without one skip the work on their columns.
 func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
-		p.Usage.Len()+p.Quotas.Len()+p.Finished.Len() > 0
+		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len() > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

@@ -13,11 +13,12 @@ const (
 	InputLoad     = "load"     // measured node load
 	InputUsage    = "usage"    // Picture.Usage and Picture.Quotas
 	InputFinished = "finished" // Picture.Finished
+	InputPeers    = "peers"    // the peer groups of jobs, which let the policy preempt within a partition
 )
 
 // PolicyInputs returns the inputs that add columns to a Picture.
 func PolicyInputs() []string {
-	return []string{InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished}
+	return []string{InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers}
 }
 
 // Unmeasured is the load of a node whose agent has not reported it.
@@ -163,7 +164,7 @@ func (p *Picture) fill(c inputColumn) {
 	case c.kind == typeI64:
 		*(*[]int64)(c.at) = slices.Repeat([]int64{p.Now}, c.rows)
 		return
-	case c.refers == toList:
+	case c.refers == toList, c.input == InputPeers:
 		value = 0
 	case c.refers == toString:
 		value = p.emptyString()

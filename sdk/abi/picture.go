@@ -92,6 +92,8 @@ type JobColumns struct {
 	Level     []uint32
 
 	JobDetails // with InputJobs
+
+	Peers []uint32 // with InputPeers: its peer group; 0: it may not preempt peers
 }
 
 // Len returns the number of jobs.
@@ -113,6 +115,8 @@ type RunningColumns struct {
 	JobDetails
 	User  []uint32 // string
 	Start []int64
+
+	Peers []uint32 // with InputPeers: the peer group that may preempt it; 0: none
 }
 
 // Len returns the number of placements.

@@ -8,9 +8,9 @@ import (
 
 // making is what a cycle knows of jobs that make way for others. It is made when it is first asked.
 type making struct {
-	on    [][]uint32          // by node: rows of what runs there
-	soon  []uint64            // by node, Amounts: what is free when those are gone that end, besides Free
-	going map[uint64]struct{} // jobs that make way by this plan
+	on    [][]uint32 // by node: rows of what runs there
+	soon  []uint64   // by node, Amounts: what is free when those are gone that end, besides Free
+	going []bool     // by row: this plan preempts its job
 }
 
 // Amounts is the length of a list of amounts: CPUs, MiB, then each kind of generic resource.
@@ -20,7 +20,7 @@ func (c *Cycle) makeWay() *making {
 	if c.making != nil {
 		return c.making
 	}
-	m := &making{on: make([][]uint32, c.Nodes.Len()), soon: make([]uint64, c.Nodes.Len()*c.Amounts()), going: map[uint64]struct{}{}}
+	m := &making{on: make([][]uint32, c.Nodes.Len()), soon: make([]uint64, c.Nodes.Len()*c.Amounts()), going: make([]bool, c.Running.Len())}
 	counts := make([]int, c.Nodes.Len())
 	for _, n := range c.Running.Node {
 		counts[n]++
@@ -45,8 +45,17 @@ func (c *Cycle) On(node uint32) []uint32 { return c.makeWay().on[node] }
 // MayPreempt reports whether the job of a running row would make way for one that waits. None
 // does that is ending already, or makes way for another.
 func (c *Cycle) MayPreempt(job, row uint32) bool {
-	_, going := c.makeWay().going[c.Running.Job[row]]
-	return !going && c.Running.Ending[row] == 0 && c.Levels.May(c.Jobs.Level[job], c.Running.Level[row])
+	return !c.Leaving(row) && c.Levels.May(c.Jobs.Level[job], c.Running.Level[row])
+}
+
+// MayPreemptPeer is MayPreempt for two jobs of a partition that sets preempt_peers. It requires abi.InputPeers.
+func (c *Cycle) MayPreemptPeer(job, row uint32) bool {
+	return c.Picture.MayPreemptPeer(job, row) && !c.Leaving(row)
+}
+
+// Leaving reports whether the job of a running row is ending, or is preempted by this plan.
+func (c *Cycle) Leaving(row uint32) bool {
+	return c.Running.Ending[row] != 0 || c.making != nil && c.making.going[row]
 }
 
 // Soon appends what a node has free once those are gone that are ending or make way, less what
@@ -106,22 +115,23 @@ func (c *Cycle) give(row uint32, all bool) {
 // core would refuse it, or when that would not make room enough.
 func (c *Cycle) Preempt(job uint32, nodes, victims []uint32) bool {
 	if c.left[job] == 0 || len(nodes) != int(c.Jobs.Nodes[job]) || len(nodes) == 0 || !c.Permits(job) ||
-		slices.ContainsFunc(victims, func(row uint32) bool { return !c.MayPreempt(job, row) }) {
+		slices.ContainsFunc(victims, func(row uint32) bool { return !c.MayPreempt(job, row) && !c.MayPreemptPeer(job, row) }) {
 		return false
 	}
 	m, before := c.makeWay(), slices.Clone(c.makeWay().soon)
+	var rows []int
 	for _, victim := range victims {
 		id := c.Running.Job[victim]
-		m.going[id] = struct{}{}
 		for row, other := range c.Running.Job { // on all its nodes
 			if other == id {
+				m.going[row], rows = true, append(rows, row)
 				c.give(uint32(row), false)
 			}
 		}
 	}
 	if !c.roomSoon(job, nodes) {
-		for _, victim := range victims {
-			delete(m.going, c.Running.Job[victim])
+		for _, row := range rows {
+			m.going[row] = false
 		}
 		m.soon = before
 		return false
@@ -168,7 +178,7 @@ func (c *Cycle) roomSoon(job uint32, nodes []uint32) bool {
 // emptySoon reports whether nothing is left on a node once those are gone that are ending or make way.
 func (c *Cycle) emptySoon(node uint32) bool {
 	return !slices.ContainsFunc(c.making.on[node], func(row uint32) bool {
-		_, going := c.making.going[c.Running.Job[row]]
+		going := c.making.going[row]
 		return c.Running.Ending[row] == 0 && !(going && c.Levels.Preempt[c.Running.Level[row]] != abi.PreemptSuspend)
 	})
 }

@@ -59,7 +59,7 @@ func checkVictims(p *abi.Picture, job uint32, victims []uint32) error {
 	full, seen := p.Complete(), map[uint64]bool{}
 	for _, row := range victims {
 		id := p.Running.Job[row]
-		if seen[id] || !full.Levels.May(full.Jobs.Level[job], full.Running.Level[row]) {
+		if seen[id] || !full.Levels.May(full.Jobs.Level[job], full.Running.Level[row]) && !full.MayPreemptPeer(job, row) {
 			return fmt.Errorf("job %d does not make way for job %d, or is named twice", id, p.Jobs.ID[job])
 		}
 		seen[id] = true

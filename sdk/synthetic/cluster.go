@@ -45,6 +45,7 @@ type Job struct {
 	Takes     map[string]uint64 // of limits, by their names
 	Tier      uint32            // of its partition; jobs of a higher one may take the place of those that Preempt lets
 	Preempt   uint8             // what becomes of it then: one of abi.PreemptNever (the default) to abi.PreemptSuspend
+	Peers     uint32            // jobs with the same number, other than 0, are in a partition that sets preempt_peers
 	Ending    bool              // of a running job: it was told to end
 
 	Account, QOS, Partition, Name, Comment string

@@ -137,6 +137,8 @@ func (c *Cluster) addLevels(p *abi.Picture) {
 		return uint32(slices.Index(levels, of))
 	}
 	p.Jobs.Level, p.Running.Level = column(c.pending, find), column(c.running, find)
+	peers := func(j Job) uint32 { return j.Peers }
+	p.Jobs.Peers, p.Running.Peers = column(c.pending, peers), column(c.running, peers)
 	p.Running.Ending = column(c.running, func(j Job) uint8 {
 		if j.Ending {
 			return 1
