@@ -52,6 +52,8 @@ type Terms struct {
 	Partitions string `json:"partitions,omitempty"` // by commas, the job's own first: any of them; empty: its own
 	WCKey      string `json:"wckey,omitempty"`      // a label to account by
 	Priority   uint32 `json:"priority,omitempty"`   // instead of what the cluster's rules give; only operators ask for one
+
+	Hints Hints `json:"hints,omitempty"` // for plugins; feature level 4
 }
 
 // noTerms is what On returns of a job without any. It is never changed.
@@ -134,6 +136,9 @@ func (t *Terms) Validate() error {
 		if err := list.validate(); err != nil {
 			return err
 		}
+	}
+	if err := t.Hints.Validate(); err != nil {
+		return err
 	}
 	return t.validateTimes()
 }

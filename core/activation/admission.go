@@ -37,7 +37,7 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 		}
 	}()
 	if len(rules) == 0 {
-		return nil, nil
+		return r.hintWarnings(&job.Spec), nil
 	}
 	if err := job.Spec.Validate(); err != nil { // an invalid request has no effective size
 		return nil, err
@@ -51,7 +51,7 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 			notes = append(notes, asked.activation.Name+": "+note)
 		}
 	}
-	return notes, nil
+	return append(notes, r.hintWarnings(&job.Spec)...), nil
 }
 
 // takeRules returns the rules in their order. A controller that has just come to lead

@@ -90,6 +90,10 @@ func (d *detailsBuilder) add(spec *core.JobSpec, partition string) {
 	d.Comment = append(d.Comment, p.sharedString(spec.Comment))
 	var hints, licenses []string
 	if spec.Terms != nil {
+		for _, hint := range spec.Terms.Hints {
+			key, value, _ := strings.Cut(hint, "=")
+			hints = append(hints, key, value)
+		}
 		for _, license := range spec.Terms.Licenses.Items() {
 			licenses = append(licenses, license.Name, strconv.FormatUint(uint64(license.Count), 10))
 		}

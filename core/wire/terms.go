@@ -43,6 +43,7 @@ func fromTerms(t *core.Terms) *Terms {
 		Contiguous:     t.Contiguous,
 		Spread:         t.Spread,
 		NoKill:         t.NoKill,
+		Hints:          t.Hints,
 	}
 	for _, d := range t.Dependencies {
 		m.Dependencies = append(m.Dependencies, fromDependency(d))
@@ -83,6 +84,7 @@ func toTerms(m *Terms) (*core.Terms, error) {
 		Contiguous:   m.Contiguous,
 		Spread:       m.Spread,
 		NoKill:       m.NoKill,
+		Hints:        m.Hints,
 	}
 	for _, d := range m.Dependencies {
 		dependency, err := toDependency(d)

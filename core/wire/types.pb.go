@@ -573,6 +573,7 @@ type Terms struct {
 	Contiguous     bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                        // the names of its nodes follow one another
 	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                // over as many nodes as have room
 	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                  // it goes on without nodes that fail, but for the first
+	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                   // KEY=VALUE, for plugins
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -836,6 +837,13 @@ func (x *Terms) GetNoKill() bool {
 		return x.NoKill
 	}
 	return false
+}
+
+func (x *Terms) GetHints() []string {
+	if x != nil {
+		return x.Hints
+	}
+	return nil
 }
 
 type Dependency struct {
@@ -2411,7 +2419,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tmax_nodes\x18\x17 \x01(\rR\bmaxNodes\x12\x12\n" +
 	"\x04gres\x18\x18 \x01(\tR\x04gres\x12\x1c\n" +
 	"\texclusive\x18\x19 \x01(\bR\texclusive\x12%\n" +
-	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\"\xa6\b\n" +
+	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\"\xbc\b\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2456,7 +2464,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"contiguous\x18\x1f \x01(\bR\n" +
 	"contiguous\x12\x16\n" +
 	"\x06spread\x18  \x01(\bR\x06spread\x12\x17\n" +
-	"\ano_kill\x18! \x01(\bR\x06noKill\"g\n" +
+	"\ano_kill\x18! \x01(\bR\x06noKill\x12\x14\n" +
+	"\x05hints\x18\" \x03(\tR\x05hints\"g\n" +
 	"\n" +
 	"Dependency\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +

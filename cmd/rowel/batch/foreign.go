@@ -50,9 +50,7 @@ func foreignOptions() []Option {
 		{"power", "", noFrequency},
 		{"profile", "", noProfiling},
 		{"reboot", "", noReboot},
-		{"segment", "", noNetwork},
 		{"sockets-per-node", "", noTopology},
-		{"switches", "", noNetwork},
 		{"thread-spec", "", noTopology},
 		{"tres-bind", "", noBinding},
 	} {

@@ -20,6 +20,8 @@ type Option struct {
 	Variable string // of submit's environment; empty: none
 	Usage    string
 
+	Repeatable bool // every occurrence counts, not only the last
+
 	// Lacks says why the cluster does not act on the option, and what will do instead. It
 	// is refused then, wherever it is given.
 	Lacks string

@@ -1,6 +1,9 @@
 package command
 
 import (
+	"flag"
+	"strings"
+
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
@@ -10,6 +13,26 @@ import (
 type refusedFlag struct {
 	*cli.StringFlag
 	option *batch.Option
+}
+
+// repeatedFlag collects the value of each occurrence. Unlike cli.StringSliceFlag, it does not split at commas.
+type repeatedFlag struct{ *cli.StringFlag }
+
+// Apply implements cli.Flag.
+func (f *repeatedFlag) Apply(set *flag.FlagSet) error {
+	set.Var(new(repeatedValues), f.Name, f.Usage)
+	return nil
+}
+
+type repeatedValues []string
+
+// String implements flag.Value.
+func (v *repeatedValues) String() string { return strings.Join(*v, " ") }
+
+// Set implements flag.Value.
+func (v *repeatedValues) Set(value string) error {
+	*v = append(*v, value)
+	return nil
 }
 
 // OptionFlags returns the flags for the job options that are valid at the given place.
@@ -31,6 +54,8 @@ func OptionFlags(at batch.Place) []cli.Flag {
 			flags = append(flags, &refusedFlag{text, o})
 		case o.Value == "":
 			flags = append(flags, &cli.BoolFlag{Name: o.Name, Aliases: aliases, Usage: o.Usage})
+		case o.Repeatable:
+			flags = append(flags, &repeatedFlag{text})
 		case o.Bare != "":
 			flags = append(flags, &optionalValueFlag{text, o.Bare})
 		default:
@@ -47,6 +72,12 @@ func OptionSettings(c *cli.Context, at batch.Place) []batch.Setting {
 	for i := range options {
 		o := &options[i]
 		if o.Lacks != "" || !o.At(at) || !c.IsSet(o.Name) {
+			continue
+		}
+		if o.Repeatable {
+			for _, value := range *c.Generic(o.Name).(*repeatedValues) {
+				settings = append(settings, batch.Setting{Option: o, Value: value})
+			}
 			continue
 		}
 		value := ""

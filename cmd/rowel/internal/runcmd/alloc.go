@@ -49,6 +49,9 @@ machine is lost.`,
 
 func alloc(c *cli.Context, now time.Time) error {
 	r := batch.New(now)
+	if err := r.ApplyHintVariables("SALLOC", os.Environ()); err != nil {
+		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
 	if err := r.Apply(command.OptionSettings(c, batch.OnAlloc)); err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}

@@ -58,6 +58,9 @@ func runJob(c *cli.Context, now time.Time) error {
 	if insideJob() {
 		r = batch.NewStep(now, sender.Environment)
 	}
+	if err := r.ApplyHintVariables("SLURM", os.Environ()); err != nil {
+		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
 	if err := r.Apply(command.OptionSettings(c, batch.OnRun)); err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}

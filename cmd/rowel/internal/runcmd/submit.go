@@ -114,7 +114,7 @@ func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Re
 	}
 	variables, err := batch.Variables(os.Environ())
 	if err == nil {
-		err = r.Apply(variables)
+		err = cmp.Or(r.Apply(variables), r.ApplyHintVariables("SBATCH", os.Environ()))
 	}
 	if err == nil {
 		err = r.Apply(command.OptionSettings(c, batch.OnSubmit))

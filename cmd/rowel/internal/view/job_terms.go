@@ -31,6 +31,8 @@ type termsOutput struct {
 	NoKill      bool     `json:"no_kill"`    // survives the failure of any node but the first
 	WCKey       *string  `json:"wckey"`      // accounting label
 
+	PolicyHints []string `json:"policy_hints"` // KEY=VALUE
+
 	BeginAt        *time.Time `json:"begin_at"`
 	DeadlineAt     *time.Time `json:"deadline_at"`
 	MinTimeSeconds *int64     `json:"min_time_seconds"` // shortest acceptable time limit
@@ -54,6 +56,7 @@ func toTermsOutput(j *core.Job) termsOutput {
 		BeginAt: TimeOrNull(on.Begin), DeadlineAt: TimeOrNull(on.End), MinTimeSeconds: OrNull(int64(on.MinTime / time.Second)),
 		Dependencies: dependencyNames(on.Dependencies), AnyDependency: on.AnyOf, WaitsFor: []string{},
 		Input: OrNull(on.Input), MailType: on.MailOn, MailUser: OrNull(on.MailTo),
+		PolicyHints: append([]string{}, on.Hints...),
 	}
 	if j.Awaits != nil {
 		for _, awaited := range j.Awaits.List {
@@ -117,6 +120,7 @@ func ConstraintLines(s *core.JobSpec) []string {
 			{"SpreadJob", flag(on.Spread)},
 			{"NoKill", flag(on.NoKill)},
 		},
+		{{"PolicyHints", strings.Join(on.Hints, ",")}},
 		{{"MailUser", on.MailTo}, {"MailType", on.MailOn}},
 	} {
 		var set []string

@@ -1,0 +1,66 @@
+package core
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The hints that --switches and --segment set. Their values are decimal numbers.
+const (
+	HintSwitches     = "switches"      // the most leaf switches that the job should span
+	HintSwitchesWait = "switches-wait" // seconds to wait for such a placement
+	HintSegment      = "segment"       // nodes in each segment
+)
+
+const (
+	maxHints          = 16
+	maxHintKeyBytes   = 63
+	maxHintValueBytes = 256
+)
+
+// Hints are KEY=VALUE pairs with distinct keys that a job passes to plugins. The core does not act on them.
+type Hints []string
+
+// With returns a sorted copy of the hints in which key has the given value.
+func (h Hints) With(key, value string) Hints {
+	next := slices.DeleteFunc(slices.Clone(h), func(hint string) bool { return strings.HasPrefix(hint, key+"=") })
+	next = append(next, key+"="+value)
+	slices.Sort(next)
+	return next
+}
+
+// Validate returns an Invalid error for the first malformed hint, or if there are too many.
+func (h Hints) Validate() error {
+	if len(h) > maxHints {
+		return Errorf(Invalid, "too many policy hints: %d, the limit is %d", len(h), maxHints)
+	}
+	for i, hint := range h {
+		key, value, _ := strings.Cut(hint, "=")
+		if err := validateHint(key, value); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(h[:i], func(other string) bool { return strings.HasPrefix(other, key+"=") }) {
+			return Errorf(Invalid, "duplicate policy hint %s", key)
+		}
+	}
+	return nil
+}
+
+func validateHint(key, value string) error {
+	const keyCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./"
+	if key == "" || len(key) > maxHintKeyBytes || strings.Trim(key, keyCharacters) != "" {
+		return Errorf(Invalid, "invalid policy hint key %.80q: use 1 to %d letters, digits and -_./", key, maxHintKeyBytes)
+	}
+	if value == "" {
+		return Errorf(Invalid, "policy hint %s has no value: write KEY=VALUE", key)
+	}
+	n, err := strconv.ParseUint(value, 10, 32)
+	switch {
+	case key == HintSwitchesWait && err != nil:
+		return Errorf(Invalid, "invalid %s %.80q: give a number of seconds", key, value)
+	case (key == HintSwitches || key == HintSegment) && (err != nil || n == 0 || n > MaxNodesPerJob):
+		return Errorf(Invalid, "invalid %s %.80q: give a number from 1 to %d", key, value, MaxNodesPerJob)
+	}
+	return validateText("policy hint "+key, value, maxHintValueBytes)
+}
