@@ -122,6 +122,7 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	if p.engine, err = h.build(ctx, module, p.sha256); err != nil {
 		return nil, err
 	}
+	p.symbols = readSymbols(module)
 	if err := p.introduce(ctx); err != nil {
 		p.discard(ctx)
 		p.engine.close(ctx)

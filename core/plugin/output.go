@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	maxTail    = 4 << 10 // bytes of standard output and error that are kept of a call, the last ones
-	maxLogLine = 1 << 10 // bytes
+	maxTail    = 32 << 10 // bytes of standard output and error that are kept of a call, the last ones
+	maxLogLine = 1 << 10  // bytes
 )
 
 // output takes what a guest says in one call. Only the call's goroutine uses it.

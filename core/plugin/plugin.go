@@ -25,6 +25,7 @@ type Plugin struct {
 	log      hclog.Logger
 	breaker  *breaker
 	ledger   ledger
+	symbols  symbols
 	schema   *jsonschema.Schema // nil: it takes no configuration
 	native   *nativePolicy      // nil: a WebAssembly guest
 	stale    atomic.Bool        // the next call throws the instance away first
@@ -218,7 +219,12 @@ func (p *Plugin) blame(ctx context.Context, err error) error {
 	if errors.Is(err, errCallerGone) {
 		return fmt.Errorf("call the guest: %w", context.Cause(ctx))
 	}
-	return classify(err, p.current.memory.denied, p.limits, p.output.words())
+	fault = classify(err, p.current.memory.denied, p.limits, p.output.words())
+	if trace := p.traceOf(err); trace != "" {
+		fault.Cause = &tracedError{fault.Cause, trace}
+		p.log.Warn("plugin stack trace", "kind", fault.Kind, "trace", trace)
+	}
+	return fault
 }
 
 func (p *Plugin) discard(ctx context.Context) {

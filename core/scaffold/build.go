@@ -23,8 +23,8 @@ type Built struct {
 	Go     string // the toolchain, such as "go1.26.8"
 }
 
-// Build builds the Go module in a directory to a plugin's file, stripped and without paths
-// in it, so that equal sources give equal bytes. What the compiler says goes to output. An error is
+// Build builds the Go module in a directory to a plugin's file, with function names for stack traces, and without
+// paths, so that equal sources give equal bytes. What the compiler says goes to output. An error is
 // Invalid if the module does not build, and Unavailable if there is no Go.
 func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error) {
 	tool, err := findGo()
@@ -37,7 +37,7 @@ func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error)
 	if found, err := filepath.Glob(filepath.Join(dir, "*.go")); err != nil || len(found) == 0 {
 		return Built{}, core.Errorf(core.Invalid, "there are no Go files in %s: build it with the tools of its own language", dir)
 	}
-	build := exec.CommandContext(ctx, tool, "build", "-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", to, ".")
+	build := exec.CommandContext(ctx, tool, "build", "-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", to, ".")
 	build.Dir, build.Stdout, build.Stderr = dir, output, output
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
 	if err := build.Run(); err != nil {

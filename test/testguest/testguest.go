@@ -24,7 +24,7 @@ func File(t testing.TB, dir string) string {
 	t.Helper()
 	build, _ := builds.LoadOrStore(dir, sync.OnceValues(func() (string, error) {
 		return testenv.Build(filepath.Join("guests", dir+".wasm"), []string{"GOOS=wasip1", "GOARCH=wasm"},
-			"-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "./"+dir)
+			"-buildmode=c-shared", "-trimpath", "-ldflags=-w", "./"+dir)
 	}))
 	file, err := build.(func() (string, error))()
 	if err != nil {
