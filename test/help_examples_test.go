@@ -82,6 +82,7 @@ var recordStep = exampleStep{
 // authorSteps need no cluster and mostly compile, so they run beside the others.
 var authorSteps = []exampleStep{
 	{command: "plugin new"},
+	{command: "plugin update-sdk"},
 	{command: "plugin build", before: `cd patience; ln -sfn . patience`, after: `cp tmp/patience.wasm .`},
 	{command: "plugin test", before: `cd patience`},
 	{command: "plugin check"},

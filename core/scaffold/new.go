@@ -2,20 +2,20 @@ package scaffold
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"errors"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"text/template"
 
+	"golang.org/x/mod/modfile"
+
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/sdk"
 )
 
 const (
@@ -54,13 +54,21 @@ func New(dir string, m Module) error {
 		return err
 	}
 	if m.SDK == "" {
-		if err := vendor(files); err != nil {
+		copied, err := goSDK()
+		if err != nil {
 			return err
+		}
+		for name, text := range copied {
+			files[sdkDir+"/"+name] = text
 		}
 	}
 	if err := takeEmpty(dir); err != nil {
 		return err
 	}
+	return writeFiles(dir, files)
+}
+
+func writeFiles(dir string, files map[string][]byte) error {
 	for name, text := range files {
 		to := filepath.Join(dir, filepath.FromSlash(name))
 		err := os.MkdirAll(filepath.Dir(to), 0o777)
@@ -112,8 +120,8 @@ func takeEmpty(dir string) error {
 func (m *Module) render() (map[string][]byte, error) {
 	values := struct {
 		Module
-		Path, SDKModule, SDKVersion, Go string
-	}{*m, "example.org/" + m.Name, sdkModule, sdkVersion, goVersion}
+		Path, SDKModule, SDKVersion, SDKPath, Go string
+	}{*m, "example.org/" + m.Name, sdkModule, sdkVersion, modfile.AutoQuote(cmp.Or(m.SDK, "./"+sdkDir)), goVersion}
 	files := map[string][]byte{}
 	for _, pattern := range []string{"template/*.tmpl", "template/" + string(m.Kind) + "/*.tmpl"} {
 		names, err := fs.Glob(templates, pattern)
@@ -133,32 +141,4 @@ func (m *Module) render() (map[string][]byte, error) {
 		}
 	}
 	return files, nil
-}
-
-// vendor adds the SDK where Go looks for what a module depends on before it asks anybody.
-func vendor(files map[string][]byte) error {
-	packages := map[string]bool{}
-	err := fs.WalkDir(sdk.Source, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || strings.HasSuffix(name, "_test.go") || name == "source.go" {
-			return err
-		}
-		text, err := fs.ReadFile(sdk.Source, name)
-		if err != nil {
-			return err
-		}
-		inModule := path.Join(sdkModule, "sdk", name)
-		packages[path.Dir(inModule)] = true
-		files["vendor/"+inModule] = text
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	var list strings.Builder
-	list.WriteString("# " + sdkModule + " " + sdkVersion + "\n## explicit; go " + goVersion + "\n")
-	for _, name := range slices.Sorted(maps.Keys(packages)) {
-		list.WriteString(name + "\n")
-	}
-	files["vendor/modules.txt"] = []byte(list.String())
-	return nil
 }

@@ -26,7 +26,7 @@ func Plugin() *cli.Command {
 		Usage:    "write plugins, install them, put them to work, undo that",
 		Subcommands: []*cli.Command{
 			pluginNewCommand(),
-			pluginBuildCommand(),
+			pluginUpdateSDKCommand(), pluginBuildCommand(),
 			pluginTestCommand(),
 			pluginCheckCommand(),
 			pluginBenchCommand(),

@@ -23,7 +23,7 @@ func pluginNewCommand() *cli.Command {
 		Usage:     "write the module of a new plugin",
 		ArgsUsage: "policy|check|admission NAME",
 		Description: command.Manual(`Writes a small plugin in Go with its configuration's schema and a test, to a new directory. It builds and its test
-passes with the Go toolchain alone: the SDK is copied into the module, below vendor, and nothing is fetched. With
+passes with the Go toolchain alone: the SDK is copied to the directory rowel-sdk, and nothing is fetched. With
 --sdk the module builds on a checkout of Rowel instead.`,
 			`rowel plugin new policy patience
 			cd patience && go test . && rowel plugin build`,
@@ -65,7 +65,7 @@ func pluginBuildCommand() *cli.Command {
 		Usage:     "build a plugin's module to its file",
 		ArgsUsage: "[DIR|NAME]",
 		Description: command.Manual(`Builds the Go module in DIR, by default here, to WebAssembly with the Go toolchain on PATH or in /usr/local/go:
-stripped, and without paths in it, so that equal sources give equal bytes.
+without file paths in it, so that equal sources give equal bytes.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin build
 			rowel plugin build patience -o /tmp/patience.wasm`,
