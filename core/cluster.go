@@ -115,6 +115,8 @@ type Rights struct {
 	Operators  []string `json:"operators,omitempty"`
 	Viewers    []string `json:"viewers,omitempty"`
 	OthersJobs string   `json:"others_jobs,omitempty"` // what users see of others' jobs; OthersFull when empty
+
+	FeedWriters []FeedWriter `json:"feed_writers,omitempty" hcl:"feed_writer"`
 }
 
 // What viewers and users see of jobs that are not theirs.
@@ -233,6 +235,7 @@ func (s *ClusterSpec) Normalize() {
 		r.Start, r.End = r.Start.UTC(), r.End.UTC()
 	}
 	slices.SortStableFunc(s.Partitions, func(a, b Partition) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(s.Rights.FeedWriters, func(a, b FeedWriter) int { return cmp.Compare(a.User, b.User) })
 	slices.SortStableFunc(s.QOS, func(a, b QOS) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Accounts, func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Users, func(a, b User) int { return cmp.Compare(a.Name, b.Name) })

@@ -167,6 +167,7 @@ func (c *specChecker) checkRights(r *Rights) {
 			known[user] = l.key
 		}
 	}
+	c.checkFeedWriters(r.FeedWriters)
 	c.oneOf("rights.others_jobs", r.OthersJobs, OthersFull, OthersRedacted, OthersHidden)
 }
 

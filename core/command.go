@@ -16,6 +16,7 @@ type Result any
 type SubmitJobs struct {
 	RequestKey string // made by the client, random, at most 64 bytes
 	Jobs       []Submission
+	State      []StateChange // the writes of admission rules, sorted by plugin
 }
 
 // Submission is one job, or one array, with what it runs.

@@ -95,6 +95,9 @@ type ResumeJobs struct {
 // UpdateJobs changes what jobs ask for. Result: Controlled.
 type UpdateJobs struct {
 	JobSelection
+
+	State []StateChange // the writes of admission rules, sorted by plugin
+
 	Changes JobChanges
 	By      string
 	Size    *JobSize // as admission rules amended it; nil: unchanged. Feature level 4.

@@ -17,6 +17,9 @@ type Plan struct {
 
 	// Expired are pending records that can no longer be over by their deadline.
 	Expired []JobID
+
+	// State holds the policy's writes to its state.
+	State []StateChange
 }
 
 // Start gives a pending record its nodes. An array's record may be started several
@@ -54,5 +57,6 @@ type Promise struct {
 
 // Empty reports whether applying the plan would change nothing.
 func (p *Plan) Empty() bool {
-	return len(p.Starts) == 0 && len(p.Preempts) == 0 && len(p.Waits) == 0 && len(p.Promises) == 0 && len(p.Expired) == 0
+	return len(p.Starts) == 0 && len(p.Preempts) == 0 && len(p.Waits) == 0 && len(p.Promises) == 0 && len(p.Expired) == 0 &&
+		len(p.State) == 0
 }

@@ -10,6 +10,7 @@ type BeginUpload struct {
 	SHA256   string // of the module, or of the snapshot that the state was in
 	Packed   uint64 // how many bytes will come: the module or state, compressed with DEFLATE
 	Snapshot bool   // a state, for RestoreState
+	Feed     bool   // a data feed, not compressed, for PutFeed
 }
 
 // UploadPiece adds the next bytes. A repeat of what is there already changes nothing.

@@ -96,6 +96,12 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return "plugin " + c.Name, true
 	case core.ResetPlugin:
 		return "plugin " + c.Name, true
+	case core.ClearPluginState:
+		return "plugin " + c.Plugin, true
+	case core.PutFeed:
+		return "feed " + c.Name, true
+	case core.RemoveFeed:
+		return "feed " + c.Name, true
 	case core.CreateToken:
 		return fmt.Sprintf("token %s for %s %s", c.Token.ID, c.Token.Role, c.Token.Name), true
 	case core.RevokeToken:

@@ -57,7 +57,7 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 		return ctx, request, tooMuch
 	}
 	if err == nil {
-		err = allow(call, id)
+		err = s.authorize(call, id)
 	}
 	if err != nil && core.KindOf(err) != core.Denied {
 		return ctx, request, err

@@ -66,7 +66,7 @@ func (s *Server) whileAllowed(ctx context.Context, call string, header http.Head
 				continue // the certificates of all nodes may expire at once, and the jobs there with them
 			}
 			if err == nil {
-				err = allow(call, id)
+				err = s.authorize(call, id)
 			}
 			if err == nil && id.Role < callerOf(ctx).Role {
 				err = core.Errorf(core.Unavailable, "the role of user %s is %s now: ask again", id.User, id.Role)

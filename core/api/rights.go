@@ -21,6 +21,7 @@ type right struct {
 	scope  scope
 	agents bool // agents may as well, whatever their role
 
+	feedWriters bool // so may the writers of any feed; the handler checks the feed's name
 	everybody   bool // anybody at all; takes then says nothing
 	controllers bool // controllers alone, for themselves; takes then says nothing
 	recorded    bool // in the audit trail, whoever makes it; what takes an operator always is
@@ -98,6 +99,25 @@ var rights = map[string]right{
 	wireconnect.PluginServiceResetProcedure:        {does: "reset plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceFetchProcedure:        {does: "fetch the bytes of plugins", takes: core.RoleAdmin, agents: true},
 	wireconnect.CycleServiceRecordProcedure:        {does: "record what policies are asked", takes: core.RoleAdmin},
+
+	wireconnect.DataServiceListFeedsProcedure:  {does: "list data feeds", takes: core.RoleViewer, agents: true},
+	wireconnect.DataServiceGetFeedProcedure:    {does: "read a data feed", takes: core.RoleAdmin, feedWriters: true, agents: true},
+	wireconnect.DataServicePutFeedProcedure:    {does: "write a data feed", takes: core.RoleAdmin, feedWriters: true},
+	wireconnect.DataServiceRemoveFeedProcedure: {does: "remove a data feed", takes: core.RoleAdmin, feedWriters: true},
+	wireconnect.DataServiceGetStateProcedure:   {does: "read plugin state", takes: core.RoleAdmin},
+	wireconnect.DataServiceClearStateProcedure: {does: "clear plugin state", takes: core.RoleAdmin},
+}
+
+// authorize is allow with the permissions that the specification gives to single users.
+func (s *Server) authorize(call string, id identity) error {
+	err := allow(call, id)
+	switch {
+	case err == nil || !rights[call].feedWriters || id.User == stranger.User:
+		return err
+	case len(s.feedPatterns(id)) > 0:
+		return nil
+	}
+	return core.Errorf(core.Denied, "%w; a feed_writer block in the specification's rights also permits it", err)
 }
 
 // allow returns a Denied error that names what is missing, or nil.

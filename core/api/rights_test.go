@@ -335,6 +335,9 @@ What follows is made of the table that the controllers decide by.
 	for _, method := range calls(t) {
 		r := rights[procedure(method)]
 		takes := r.takes.String()
+		if r.feedWriters {
+			takes += ", or its `feed_writer`"
+		}
 		switch {
 		case r.agents:
 			takes += ", or the node's agent"

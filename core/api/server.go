@@ -158,6 +158,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewSnapshotServiceHandler(snapshotService{s}, options...))
 	mux.Handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
 	mux.Handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
+	mux.Handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))
 	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
 	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)

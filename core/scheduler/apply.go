@@ -19,16 +19,17 @@ const entryPromises = 256
 const entryPreempts = 64
 
 // apply proposes the plan, starts first, in as many commands as its size needs. It
-// stops at the first that was not, or perhaps not, applied.
-func (s *Scheduler) apply(ctx context.Context, decided decision, waits []core.Wait, out *Outcome) error {
+// stops at the first that was not, or perhaps not, applied. The policy's state changes go with the first starts.
+func (s *Scheduler) apply(ctx context.Context, decided decision, changes []core.StateChange, waits []core.Wait, out *Outcome) error {
 	began, starts := s.clock(), decided.starts
 	for some := range slices.Chunk(s.picture.expired, entryWeight) {
 		if err := s.propose(ctx, core.Plan{Policy: out.Policy, Cycle: out.Cycle, Expired: some}, out); err != nil {
 			return err
 		}
 	}
-	for len(starts) > 0 || len(waits) > 0 {
-		plan := core.Plan{Policy: out.Policy, Cycle: out.Cycle}
+	for len(starts) > 0 || len(waits) > 0 || len(changes) > 0 {
+		plan := core.Plan{Policy: out.Policy, Cycle: out.Cycle, State: changes}
+		changes = nil
 		plan.Starts, plan.Waits, starts, waits = portion(starts, waits)
 		if err := s.propose(ctx, plan, out); err != nil {
 			return err

@@ -6,7 +6,9 @@ import (
 	"fmt"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // Cycle runs one whole cycle on the newest view and returns when its plan is applied.
@@ -38,6 +40,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 	s.declareInputs(s.picture, policy)
 	s.picture.recall(s.promisedBy(policy))
 	s.picture.draw(of, s.number, at, s.config.MaxJobs)
+	s.picture.readData(view, policy)
 	out := Outcome{
 		Cycle: s.number, Nodes: len(s.picture.nodes), Jobs: len(s.picture.jobs), Running: s.picture.Running.Len(),
 	}
@@ -54,6 +57,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 			s.number++
 			s.picture.promises.firm = true
 			s.picture.draw(of, s.number, at, s.config.MaxJobs)
+			s.picture.readData(view, policy)
 			mark = s.picture.fingerprint()
 			decided, failed = s.decide(ctx, policy, &out)
 		}
@@ -70,7 +74,8 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 	}
 	decided.starts = s.absent.deferStarts(s.picture, decided.starts, now)
 	if ctx.Err() == nil {
-		failed = errors.Join(failed, s.apply(ctx, decided, s.reasonsDue(force), &out))
+		changes := plugindata.Changes(view, pluginName(policy), decided.writes)
+		failed = errors.Join(failed, s.apply(ctx, decided, changes, s.reasonsDue(force), &out))
 	}
 	if failed == nil && out.Policy != "" && !out.FellBack {
 		s.picture.inputs.finished.unseen = 0
@@ -83,6 +88,7 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 type decision struct {
 	starts   []core.Start
 	preempts []core.Preempt
+	writes   []abi.Entry // to the policy's state
 }
 
 // decide asks the policy, or else the fallback, and returns what may start. Why the
@@ -101,6 +107,7 @@ func (s *Scheduler) decide(ctx context.Context, policy Policy, out *Outcome) (de
 	if err != nil {
 		return decision{}, fmt.Errorf("no policy could place jobs: fallback policy %s: %w", s.fallback.Name(), err)
 	}
+	decided.writes = nil // the state is not the fallback's
 	return decided, nil
 }
 
@@ -129,7 +136,9 @@ func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decis
 			s.ledger.deferOvertakers(plan)
 			s.ledger.waits(plan, policy.Name())
 			s.ledger.stretch(s.ledger.starts)
-			return s.ledger.decision, nil
+			decided := s.ledger.decision
+			decided.writes = plan.State
+			return decided, nil
 		}
 		fault.Kind, err = wrong.kind, wrong.cause
 		policy.Strike(wrong.kind, wrong.cause)

@@ -43,6 +43,7 @@ func (p *picture) fingerprint() uint64 {
 }
 
 // mixInputs adds the optional inputs, except load and usage: they change constantly, and the safety cycle shows them.
+// It also leaves out the policy's state, or each write would trigger the next cycle.
 func (p *picture) mixInputs(h uint64) uint64 {
 	h = mix(h, uint64(crc32.ChecksumIEEE(p.StringBytes)))
 	jobs := &p.Jobs
@@ -56,6 +57,9 @@ func (p *picture) mixInputs(h uint64) uint64 {
 	}
 	for _, limit := range p.Quotas.Max {
 		h = mix(h, limit)
+	}
+	for _, feed := range p.Data.Feeds() {
+		h = mix(mix(h, feed.Version), uint64(feed.Updated))
 	}
 	if n := p.Finished.Len(); n > 0 {
 		h = mix(h, p.Finished.Sequence[n-1])

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -24,6 +25,7 @@ type inputs struct {
 	loads    Loads
 	lists    map[string]uint32 // the lists in abi.Picture.Pairs, by their contents
 	finished finishedJobs
+	data     plugindata.Reader
 }
 
 func (i *inputs) has(name string) bool { return slices.Contains(i.names, name) }

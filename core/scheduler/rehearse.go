@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 // Rehearse asks a policy about the newest view, as a cycle would, and once more about a
@@ -17,22 +18,23 @@ import (
 // illegal proposal. It blocks as long as the policy takes; any goroutine may call it.
 func (s *Scheduler) Rehearse(ctx context.Context, policy Policy) error {
 	view := s.view()
-	if err := s.rehearse(ctx, policy, view, view.Index()); err != nil {
+	if err := s.rehearse(ctx, policy, view, view); err != nil {
 		return err
 	}
 	for range view.Pending() {
 		return nil
 	}
-	if err := s.rehearse(ctx, policy, drill{s.clock()}, view.Index()); err != nil {
+	if err := s.rehearse(ctx, policy, drill{s.clock()}, view); err != nil {
 		return fmt.Errorf("asked about a made-up cluster of %d nodes: %w", drillNodes, err)
 	}
 	return nil
 }
 
-func (s *Scheduler) rehearse(ctx context.Context, policy Policy, of scene, cycle uint64) error {
+func (s *Scheduler) rehearse(ctx context.Context, policy Policy, of scene, view *state.View) error {
 	var p picture
 	s.declareInputs(&p, policy)
-	p.draw(of, cycle, s.clock(), s.config.MaxJobs)
+	p.draw(of, view.Index(), s.clock(), s.config.MaxJobs)
+	p.readData(view, policy)
 	plan, err := policy.Cycle(ctx, &p.Picture)
 	if err != nil {
 		return err

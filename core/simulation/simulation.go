@@ -3,6 +3,7 @@ package simulation
 import (
 	"container/heap"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"time"
 
@@ -27,6 +28,9 @@ type Config struct {
 	Policy   *plugin.Plugin
 	Fallback *plugin.Plugin // decides a cycle in which the policy fails
 	Progress func(jobs int) // hears how many are over; nil: nobody does
+
+	// Feeds holds the content of data feeds by name. They are put when the simulation starts.
+	Feeds map[string][]byte
 }
 
 // epoch is when every simulation begins: 2000 began on a Saturday, as good as any.
@@ -82,6 +86,11 @@ func begin(trace *Trace, config Config, policy *observed) (*simulation, *schedul
 	s := &simulation{config: config, trace: trace, store: state.New(), now: epoch, indices: map[core.JobID]int{}}
 	if err := s.register(); err != nil {
 		return nil, nil, err
+	}
+	for name, content := range config.Feeds {
+		if _, err := s.apply(core.PutFeed{Name: name, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Content: content}); err != nil {
+			return nil, nil, err
+		}
 	}
 	s.account.begin(s)
 	return s, scheduler.New(scheduler.Config{}, s.store.View, s, seat{policy}, &observed{Plugin: config.Fallback},
@@ -176,7 +185,7 @@ func (s *simulation) waiting() int { return len(s.indices) - len(s.ends) }
 func (s *simulation) Propose(_ context.Context, command core.Command) (core.Result, error) {
 	plan, planned := command.(core.ApplyPlan)
 	if planned {
-		if plan.Plan.Waits = nil; len(plan.Plan.Starts) == 0 {
+		if plan.Plan.Waits = nil; len(plan.Plan.Starts)+len(plan.Plan.State) == 0 {
 			return core.Planned{}, nil
 		}
 		command = plan

@@ -67,6 +67,8 @@ func (h *hasher) record(record any) [sha256.Size]byte {
 		counted := &wire.StoredPayload{Job: uint64(payload.job), Unfinished: payload.unfinished}
 		h.marshal(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Payload{Payload: counted}})
 		h.buffer = append(h.buffer, payload.hash[:]...)
+	} else if feed, ok := record.(*core.Feed); ok { // its checksum was verified, and stands for the content
+		h.marshal(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Feed{Feed: &wire.StoredFeed{Feed: wire.FromFeed(feed)}}})
 	} else {
 		h.marshal(h.scribe.message(record))
 	}

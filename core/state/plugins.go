@@ -28,7 +28,7 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	}
 	upload := e.upload(c.Upload)
 	switch {
-	case upload == nil || upload.snapshot:
+	case upload == nil || upload.snapshot || upload.feed:
 		return core.Installed{}, core.Errorf(core.NotFound, "upload %.80q has not begun, or came to nothing long ago", c.Upload)
 	case upload.sha256 != plugin.SHA256:
 		return core.Installed{}, core.Errorf(core.Invalid, "upload %s is of other bytes than plugin %s", c.Upload, plugin.Ref())
@@ -72,6 +72,9 @@ func (e *entry) removePlugin(c core.RemovePlugin) error {
 	}
 	must(e.txn.Delete(tablePlugins, known))
 	e.dropPieces(moduleOwner(known.SHA256))
+	if len(collect[core.Plugin](e.txn, tablePlugins, indexID, ownerKey(known.Name))) == 0 {
+		e.clearState(known.Name) // with its last version
+	}
 	e.tellPlugins(core.PluginEvent{Action: core.PluginRemoved, PluginRef: c.Plugin, SHA256: known.SHA256, By: c.By})
 	return nil
 }

@@ -91,6 +91,9 @@ const (
 	tokenRecord
 	auditRecord
 	promiseRecord
+	feedRecord
+	stateRecord
+	stateEntryRecord
 	endRecord
 )
 
@@ -110,6 +113,8 @@ type restoration struct {
 	// arrays has the first record's spec of each array in the snapshot, for the others
 	// to share: a hundred thousand elements have one.
 	arrays map[core.JobID]arraySpec
+
+	stateBytesDue map[string]uint64 // by plugin: the size of the entries that are still to come
 }
 
 type arraySpec struct {
@@ -119,7 +124,9 @@ type arraySpec struct {
 
 func newRestoration() *restoration {
 	db := newDB()
-	return &restoration{db: db, txn: db.Txn(true), tables: newTables(), arrays: make(map[core.JobID]arraySpec)}
+	return &restoration{
+		db: db, txn: db.Txn(true), tables: newTables(), arrays: make(map[core.JobID]arraySpec), stateBytesDue: map[string]uint64{},
+	}
 }
 
 // add takes the next record; before is how many came before it.
@@ -172,6 +179,9 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 	case *wire.SnapshotRecord_End:
 		if told := k.End.GetRecords(); told != before {
 			return fmt.Errorf("the snapshot says that it has %d records, it has %d", told, before)
+		}
+		if n := len(b.stateBytesDue); n > 0 {
+			return fmt.Errorf("the state of %d plugins lacks entries", n)
 		}
 		b.ended = true
 		return b.follows(endRecord, "")

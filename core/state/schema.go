@@ -24,6 +24,10 @@ const (
 
 	tablePromises = "promises" // to jobs that wait
 
+	tableFeeds   = "feeds"
+	tableStates  = "states"  // of plugins
+	tableEntries = "entries" // of those states
+
 	indexID      = "id"
 	indexClaimed = "claimed" // nodes that a check has to itself, by name
 )
@@ -58,6 +62,12 @@ func schema() *memdb.DBSchema {
 			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a.Denied, a.Number) })),
 		tablePromises: table(tablePromises,
 			unique(indexID, func(p *core.Promise) []byte { return numberKey(uint64(p.Job)) })),
+		tableFeeds: table(tableFeeds,
+			unique(indexID, func(f *core.Feed) []byte { return ownerKey(f.Name) })),
+		tableStates: table(tableStates,
+			unique(indexID, func(s *core.StateInfo) []byte { return ownerKey(s.Plugin) })),
+		tableEntries: table(tableEntries,
+			unique(indexID, func(e *storedEntry) []byte { return entryKey(e.plugin, e.Key) })),
 	}}
 }
 

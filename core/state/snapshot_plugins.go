@@ -22,6 +22,13 @@ func pluginMessageOf(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Upload{Upload: fromStoredUpload(r)}
 	case *storedPiece:
 		m.Kind = &wire.SnapshotRecord_Piece{Piece: &wire.StoredPiece{Owner: r.owner, Offset: r.offset, Data: r.data}}
+	case *core.Feed:
+		m.Kind = &wire.SnapshotRecord_Feed{Feed: &wire.StoredFeed{Feed: wire.FromFeed(r), Content: r.Content}}
+	case *core.StateInfo:
+		m.Kind = &wire.SnapshotRecord_PluginState{PluginState: wire.FromPluginState(*r)}
+	case *storedEntry:
+		entry := &wire.StateEntry{Key: []byte(r.Key), Value: r.Value}
+		m.Kind = &wire.SnapshotRecord_StateEntry{StateEntry: &wire.StoredStateEntry{Plugin: r.plugin, Entry: entry}}
 	default:
 		panic(fmt.Sprintf("a %T is not known to snapshots", record))
 	}
@@ -31,6 +38,7 @@ func pluginMessageOf(record any) *wire.SnapshotRecord {
 func fromStoredUpload(u *storedUpload) *wire.StoredUpload {
 	return &wire.StoredUpload{
 		Upload: u.name, Sha256: u.sha256, Packed: u.packed, Received: u.received, TimeUnixNano: unixNano(u.at), Snapshot: u.snapshot,
+		Feed: u.feed,
 	}
 }
 
@@ -60,10 +68,17 @@ func (b *restoration) addPluginRecord(message *wire.SnapshotRecord) error {
 		m := k.Upload
 		upload := &storedUpload{
 			name: m.GetUpload(), sha256: m.GetSha256(), packed: m.GetPacked(), received: m.GetReceived(), at: fromUnixNano(m.GetTimeUnixNano()), snapshot: m.GetSnapshot(),
+			feed: m.GetFeed(),
 		}
 		return b.insert(uploadRecord, tableUploads, upload.name, upload)
 	case *wire.SnapshotRecord_Piece:
 		return b.addPiece(k.Piece)
+	case *wire.SnapshotRecord_Feed:
+		return b.addFeed(k.Feed)
+	case *wire.SnapshotRecord_PluginState:
+		return b.addState(k.PluginState)
+	case *wire.SnapshotRecord_StateEntry:
+		return b.addStateEntry(k.StateEntry)
 	}
 	return errors.New("it is of no kind")
 }

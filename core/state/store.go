@@ -103,7 +103,7 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.SubmitJobs:
 		return result(e.submitJobs(c))
 	case core.ApplyPlan:
-		return e.applyPlan(c.Plan)
+		return result(e.applyPlanWithState(c.Plan))
 	case core.ReportJobs:
 		return result(e.reportJobs(c))
 	case core.ReportUsage:
@@ -156,7 +156,7 @@ func (e *entry) applyControlCommand(command core.Command) (core.Result, bool) {
 	case core.RequeueJobs:
 		return result(e.requeueJobs(c)), true
 	case core.UpdateJobs:
-		return result(e.updateJobs(c)), true
+		return result(e.updateJobsWithState(c)), true
 	case core.SuspendJobs:
 		return result(e.suspendJobs(c)), true
 	case core.ResumeJobs:
@@ -186,6 +186,13 @@ func (e *entry) applyPluginCommand(command core.Command) (core.Result, bool) {
 		return nothing(e.resetPlugin(c)), true
 	case core.SealSeeds:
 		return nothing(e.sealSeeds(c)), true
+	case core.PutFeed:
+		return result(e.putFeed(c)), true
+	case core.RemoveFeed:
+		return nothing(e.removeFeed(c)), true
+	case core.ClearPluginState:
+		e.clearState(c.Plugin)
+		return nil, true
 	}
 	return nil, false
 }

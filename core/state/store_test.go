@@ -56,13 +56,13 @@ func TestApplyDiesOfUnknownCommand(t *testing.T) {
 	r := newReplica(t)
 	r.submit(job())
 	before := snapshot(t, r.Store)
-	entry := append(encode(t, submission("next", job())), []byte{0xfa, 0x01, 0}) // field 31
+	entry := append(encode(t, submission("next", job())), []byte{0xfa, 0x07, 0}) // field 127
 	results, err := r.Apply(r.index+1, r.now, entry)
 	var unknown *wire.UnknownFieldError
 	if !errors.As(err, &unknown) || results != nil {
 		t.Fatalf("got %v, %v", results, err)
 	}
-	want(t, "field", unknown.Field, 31)
+	want(t, "field", unknown.Field, 127)
 	if !strings.HasPrefix(err.Error(), "apply entry 2: command 2 of 2: ") {
 		t.Error(err)
 	}

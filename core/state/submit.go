@@ -25,9 +25,13 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 			return core.Submitted{}, inSubmission(err, i, len(c.Jobs))
 		}
 	}
+	if err := e.checkStates(c.State); err != nil {
+		return core.Submitted{}, err
+	}
 	if err := e.enroll(c.Jobs); err != nil {
 		return core.Submitted{}, err
 	}
+	e.writeStates(c.State)
 	ids := make([]core.JobID, 0, len(c.Jobs))
 	for i := range c.Jobs {
 		ids = append(ids, e.queue(&c.Jobs[i]))

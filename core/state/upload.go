@@ -16,6 +16,7 @@ type storedUpload struct {
 	received uint64
 	at       time.Time // of the last piece
 	snapshot bool      // a state
+	feed     bool      // a data feed
 }
 
 func (u *storedUpload) expired(at time.Time) bool { return at.Sub(u.at) > core.UploadLife }
@@ -44,7 +45,7 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		return core.Errorf(core.Invalid, "an upload has a name of 1 to %d bytes", core.MaxRequestKeyBytes)
 	}
 	if known := e.upload(c.Upload); known != nil && !known.expired(e.at) {
-		if known.sha256 == c.SHA256 && known.packed == c.Packed && known.snapshot == c.Snapshot {
+		if known.sha256 == c.SHA256 && known.packed == c.Packed && known.snapshot == c.Snapshot && known.feed == c.Feed {
 			return nil
 		}
 		return core.Errorf(core.Conflict, "upload %s has begun already, of something else", c.Upload)
@@ -52,12 +53,15 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 	if c.Snapshot {
 		return e.beginSnapshot(c)
 	}
+	if c.Feed {
+		return e.beginFeed(c)
+	}
 	if c.Packed == 0 || c.Packed > 2*core.MaxPluginBytes {
 		return core.Errorf(core.Exhausted, "a module is kept in 1 to %d bytes, not %d", 2*core.MaxPluginBytes, c.Packed)
 	}
 	uploads, bytes := 0, c.Packed
 	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
-		if !u.expired(e.at) && !u.snapshot {
+		if !u.expired(e.at) && !u.snapshot && !u.feed {
 			uploads++
 			bytes += u.packed
 		}

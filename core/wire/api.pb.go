@@ -10,14 +10,13 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -3978,89 +3977,86 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 	return file_core_wire_api_proto_rawDescData
 }
 
-var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
-	file_core_wire_api_proto_goTypes  = []any{
-		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
-		(*SubmitResponse)(nil),        // 1: rowel.v1.SubmitResponse
-		(*SubmitEachRequest)(nil),     // 2: rowel.v1.SubmitEachRequest
-		(*SubmitEachResponse)(nil),    // 3: rowel.v1.SubmitEachResponse
-		(*SubmitOutcome)(nil),         // 4: rowel.v1.SubmitOutcome
-		(*ListJobsRequest)(nil),       // 5: rowel.v1.ListJobsRequest
-		(*ListJobsResponse)(nil),      // 6: rowel.v1.ListJobsResponse
-		(*GetJobRequest)(nil),         // 7: rowel.v1.GetJobRequest
-		(*GetJobResponse)(nil),        // 8: rowel.v1.GetJobResponse
-		(*CancelRequest)(nil),         // 9: rowel.v1.CancelRequest
-		(*CancelResponse)(nil),        // 10: rowel.v1.CancelResponse
-		(*HoldRequest)(nil),           // 11: rowel.v1.HoldRequest
-		(*ReleaseRequest)(nil),        // 12: rowel.v1.ReleaseRequest
-		(*RequeueRequest)(nil),        // 13: rowel.v1.RequeueRequest
-		(*UpdateRequest)(nil),         // 14: rowel.v1.UpdateRequest
-		(*SuspendJobsRequest)(nil),    // 15: rowel.v1.SuspendJobsRequest
-		(*ResumeJobsRequest)(nil),     // 16: rowel.v1.ResumeJobsRequest
-		(*SignalJobsRequest)(nil),     // 17: rowel.v1.SignalJobsRequest
-		(*ControlResponse)(nil),       // 18: rowel.v1.ControlResponse
-		(*CancelOutcome)(nil),         // 19: rowel.v1.CancelOutcome
-		(*WaitRequest)(nil),           // 20: rowel.v1.WaitRequest
-		(*WaitResponse)(nil),          // 21: rowel.v1.WaitResponse
-		(*LogsRequest)(nil),           // 22: rowel.v1.LogsRequest
-		(*LogsResponse)(nil),          // 23: rowel.v1.LogsResponse
-		(*PostStepsRequest)(nil),      // 24: rowel.v1.PostStepsRequest
-		(*PostStepsResponse)(nil),     // 25: rowel.v1.PostStepsResponse
-		(*FollowStepsRequest)(nil),    // 26: rowel.v1.FollowStepsRequest
-		(*HistoryRequest)(nil),        // 27: rowel.v1.HistoryRequest
-		(*HistoryResponse)(nil),       // 28: rowel.v1.HistoryResponse
-		(*EndedRequest)(nil),          // 29: rowel.v1.EndedRequest
-		(*EndedResponse)(nil),         // 30: rowel.v1.EndedResponse
-		(*ReportRequest)(nil),         // 31: rowel.v1.ReportRequest
-		(*ReportResponse)(nil),        // 32: rowel.v1.ReportResponse
-		(*ReportSum)(nil),             // 33: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),        // 34: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),       // 35: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),             // 36: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),       // 37: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),      // 38: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),         // 39: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),     // 40: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),    // 41: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),           // 42: rowel.v1.JobPriority
-		(*Factors)(nil),               // 43: rowel.v1.Factors
-		(*ListNodesRequest)(nil),      // 44: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),     // 45: rowel.v1.ListNodesResponse
-		(*GetNodeRequest)(nil),        // 46: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),       // 47: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),          // 48: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 49: rowel.v1.DrainResponse
-		(*ResumeRequest)(nil),         // 50: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 51: rowel.v1.ResumeResponse
-		(*StatusRequest)(nil),         // 52: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 53: rowel.v1.StatusResponse
-		(*EventsRequest)(nil),         // 54: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 55: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 56: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 57: rowel.v1.PolicyStatus
-		nil,                           // 58: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 59: rowel.v1.StatusResponse.NodesEntry
-		(*Submission)(nil),            // 60: rowel.v1.Submission
-		JobState(0),                   // 61: rowel.v1.JobState
-		(*Job)(nil),                   // 62: rowel.v1.Job
-		(*JobRef)(nil),                // 63: rowel.v1.JobRef
-		(*Payload)(nil),               // 64: rowel.v1.Payload
-		(*JobFilter)(nil),             // 65: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 66: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 67: rowel.v1.JobChanges
-		SignalScope(0),                // 68: rowel.v1.SignalScope
-		OutputStream(0),               // 69: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 70: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 71: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 72: google.protobuf.Duration
-		(*Resources)(nil),             // 73: rowel.v1.Resources
-		(*Node)(nil),                  // 74: rowel.v1.Node
-		(*CheckReport)(nil),           // 75: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 76: rowel.v1.MemberStatus
-	}
-)
-
+var file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_core_wire_api_proto_goTypes = []any{
+	(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
+	(*SubmitResponse)(nil),        // 1: rowel.v1.SubmitResponse
+	(*SubmitEachRequest)(nil),     // 2: rowel.v1.SubmitEachRequest
+	(*SubmitEachResponse)(nil),    // 3: rowel.v1.SubmitEachResponse
+	(*SubmitOutcome)(nil),         // 4: rowel.v1.SubmitOutcome
+	(*ListJobsRequest)(nil),       // 5: rowel.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),      // 6: rowel.v1.ListJobsResponse
+	(*GetJobRequest)(nil),         // 7: rowel.v1.GetJobRequest
+	(*GetJobResponse)(nil),        // 8: rowel.v1.GetJobResponse
+	(*CancelRequest)(nil),         // 9: rowel.v1.CancelRequest
+	(*CancelResponse)(nil),        // 10: rowel.v1.CancelResponse
+	(*HoldRequest)(nil),           // 11: rowel.v1.HoldRequest
+	(*ReleaseRequest)(nil),        // 12: rowel.v1.ReleaseRequest
+	(*RequeueRequest)(nil),        // 13: rowel.v1.RequeueRequest
+	(*UpdateRequest)(nil),         // 14: rowel.v1.UpdateRequest
+	(*SuspendJobsRequest)(nil),    // 15: rowel.v1.SuspendJobsRequest
+	(*ResumeJobsRequest)(nil),     // 16: rowel.v1.ResumeJobsRequest
+	(*SignalJobsRequest)(nil),     // 17: rowel.v1.SignalJobsRequest
+	(*ControlResponse)(nil),       // 18: rowel.v1.ControlResponse
+	(*CancelOutcome)(nil),         // 19: rowel.v1.CancelOutcome
+	(*WaitRequest)(nil),           // 20: rowel.v1.WaitRequest
+	(*WaitResponse)(nil),          // 21: rowel.v1.WaitResponse
+	(*LogsRequest)(nil),           // 22: rowel.v1.LogsRequest
+	(*LogsResponse)(nil),          // 23: rowel.v1.LogsResponse
+	(*PostStepsRequest)(nil),      // 24: rowel.v1.PostStepsRequest
+	(*PostStepsResponse)(nil),     // 25: rowel.v1.PostStepsResponse
+	(*FollowStepsRequest)(nil),    // 26: rowel.v1.FollowStepsRequest
+	(*HistoryRequest)(nil),        // 27: rowel.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 28: rowel.v1.HistoryResponse
+	(*EndedRequest)(nil),          // 29: rowel.v1.EndedRequest
+	(*EndedResponse)(nil),         // 30: rowel.v1.EndedResponse
+	(*ReportRequest)(nil),         // 31: rowel.v1.ReportRequest
+	(*ReportResponse)(nil),        // 32: rowel.v1.ReportResponse
+	(*ReportSum)(nil),             // 33: rowel.v1.ReportSum
+	(*ExplainRequest)(nil),        // 34: rowel.v1.ExplainRequest
+	(*ExplainResponse)(nil),       // 35: rowel.v1.ExplainResponse
+	(*RuleCount)(nil),             // 36: rowel.v1.RuleCount
+	(*ExpectedRequest)(nil),       // 37: rowel.v1.ExpectedRequest
+	(*ExpectedResponse)(nil),      // 38: rowel.v1.ExpectedResponse
+	(*ExpectedStart)(nil),         // 39: rowel.v1.ExpectedStart
+	(*PrioritiesRequest)(nil),     // 40: rowel.v1.PrioritiesRequest
+	(*PrioritiesResponse)(nil),    // 41: rowel.v1.PrioritiesResponse
+	(*JobPriority)(nil),           // 42: rowel.v1.JobPriority
+	(*Factors)(nil),               // 43: rowel.v1.Factors
+	(*ListNodesRequest)(nil),      // 44: rowel.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),     // 45: rowel.v1.ListNodesResponse
+	(*GetNodeRequest)(nil),        // 46: rowel.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),       // 47: rowel.v1.GetNodeResponse
+	(*DrainRequest)(nil),          // 48: rowel.v1.DrainRequest
+	(*DrainResponse)(nil),         // 49: rowel.v1.DrainResponse
+	(*ResumeRequest)(nil),         // 50: rowel.v1.ResumeRequest
+	(*ResumeResponse)(nil),        // 51: rowel.v1.ResumeResponse
+	(*StatusRequest)(nil),         // 52: rowel.v1.StatusRequest
+	(*StatusResponse)(nil),        // 53: rowel.v1.StatusResponse
+	(*EventsRequest)(nil),         // 54: rowel.v1.EventsRequest
+	(*EventsResponse)(nil),        // 55: rowel.v1.EventsResponse
+	(*Event)(nil),                 // 56: rowel.v1.Event
+	(*PolicyStatus)(nil),          // 57: rowel.v1.PolicyStatus
+	nil,                           // 58: rowel.v1.StatusResponse.JobsEntry
+	nil,                           // 59: rowel.v1.StatusResponse.NodesEntry
+	(*Submission)(nil),            // 60: rowel.v1.Submission
+	(JobState)(0),                 // 61: rowel.v1.JobState
+	(*Job)(nil),                   // 62: rowel.v1.Job
+	(*JobRef)(nil),                // 63: rowel.v1.JobRef
+	(*Payload)(nil),               // 64: rowel.v1.Payload
+	(*JobFilter)(nil),             // 65: rowel.v1.JobFilter
+	(*JobSelection)(nil),          // 66: rowel.v1.JobSelection
+	(*JobChanges)(nil),            // 67: rowel.v1.JobChanges
+	(SignalScope)(0),              // 68: rowel.v1.SignalScope
+	(OutputStream)(0),             // 69: rowel.v1.OutputStream
+	(*StepMessage)(nil),           // 70: rowel.v1.StepMessage
+	(*timestamppb.Timestamp)(nil), // 71: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 72: google.protobuf.Duration
+	(*Resources)(nil),             // 73: rowel.v1.Resources
+	(*Node)(nil),                  // 74: rowel.v1.Node
+	(*CheckReport)(nil),           // 75: rowel.v1.CheckReport
+	(*MemberStatus)(nil),          // 76: rowel.v1.MemberStatus
+}
 var file_core_wire_api_proto_depIdxs = []int32{
 	60, // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	35, // 1: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse

@@ -7,7 +7,7 @@ import (
 )
 
 func fromSubmitJobs(c core.SubmitJobs) (*SubmitJobs, error) {
-	m := &SubmitJobs{RequestKey: c.RequestKey}
+	m := &SubmitJobs{RequestKey: c.RequestKey, State: fromStateChanges(c.State)}
 	for i := range c.Jobs {
 		job := &c.Jobs[i]
 		if job.Spec.TimeLimit < 0 || job.Spec.TimeLimit%time.Second != 0 {
@@ -19,7 +19,7 @@ func fromSubmitJobs(c core.SubmitJobs) (*SubmitJobs, error) {
 }
 
 func toSubmitJobs(m *SubmitJobs) (core.Command, error) {
-	c := core.SubmitJobs{RequestKey: m.GetRequestKey()}
+	c := core.SubmitJobs{RequestKey: m.GetRequestKey(), State: toStateChanges(m.GetState())}
 	for _, job := range m.GetJobs() {
 		submission, err := ToSubmission(job)
 		if err != nil {
@@ -46,7 +46,7 @@ func FromSubmission(s *core.Submission) *Submission {
 }
 
 func fromApplyPlan(c core.ApplyPlan) *ApplyPlan {
-	m := &ApplyPlan{Policy: c.Plan.Policy, Cycle: c.Plan.Cycle}
+	m := &ApplyPlan{Policy: c.Plan.Policy, Cycle: c.Plan.Cycle, State: fromStateChanges(c.Plan.State)}
 	for _, s := range c.Plan.Starts {
 		m.Starts = append(m.Starts, fromStart(s))
 	}
@@ -70,7 +70,7 @@ func fromApplyPlan(c core.ApplyPlan) *ApplyPlan {
 }
 
 func toApplyPlan(m *ApplyPlan) (core.Command, error) {
-	c := core.ApplyPlan{Plan: core.Plan{Policy: m.GetPolicy(), Cycle: m.GetCycle()}}
+	c := core.ApplyPlan{Plan: core.Plan{Policy: m.GetPolicy(), Cycle: m.GetCycle(), State: toStateChanges(m.GetState())}}
 	for _, s := range m.GetStarts() {
 		start, err := toStart(s)
 		if err != nil {

@@ -7,7 +7,7 @@ import "github.com/rowelhq/rowel/core"
 func fromPluginCommand(command core.Command) (*Command, error) {
 	switch c := command.(type) {
 	case core.BeginUpload:
-		m := &BeginUpload{Upload: c.Upload, Sha256: c.SHA256, Packed: c.Packed, Snapshot: c.Snapshot}
+		m := &BeginUpload{Upload: c.Upload, Sha256: c.SHA256, Packed: c.Packed, Snapshot: c.Snapshot, Feed: c.Feed}
 		return &Command{Kind: &Command_BeginUpload{m}}, nil
 	case core.UploadPiece:
 		m := &UploadPiece{Upload: c.Upload, Offset: c.Offset, Data: c.Data}
@@ -32,7 +32,7 @@ func fromPluginCommand(command core.Command) (*Command, error) {
 	case core.SealSeeds:
 		return &Command{Kind: &Command_SealSeeds{&SealSeeds{By: c.By}}}, nil
 	}
-	return nil, nil
+	return fromDataCommand(command), nil
 }
 
 // toPluginCommand returns the command in message, nil if it is another one.
@@ -40,7 +40,7 @@ func toPluginCommand(message *Command) (core.Command, error) {
 	switch kind := message.GetKind().(type) {
 	case *Command_BeginUpload:
 		m := kind.BeginUpload
-		return core.BeginUpload{Upload: m.GetUpload(), SHA256: m.GetSha256(), Packed: m.GetPacked(), Snapshot: m.GetSnapshot()}, nil
+		return core.BeginUpload{Upload: m.GetUpload(), SHA256: m.GetSha256(), Packed: m.GetPacked(), Snapshot: m.GetSnapshot(), Feed: m.GetFeed()}, nil
 	case *Command_UploadPiece:
 		m := kind.UploadPiece
 		return core.UploadPiece{Upload: m.GetUpload(), Offset: m.GetOffset(), Data: m.GetData()}, nil
@@ -63,7 +63,7 @@ func toPluginCommand(message *Command) (core.Command, error) {
 	case *Command_SealSeeds:
 		return core.SealSeeds{By: kind.SealSeeds.GetBy()}, nil
 	}
-	return nil, nil
+	return toDataCommand(message), nil
 }
 
 func fromInstallPlugin(c core.InstallPlugin) (*InstallPlugin, error) {

@@ -44,6 +44,9 @@ func examples(t testing.TB) map[string]core.Command {
 		Array: list,
 	}
 	return map[string]core.Command{
+		"put_feed":           core.PutFeed{Name: "racks", SHA256: "ab", Upload: "u", Content: []byte("r1"), By: "ann"},
+		"remove_feed":        core.RemoveFeed{Name: "racks"},
+		"clear_plugin_state": core.ClearPluginState{Plugin: "predict"},
 		"submit_jobs": core.SubmitJobs{RequestKey: "key", Jobs: []core.Submission{
 			{Spec: spec, Payload: core.Payload{Script: []byte("#!/bin/sh\n"), Argv: []string{"a"}, Environment: []string{"A=1"}}},
 			{Spec: core.JobSpec{Name: "small"}, Payload: core.Payload{Argv: []string{"true"}}},

@@ -9,12 +9,11 @@
 package wire
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -63,6 +62,7 @@ func (*RecordCyclesRequest) Descriptor() ([]byte, []int) {
 type RecordCyclesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cycle         *RecordedCycle         `protobuf:"bytes,1,opt,name=cycle,proto3" json:"cycle,omitempty"`
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"` // a part of the next cycle's encoded RecordedData, which may exceed the size of a message
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -100,6 +100,13 @@ func (*RecordCyclesResponse) Descriptor() ([]byte, []int) {
 func (x *RecordCyclesResponse) GetCycle() *RecordedCycle {
 	if x != nil {
 		return x.Cycle
+	}
+	return nil
+}
+
+func (x *RecordCyclesResponse) GetData() []byte {
+	if x != nil {
+		return x.Data
 	}
 	return nil
 }
@@ -166,6 +173,7 @@ type RecordedCycle struct {
 	Fuel            int64                  `protobuf:"varint,12,opt,name=fuel,proto3" json:"fuel,omitempty"`
 	Meter           uint32                 `protobuf:"varint,13,opt,name=meter,proto3" json:"meter,omitempty"` // the version of what counts fuel
 	TookNanoseconds int64                  `protobuf:"varint,14,opt,name=took_nanoseconds,json=tookNanoseconds,proto3" json:"took_nanoseconds,omitempty"`
+	Data            *RecordedData          `protobuf:"bytes,15,opt,name=data,proto3" json:"data,omitempty"` // absent: the policy reads no state and no feeds
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -298,16 +306,161 @@ func (x *RecordedCycle) GetTookNanoseconds() int64 {
 	return 0
 }
 
+func (x *RecordedCycle) GetData() *RecordedData {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// The state and feeds of a call, without what earlier calls of the recording already hold.
+type RecordedData struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StateIsDelta  bool                   `protobuf:"varint,1,opt,name=state_is_delta,json=stateIsDelta,proto3" json:"state_is_delta,omitempty"` // state lists the differences from the input of the last call of a policy with this name
+	State         []*StateEntry          `protobuf:"bytes,2,rep,name=state,proto3" json:"state,omitempty"`
+	Feeds         []*RecordedFeed        `protobuf:"bytes,3,rep,name=feeds,proto3" json:"feeds,omitempty"`
+	Changes       []*StateEntry          `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"` // the call's writes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedData) Reset() {
+	*x = RecordedData{}
+	mi := &file_core_wire_cycle_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedData) ProtoMessage() {}
+
+func (x *RecordedData) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_cycle_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedData.ProtoReflect.Descriptor instead.
+func (*RecordedData) Descriptor() ([]byte, []int) {
+	return file_core_wire_cycle_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RecordedData) GetStateIsDelta() bool {
+	if x != nil {
+		return x.StateIsDelta
+	}
+	return false
+}
+
+func (x *RecordedData) GetState() []*StateEntry {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *RecordedData) GetFeeds() []*RecordedFeed {
+	if x != nil {
+		return x.Feeds
+	}
+	return nil
+}
+
+func (x *RecordedData) GetChanges() []*StateEntry {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+type RecordedFeed struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Name             string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	UpdatedUnixMilli int64                  `protobuf:"varint,2,opt,name=updated_unix_milli,json=updatedUnixMilli,proto3" json:"updated_unix_milli,omitempty"`
+	Content          []byte                 `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
+	Unchanged        bool                   `protobuf:"varint,4,opt,name=unchanged,proto3" json:"unchanged,omitempty"` // the content is the last one recorded under this name
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *RecordedFeed) Reset() {
+	*x = RecordedFeed{}
+	mi := &file_core_wire_cycle_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedFeed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedFeed) ProtoMessage() {}
+
+func (x *RecordedFeed) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_cycle_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedFeed.ProtoReflect.Descriptor instead.
+func (*RecordedFeed) Descriptor() ([]byte, []int) {
+	return file_core_wire_cycle_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RecordedFeed) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecordedFeed) GetUpdatedUnixMilli() int64 {
+	if x != nil {
+		return x.UpdatedUnixMilli
+	}
+	return 0
+}
+
+func (x *RecordedFeed) GetContent() []byte {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *RecordedFeed) GetUnchanged() bool {
+	if x != nil {
+		return x.Unchanged
+	}
+	return false
+}
+
 var File_core_wire_cycle_proto protoreflect.FileDescriptor
 
 const file_core_wire_cycle_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/cycle.proto\x12\browel.v1\x1a\x1ccore/wire/plugin_types.proto\"\x15\n" +
-	"\x13RecordCyclesRequest\"E\n" +
+	"\x15core/wire/cycle.proto\x12\browel.v1\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\"\x15\n" +
+	"\x13RecordCyclesRequest\"Y\n" +
 	"\x14RecordCyclesResponse\x12-\n" +
-	"\x05cycle\x18\x01 \x01(\v2\x17.rowel.v1.RecordedCycleR\x05cycle\")\n" +
+	"\x05cycle\x18\x01 \x01(\v2\x17.rowel.v1.RecordedCycleR\x05cycle\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\")\n" +
 	"\x0fRecordingHeader\x12\x16\n" +
-	"\x06format\x18\x01 \x01(\rR\x06format\"\x8b\x03\n" +
+	"\x06format\x18\x01 \x01(\rR\x06format\"\xb7\x03\n" +
 	"\rRecordedCycle\x12\x16\n" +
 	"\x06missed\x18\x01 \x01(\x04R\x06missed\x12+\n" +
 	"\x06policy\x18\x02 \x01(\v2\x13.rowel.v1.PluginRefR\x06policy\x12\x16\n" +
@@ -324,7 +477,18 @@ const file_core_wire_cycle_proto_rawDesc = "" +
 	"\x05cause\x18\v \x01(\tR\x05cause\x12\x12\n" +
 	"\x04fuel\x18\f \x01(\x03R\x04fuel\x12\x14\n" +
 	"\x05meter\x18\r \x01(\rR\x05meter\x12)\n" +
-	"\x10took_nanoseconds\x18\x0e \x01(\x03R\x0ftookNanoseconds2Y\n" +
+	"\x10took_nanoseconds\x18\x0e \x01(\x03R\x0ftookNanoseconds\x12*\n" +
+	"\x04data\x18\x0f \x01(\v2\x16.rowel.v1.RecordedDataR\x04data\"\xbe\x01\n" +
+	"\fRecordedData\x12$\n" +
+	"\x0estate_is_delta\x18\x01 \x01(\bR\fstateIsDelta\x12*\n" +
+	"\x05state\x18\x02 \x03(\v2\x14.rowel.v1.StateEntryR\x05state\x12,\n" +
+	"\x05feeds\x18\x03 \x03(\v2\x16.rowel.v1.RecordedFeedR\x05feeds\x12.\n" +
+	"\achanges\x18\x04 \x03(\v2\x14.rowel.v1.StateEntryR\achanges\"\x88\x01\n" +
+	"\fRecordedFeed\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
+	"\x12updated_unix_milli\x18\x02 \x01(\x03R\x10updatedUnixMilli\x12\x18\n" +
+	"\acontent\x18\x03 \x01(\fR\acontent\x12\x1c\n" +
+	"\tunchanged\x18\x04 \x01(\bR\tunchanged2Y\n" +
 	"\fCycleService\x12I\n" +
 	"\x06Record\x12\x1d.rowel.v1.RecordCyclesRequest\x1a\x1e.rowel.v1.RecordCyclesResponse0\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
@@ -340,27 +504,31 @@ func file_core_wire_cycle_proto_rawDescGZIP() []byte {
 	return file_core_wire_cycle_proto_rawDescData
 }
 
-var (
-	file_core_wire_cycle_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
-	file_core_wire_cycle_proto_goTypes  = []any{
-		(*RecordCyclesRequest)(nil),  // 0: rowel.v1.RecordCyclesRequest
-		(*RecordCyclesResponse)(nil), // 1: rowel.v1.RecordCyclesResponse
-		(*RecordingHeader)(nil),      // 2: rowel.v1.RecordingHeader
-		(*RecordedCycle)(nil),        // 3: rowel.v1.RecordedCycle
-		(*PluginRef)(nil),            // 4: rowel.v1.PluginRef
-	}
-)
-
+var file_core_wire_cycle_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_core_wire_cycle_proto_goTypes = []any{
+	(*RecordCyclesRequest)(nil),  // 0: rowel.v1.RecordCyclesRequest
+	(*RecordCyclesResponse)(nil), // 1: rowel.v1.RecordCyclesResponse
+	(*RecordingHeader)(nil),      // 2: rowel.v1.RecordingHeader
+	(*RecordedCycle)(nil),        // 3: rowel.v1.RecordedCycle
+	(*RecordedData)(nil),         // 4: rowel.v1.RecordedData
+	(*RecordedFeed)(nil),         // 5: rowel.v1.RecordedFeed
+	(*PluginRef)(nil),            // 6: rowel.v1.PluginRef
+	(*StateEntry)(nil),           // 7: rowel.v1.StateEntry
+}
 var file_core_wire_cycle_proto_depIdxs = []int32{
 	3, // 0: rowel.v1.RecordCyclesResponse.cycle:type_name -> rowel.v1.RecordedCycle
-	4, // 1: rowel.v1.RecordedCycle.policy:type_name -> rowel.v1.PluginRef
-	0, // 2: rowel.v1.CycleService.Record:input_type -> rowel.v1.RecordCyclesRequest
-	1, // 3: rowel.v1.CycleService.Record:output_type -> rowel.v1.RecordCyclesResponse
-	3, // [3:4] is the sub-list for method output_type
-	2, // [2:3] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6, // 1: rowel.v1.RecordedCycle.policy:type_name -> rowel.v1.PluginRef
+	4, // 2: rowel.v1.RecordedCycle.data:type_name -> rowel.v1.RecordedData
+	7, // 3: rowel.v1.RecordedData.state:type_name -> rowel.v1.StateEntry
+	5, // 4: rowel.v1.RecordedData.feeds:type_name -> rowel.v1.RecordedFeed
+	7, // 5: rowel.v1.RecordedData.changes:type_name -> rowel.v1.StateEntry
+	0, // 6: rowel.v1.CycleService.Record:input_type -> rowel.v1.RecordCyclesRequest
+	1, // 7: rowel.v1.CycleService.Record:output_type -> rowel.v1.RecordCyclesResponse
+	7, // [7:8] is the sub-list for method output_type
+	6, // [6:7] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_cycle_proto_init() }
@@ -368,6 +536,7 @@ func file_core_wire_cycle_proto_init() {
 	if File_core_wire_cycle_proto != nil {
 		return
 	}
+	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -375,7 +544,7 @@ func file_core_wire_cycle_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_cycle_proto_rawDesc), len(file_core_wire_cycle_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -42,6 +42,7 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.NodeMark.heard_at":         true,
 
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own
+	"rowel.v1.ApplyPlan.state":    true, // the policy of plugins.policy, which needs no install, runs without state
 }
 
 // EncodeCommandFor is EncodeCommand for a cluster at a feature level. A command that takes a

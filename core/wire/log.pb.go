@@ -10,13 +10,12 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -122,6 +121,9 @@ type Command struct {
 	//	*Command_RollbackPlugin
 	//	*Command_ResetPlugin
 	//	*Command_SealSeeds
+	//	*Command_PutFeed
+	//	*Command_RemoveFeed
+	//	*Command_ClearPluginState
 	//	*Command_RestoreState
 	//	*Command_ReplaceSpec
 	//	*Command_SuspendJobs
@@ -374,6 +376,33 @@ func (x *Command) GetSealSeeds() *SealSeeds {
 	return nil
 }
 
+func (x *Command) GetPutFeed() *PutFeed {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_PutFeed); ok {
+			return x.PutFeed
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRemoveFeed() *RemoveFeed {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RemoveFeed); ok {
+			return x.RemoveFeed
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetClearPluginState() *ClearPluginState {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ClearPluginState); ok {
+			return x.ClearPluginState
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetRestoreState() *RestoreState {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_RestoreState); ok {
@@ -572,6 +601,18 @@ type Command_SealSeeds struct {
 	SealSeeds *SealSeeds `protobuf:"bytes,28,opt,name=seal_seeds,json=sealSeeds,proto3,oneof"`
 }
 
+type Command_PutFeed struct {
+	PutFeed *PutFeed `protobuf:"bytes,29,opt,name=put_feed,json=putFeed,proto3,oneof"`
+}
+
+type Command_RemoveFeed struct {
+	RemoveFeed *RemoveFeed `protobuf:"bytes,30,opt,name=remove_feed,json=removeFeed,proto3,oneof"`
+}
+
+type Command_ClearPluginState struct {
+	ClearPluginState *ClearPluginState `protobuf:"bytes,31,opt,name=clear_plugin_state,json=clearPluginState,proto3,oneof"`
+}
+
 type Command_RestoreState struct {
 	RestoreState *RestoreState `protobuf:"bytes,40,opt,name=restore_state,json=restoreState,proto3,oneof"`
 }
@@ -659,6 +700,12 @@ func (*Command_RollbackPlugin) isCommand_Kind() {}
 func (*Command_ResetPlugin) isCommand_Kind() {}
 
 func (*Command_SealSeeds) isCommand_Kind() {}
+
+func (*Command_PutFeed) isCommand_Kind() {}
+
+func (*Command_RemoveFeed) isCommand_Kind() {}
+
+func (*Command_ClearPluginState) isCommand_Kind() {}
 
 func (*Command_RestoreState) isCommand_Kind() {}
 
@@ -938,6 +985,7 @@ type SubmitJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestKey    string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"`
 	Jobs          []*Submission          `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -982,6 +1030,13 @@ func (x *SubmitJobs) GetRequestKey() string {
 func (x *SubmitJobs) GetJobs() []*Submission {
 	if x != nil {
 		return x.Jobs
+	}
+	return nil
+}
+
+func (x *SubmitJobs) GetState() []*StateChange {
+	if x != nil {
+		return x.State
 	}
 	return nil
 }
@@ -1332,6 +1387,7 @@ func (x *ResumeJobs) GetBy() string {
 
 type UpdateJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
 	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
 	Changes       *JobChanges            `protobuf:"bytes,2,opt,name=changes,proto3" json:"changes,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
@@ -1368,6 +1424,13 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
 	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *UpdateJobs) GetState() []*StateChange {
+	if x != nil {
+		return x.State
+	}
+	return nil
 }
 
 func (x *UpdateJobs) GetJobs() *JobSelection {
@@ -1500,6 +1563,7 @@ type ApplyPlan struct {
 	Expired       []uint64               `protobuf:"varint,5,rep,packed,name=expired,proto3" json:"expired,omitempty"` // jobs that can no longer be over by their deadline
 	Preempts      []*Preempt             `protobuf:"bytes,6,rep,name=preempts,proto3" json:"preempts,omitempty"`
 	Promises      []*Promise             `protobuf:"bytes,7,rep,name=promises,proto3" json:"promises,omitempty"` // that changed
+	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"`      // of the policy
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1579,6 +1643,13 @@ func (x *ApplyPlan) GetPreempts() []*Preempt {
 func (x *ApplyPlan) GetPromises() []*Promise {
 	if x != nil {
 		return x.Promises
+	}
+	return nil
+}
+
+func (x *ApplyPlan) GetState() []*StateChange {
+	if x != nil {
+		return x.State
 	}
 	return nil
 }
@@ -2938,6 +3009,9 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Token
 	//	*SnapshotRecord_Event
 	//	*SnapshotRecord_Promise
+	//	*SnapshotRecord_Feed
+	//	*SnapshotRecord_PluginState
+	//	*SnapshotRecord_StateEntry
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -3134,6 +3208,33 @@ func (x *SnapshotRecord) GetPromise() *Promise {
 	return nil
 }
 
+func (x *SnapshotRecord) GetFeed() *StoredFeed {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Feed); ok {
+			return x.Feed
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetPluginState() *PluginState {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_PluginState); ok {
+			return x.PluginState
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetStateEntry() *StoredStateEntry {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_StateEntry); ok {
+			return x.StateEntry
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -3215,6 +3316,18 @@ type SnapshotRecord_Promise struct {
 	Promise *Promise `protobuf:"bytes,80,opt,name=promise,proto3,oneof"`
 }
 
+type SnapshotRecord_Feed struct {
+	Feed *StoredFeed `protobuf:"bytes,90,opt,name=feed,proto3,oneof"`
+}
+
+type SnapshotRecord_PluginState struct {
+	PluginState *PluginState `protobuf:"bytes,91,opt,name=plugin_state,json=pluginState,proto3,oneof"`
+}
+
+type SnapshotRecord_StateEntry struct {
+	StateEntry *StoredStateEntry `protobuf:"bytes,92,opt,name=state_entry,json=stateEntry,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -3252,6 +3365,12 @@ func (*SnapshotRecord_Token) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_Event) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_Promise) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Feed) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_PluginState) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_StateEntry) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
@@ -3664,12 +3783,12 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xef\x0f\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xa4\x11\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -3701,7 +3820,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0frollback_plugin\x18\x1a \x01(\v2\x18.rowel.v1.RollbackPluginH\x00R\x0erollbackPlugin\x12:\n" +
 	"\freset_plugin\x18\x1b \x01(\v2\x15.rowel.v1.ResetPluginH\x00R\vresetPlugin\x124\n" +
 	"\n" +
-	"seal_seeds\x18\x1c \x01(\v2\x13.rowel.v1.SealSeedsH\x00R\tsealSeeds\x12=\n" +
+	"seal_seeds\x18\x1c \x01(\v2\x13.rowel.v1.SealSeedsH\x00R\tsealSeeds\x12.\n" +
+	"\bput_feed\x18\x1d \x01(\v2\x11.rowel.v1.PutFeedH\x00R\aputFeed\x127\n" +
+	"\vremove_feed\x18\x1e \x01(\v2\x14.rowel.v1.RemoveFeedH\x00R\n" +
+	"removeFeed\x12J\n" +
+	"\x12clear_plugin_state\x18\x1f \x01(\v2\x1a.rowel.v1.ClearPluginStateH\x00R\x10clearPluginState\x12=\n" +
 	"\rrestore_state\x18( \x01(\v2\x16.rowel.v1.RestoreStateH\x00R\frestoreState\x12:\n" +
 	"\freplace_spec\x182 \x01(\v2\x15.rowel.v1.ReplaceSpecH\x00R\vreplaceSpec\x12:\n" +
 	"\fsuspend_jobs\x183 \x01(\v2\x15.rowel.v1.SuspendJobsH\x00R\vsuspendJobs\x127\n" +
@@ -3732,12 +3855,13 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"Submission\x12%\n" +
 	"\x04spec\x18\x01 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12+\n" +
-	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"W\n" +
+	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"\x84\x01\n" +
 	"\n" +
 	"SubmitJobs\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
-	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\"\x94\x01\n" +
+	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\x12+\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"\x94\x01\n" +
 	"\n" +
 	"CancelJobs\x12$\n" +
 	"\x04refs\x18\x01 \x03(\v2\x10.rowel.v1.JobRefR\x04refs\x12\x0e\n" +
@@ -3762,9 +3886,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"ResumeJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"\x9f\x01\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"\xcc\x01\n" +
 	"\n" +
-	"UpdateJobs\x12*\n" +
+	"UpdateJobs\x12+\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12.\n" +
 	"\achanges\x18\x02 \x01(\v2\x14.rowel.v1.JobChangesR\achanges\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12%\n" +
@@ -3777,7 +3902,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"memory_mib\x18\x05 \x01(\x04R\tmemoryMib\x12%\n" +
 	"\x0fmem_per_cpu_mib\x18\x06 \x01(\x04R\fmemPerCpuMib\x12%\n" +
-	"\x0fmem_per_gpu_mib\x18\a \x01(\x04R\fmemPerGpuMib\"\x80\x02\n" +
+	"\x0fmem_per_gpu_mib\x18\a \x01(\x04R\fmemPerGpuMib\"\xad\x02\n" +
 	"\tApplyPlan\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x14\n" +
 	"\x05cycle\x18\x02 \x01(\x04R\x05cycle\x12'\n" +
@@ -3785,7 +3910,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05waits\x18\x04 \x03(\v2\x0e.rowel.v1.WaitR\x05waits\x12\x18\n" +
 	"\aexpired\x18\x05 \x03(\x04R\aexpired\x12-\n" +
 	"\bpreempts\x18\x06 \x03(\v2\x11.rowel.v1.PreemptR\bpreempts\x12-\n" +
-	"\bpromises\x18\a \x03(\v2\x11.rowel.v1.PromiseR\bpromises\"{\n" +
+	"\bpromises\x18\a \x03(\v2\x11.rowel.v1.PromiseR\bpromises\x12+\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"{\n" +
 	"\aPromise\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
@@ -3892,7 +4018,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xec\x06\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\x93\b\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -3911,7 +4037,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05piece\x18\x18 \x01(\v2\x15.rowel.v1.StoredPieceH\x00R\x05piece\x12'\n" +
 	"\x05token\x18F \x01(\v2\x0f.rowel.v1.TokenH\x00R\x05token\x12,\n" +
 	"\x05event\x18G \x01(\v2\x14.rowel.v1.AuditEventH\x00R\x05event\x12-\n" +
-	"\apromise\x18P \x01(\v2\x11.rowel.v1.PromiseH\x00R\apromise\x12)\n" +
+	"\apromise\x18P \x01(\v2\x11.rowel.v1.PromiseH\x00R\apromise\x12*\n" +
+	"\x04feed\x18Z \x01(\v2\x14.rowel.v1.StoredFeedH\x00R\x04feed\x12:\n" +
+	"\fplugin_state\x18[ \x01(\v2\x15.rowel.v1.PluginStateH\x00R\vpluginState\x12=\n" +
+	"\vstate_entry\x18\\ \x01(\v2\x1a.rowel.v1.StoredStateEntryH\x00R\n" +
+	"stateEntry\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -3960,86 +4090,90 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 	return file_core_wire_log_proto_rawDescData
 }
 
-var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
-	file_core_wire_log_proto_goTypes  = []any{
-		(*Entry)(nil),                 // 0: rowel.v1.Entry
-		(*Command)(nil),               // 1: rowel.v1.Command
-		(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
-		(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
-		(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
-		(*RecordEvents)(nil),          // 5: rowel.v1.RecordEvents
-		(*Submission)(nil),            // 6: rowel.v1.Submission
-		(*SubmitJobs)(nil),            // 7: rowel.v1.SubmitJobs
-		(*CancelJobs)(nil),            // 8: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 9: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 10: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 11: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 12: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 13: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 14: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 15: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 16: rowel.v1.ApplyPlan
-		(*Promise)(nil),               // 17: rowel.v1.Promise
-		(*Preempt)(nil),               // 18: rowel.v1.Preempt
-		(*Start)(nil),                 // 19: rowel.v1.Start
-		(*Wait)(nil),                  // 20: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 22: rowel.v1.JobReport
-		(*ReportUsage)(nil),           // 23: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 24: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 26: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 27: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 28: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 29: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 30: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 31: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 32: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 33: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 34: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 35: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 36: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 37: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 38: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 39: rowel.v1.StoredSpec
-		(*StoredBill)(nil),            // 40: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 41: rowel.v1.StoredPayload
-		(*StoredRequest)(nil),         // 42: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 43: rowel.v1.SnapshotEnd
-		nil,                           // 44: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 45: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 46: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 47: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 48: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 49: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 50: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 51: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 52: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 53: rowel.v1.SealSeeds
-		(*AuditEvent)(nil),            // 54: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 55: rowel.v1.Token
-		(*JobSpec)(nil),               // 56: rowel.v1.JobSpec
-		(*Payload)(nil),               // 57: rowel.v1.Payload
-		(*JobRef)(nil),                // 58: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 59: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 60: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 61: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 62: google.protobuf.Timestamp
-		JobState(0),                   // 63: rowel.v1.JobState
-		(*Usage)(nil),                 // 64: rowel.v1.Usage
-		(*Resources)(nil),             // 65: rowel.v1.Resources
-		(*Member)(nil),                // 66: rowel.v1.Member
-		(*Node)(nil),                  // 67: rowel.v1.Node
-		(*Job)(nil),                   // 68: rowel.v1.Job
-		(*Plugin)(nil),                // 69: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 70: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 71: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 72: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 73: rowel.v1.StoredPiece
-	}
-)
-
+var file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_core_wire_log_proto_goTypes = []any{
+	(*Entry)(nil),                 // 0: rowel.v1.Entry
+	(*Command)(nil),               // 1: rowel.v1.Command
+	(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
+	(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
+	(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
+	(*RecordEvents)(nil),          // 5: rowel.v1.RecordEvents
+	(*Submission)(nil),            // 6: rowel.v1.Submission
+	(*SubmitJobs)(nil),            // 7: rowel.v1.SubmitJobs
+	(*CancelJobs)(nil),            // 8: rowel.v1.CancelJobs
+	(*HoldJobs)(nil),              // 9: rowel.v1.HoldJobs
+	(*ReleaseJobs)(nil),           // 10: rowel.v1.ReleaseJobs
+	(*RequeueJobs)(nil),           // 11: rowel.v1.RequeueJobs
+	(*SuspendJobs)(nil),           // 12: rowel.v1.SuspendJobs
+	(*ResumeJobs)(nil),            // 13: rowel.v1.ResumeJobs
+	(*UpdateJobs)(nil),            // 14: rowel.v1.UpdateJobs
+	(*JobSize)(nil),               // 15: rowel.v1.JobSize
+	(*ApplyPlan)(nil),             // 16: rowel.v1.ApplyPlan
+	(*Promise)(nil),               // 17: rowel.v1.Promise
+	(*Preempt)(nil),               // 18: rowel.v1.Preempt
+	(*Start)(nil),                 // 19: rowel.v1.Start
+	(*Wait)(nil),                  // 20: rowel.v1.Wait
+	(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
+	(*JobReport)(nil),             // 22: rowel.v1.JobReport
+	(*ReportUsage)(nil),           // 23: rowel.v1.ReportUsage
+	(*NodeUsage)(nil),             // 24: rowel.v1.NodeUsage
+	(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
+	(*DrainNode)(nil),             // 26: rowel.v1.DrainNode
+	(*MarkNodes)(nil),             // 27: rowel.v1.MarkNodes
+	(*NodeMark)(nil),              // 28: rowel.v1.NodeMark
+	(*JudgeNodes)(nil),            // 29: rowel.v1.JudgeNodes
+	(*Judgement)(nil),             // 30: rowel.v1.Judgement
+	(*ClaimNodes)(nil),            // 31: rowel.v1.ClaimNodes
+	(*Forget)(nil),                // 32: rowel.v1.Forget
+	(*AnnounceMember)(nil),        // 33: rowel.v1.AnnounceMember
+	(*RestoreState)(nil),          // 34: rowel.v1.RestoreState
+	(*ReplaceSpec)(nil),           // 35: rowel.v1.ReplaceSpec
+	(*SnapshotLabel)(nil),         // 36: rowel.v1.SnapshotLabel
+	(*SnapshotRecord)(nil),        // 37: rowel.v1.SnapshotRecord
+	(*SnapshotHeader)(nil),        // 38: rowel.v1.SnapshotHeader
+	(*StoredSpec)(nil),            // 39: rowel.v1.StoredSpec
+	(*StoredBill)(nil),            // 40: rowel.v1.StoredBill
+	(*StoredPayload)(nil),         // 41: rowel.v1.StoredPayload
+	(*StoredRequest)(nil),         // 42: rowel.v1.StoredRequest
+	(*SnapshotEnd)(nil),           // 43: rowel.v1.SnapshotEnd
+	nil,                           // 44: rowel.v1.RegisterNode.LabelsEntry
+	(*BeginUpload)(nil),           // 45: rowel.v1.BeginUpload
+	(*UploadPiece)(nil),           // 46: rowel.v1.UploadPiece
+	(*InstallPlugin)(nil),         // 47: rowel.v1.InstallPlugin
+	(*RemovePlugin)(nil),          // 48: rowel.v1.RemovePlugin
+	(*ActivatePlugin)(nil),        // 49: rowel.v1.ActivatePlugin
+	(*DeactivatePlugin)(nil),      // 50: rowel.v1.DeactivatePlugin
+	(*RollbackPlugin)(nil),        // 51: rowel.v1.RollbackPlugin
+	(*ResetPlugin)(nil),           // 52: rowel.v1.ResetPlugin
+	(*SealSeeds)(nil),             // 53: rowel.v1.SealSeeds
+	(*PutFeed)(nil),               // 54: rowel.v1.PutFeed
+	(*RemoveFeed)(nil),            // 55: rowel.v1.RemoveFeed
+	(*ClearPluginState)(nil),      // 56: rowel.v1.ClearPluginState
+	(*AuditEvent)(nil),            // 57: rowel.v1.AuditEvent
+	(*Token)(nil),                 // 58: rowel.v1.Token
+	(*JobSpec)(nil),               // 59: rowel.v1.JobSpec
+	(*Payload)(nil),               // 60: rowel.v1.Payload
+	(*StateChange)(nil),           // 61: rowel.v1.StateChange
+	(*JobRef)(nil),                // 62: rowel.v1.JobRef
+	(*JobFilter)(nil),             // 63: rowel.v1.JobFilter
+	(*JobSelection)(nil),          // 64: rowel.v1.JobSelection
+	(*JobChanges)(nil),            // 65: rowel.v1.JobChanges
+	(*timestamppb.Timestamp)(nil), // 66: google.protobuf.Timestamp
+	(JobState)(0),                 // 67: rowel.v1.JobState
+	(*Usage)(nil),                 // 68: rowel.v1.Usage
+	(*Resources)(nil),             // 69: rowel.v1.Resources
+	(*Member)(nil),                // 70: rowel.v1.Member
+	(*Node)(nil),                  // 71: rowel.v1.Node
+	(*Job)(nil),                   // 72: rowel.v1.Job
+	(*Plugin)(nil),                // 73: rowel.v1.Plugin
+	(*PluginSlot)(nil),            // 74: rowel.v1.PluginSlot
+	(*PluginEvent)(nil),           // 75: rowel.v1.PluginEvent
+	(*StoredUpload)(nil),          // 76: rowel.v1.StoredUpload
+	(*StoredPiece)(nil),           // 77: rowel.v1.StoredPiece
+	(*StoredFeed)(nil),            // 78: rowel.v1.StoredFeed
+	(*PluginState)(nil),           // 79: rowel.v1.PluginState
+	(*StoredStateEntry)(nil),      // 80: rowel.v1.StoredStateEntry
+}
 var file_core_wire_log_proto_depIdxs = []int32{
 	7,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	8,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
@@ -4063,76 +4197,85 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	51, // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
 	52, // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
 	53, // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	34, // 22: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	35, // 23: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	12, // 24: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	13, // 25: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	29, // 26: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	31, // 27: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
-	2,  // 28: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
-	3,  // 29: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
-	4,  // 30: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
-	5,  // 31: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	23, // 32: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	54, // 33: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	55, // 34: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	54, // 35: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	56, // 36: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	57, // 37: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	6,  // 38: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	58, // 39: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	59, // 40: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	60, // 41: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	60, // 42: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	60, // 43: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	60, // 44: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	60, // 45: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	60, // 46: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	61, // 47: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	15, // 48: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	19, // 49: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	20, // 50: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	18, // 51: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	17, // 52: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	62, // 53: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	19, // 54: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	22, // 55: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	63, // 56: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	62, // 57: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	64, // 58: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	24, // 59: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	64, // 60: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	44, // 61: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	65, // 62: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	28, // 63: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	62, // 64: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	30, // 65: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	62, // 66: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	66, // 67: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	38, // 68: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	66, // 69: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	39, // 70: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	40, // 71: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	67, // 72: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	68, // 73: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	68, // 74: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	41, // 75: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	42, // 76: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	69, // 77: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	70, // 78: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	71, // 79: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	72, // 80: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	73, // 81: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	55, // 82: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	54, // 83: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	17, // 84: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	43, // 85: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	57, // 86: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	87, // [87:87] is the sub-list for method output_type
-	87, // [87:87] is the sub-list for method input_type
-	87, // [87:87] is the sub-list for extension type_name
-	87, // [87:87] is the sub-list for extension extendee
-	0,  // [0:87] is the sub-list for field type_name
+	54, // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	55, // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	56, // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	34, // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	35, // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	12, // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	13, // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	29, // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	31, // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	2,  // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
+	3,  // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
+	4,  // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
+	5,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
+	23, // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	57, // 36: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	58, // 37: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	57, // 38: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	59, // 39: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	60, // 40: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	6,  // 41: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	61, // 42: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	62, // 43: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	63, // 44: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	64, // 45: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	64, // 46: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	64, // 47: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	64, // 48: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	64, // 49: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	61, // 50: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	64, // 51: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	65, // 52: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	15, // 53: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	19, // 54: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	20, // 55: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	18, // 56: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	17, // 57: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	61, // 58: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	66, // 59: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	19, // 60: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	22, // 61: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	67, // 62: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	66, // 63: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	68, // 64: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	24, // 65: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	68, // 66: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	44, // 67: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	69, // 68: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	28, // 69: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	66, // 70: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	30, // 71: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	66, // 72: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	70, // 73: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	38, // 74: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	70, // 75: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	39, // 76: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	40, // 77: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	71, // 78: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	72, // 79: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	72, // 80: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	41, // 81: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	42, // 82: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	73, // 83: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	74, // 84: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	75, // 85: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	76, // 86: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	77, // 87: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	58, // 88: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	57, // 89: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	17, // 90: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	78, // 91: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	79, // 92: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	80, // 93: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	43, // 94: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	60, // 95: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	96, // [96:96] is the sub-list for method output_type
+	96, // [96:96] is the sub-list for method input_type
+	96, // [96:96] is the sub-list for extension type_name
+	96, // [96:96] is the sub-list for extension extendee
+	0,  // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -4141,6 +4284,7 @@ func file_core_wire_log_proto_init() {
 		return
 	}
 	file_core_wire_access_proto_init()
+	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_log_proto_msgTypes[1].OneofWrappers = []any{
@@ -4166,6 +4310,9 @@ func file_core_wire_log_proto_init() {
 		(*Command_RollbackPlugin)(nil),
 		(*Command_ResetPlugin)(nil),
 		(*Command_SealSeeds)(nil),
+		(*Command_PutFeed)(nil),
+		(*Command_RemoveFeed)(nil),
+		(*Command_ClearPluginState)(nil),
 		(*Command_RestoreState)(nil),
 		(*Command_ReplaceSpec)(nil),
 		(*Command_SuspendJobs)(nil),
@@ -4197,6 +4344,9 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Token)(nil),
 		(*SnapshotRecord_Event)(nil),
 		(*SnapshotRecord_Promise)(nil),
+		(*SnapshotRecord_Feed)(nil),
+		(*SnapshotRecord_PluginState)(nil),
+		(*SnapshotRecord_StateEntry)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}

@@ -9,13 +9,12 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -600,6 +599,7 @@ type BeginUpload struct {
 	Sha256        string                 `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	Packed        uint64                 `protobuf:"varint,3,opt,name=packed,proto3" json:"packed,omitempty"`
 	Snapshot      bool                   `protobuf:"varint,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Feed          bool                   `protobuf:"varint,5,opt,name=feed,proto3" json:"feed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -658,6 +658,13 @@ func (x *BeginUpload) GetPacked() uint64 {
 func (x *BeginUpload) GetSnapshot() bool {
 	if x != nil {
 		return x.Snapshot
+	}
+	return false
+}
+
+func (x *BeginUpload) GetFeed() bool {
+	if x != nil {
+		return x.Feed
 	}
 	return false
 }
@@ -1151,6 +1158,7 @@ type StoredUpload struct {
 	Received      uint64                 `protobuf:"varint,4,opt,name=received,proto3" json:"received,omitempty"`
 	TimeUnixNano  int64                  `protobuf:"varint,5,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of the last piece
 	Snapshot      bool                   `protobuf:"varint,6,opt,name=snapshot,proto3" json:"snapshot,omitempty"`                               // a state, not a module
+	Feed          bool                   `protobuf:"varint,7,opt,name=feed,proto3" json:"feed,omitempty"`                                       // a data feed, not a module
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1223,6 +1231,13 @@ func (x *StoredUpload) GetTimeUnixNano() int64 {
 func (x *StoredUpload) GetSnapshot() bool {
 	if x != nil {
 		return x.Snapshot
+	}
+	return false
+}
+
+func (x *StoredUpload) GetFeed() bool {
+	if x != nil {
+		return x.Feed
 	}
 	return false
 }
@@ -1348,12 +1363,13 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\x06config\x18\x06 \x01(\tR\x06config\x12\x16\n" +
 	"\x06grants\x18\a \x03(\tR\x06grants\x12\x0e\n" +
 	"\x02by\x18\b \x01(\tR\x02by\x12*\n" +
-	"\x02at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x02at\"q\n" +
+	"\x02at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\x02at\"\x85\x01\n" +
 	"\vBeginUpload\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x16\n" +
 	"\x06sha256\x18\x02 \x01(\tR\x06sha256\x12\x16\n" +
 	"\x06packed\x18\x03 \x01(\x04R\x06packed\x12\x1a\n" +
-	"\bsnapshot\x18\x04 \x01(\bR\bsnapshot\"Q\n" +
+	"\bsnapshot\x18\x04 \x01(\bR\bsnapshot\x12\x12\n" +
+	"\x04feed\x18\x05 \x01(\bR\x04feed\"Q\n" +
 	"\vUploadPiece\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x12\n" +
@@ -1385,14 +1401,15 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\bfallback\x18\x02 \x01(\bR\bfallback\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\"\x1b\n" +
 	"\tSealSeeds\x12\x0e\n" +
-	"\x02by\x18\x01 \x01(\tR\x02by\"\xb4\x01\n" +
+	"\x02by\x18\x01 \x01(\tR\x02by\"\xc8\x01\n" +
 	"\fStoredUpload\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x16\n" +
 	"\x06sha256\x18\x02 \x01(\tR\x06sha256\x12\x16\n" +
 	"\x06packed\x18\x03 \x01(\x04R\x06packed\x12\x1a\n" +
 	"\breceived\x18\x04 \x01(\x04R\breceived\x12$\n" +
 	"\x0etime_unix_nano\x18\x05 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
-	"\bsnapshot\x18\x06 \x01(\bR\bsnapshot\"O\n" +
+	"\bsnapshot\x18\x06 \x01(\bR\bsnapshot\x12\x12\n" +
+	"\x04feed\x18\a \x01(\bR\x04feed\"O\n" +
 	"\vStoredPiece\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x12\n" +
@@ -1410,30 +1427,27 @@ func file_core_wire_plugin_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_plugin_types_proto_rawDescData
 }
 
-var (
-	file_core_wire_plugin_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
-	file_core_wire_plugin_types_proto_goTypes  = []any{
-		(*Plugin)(nil),                // 0: rowel.v1.Plugin
-		(*PluginRef)(nil),             // 1: rowel.v1.PluginRef
-		(*Activation)(nil),            // 2: rowel.v1.Activation
-		(*Routine)(nil),               // 3: rowel.v1.Routine
-		(*PluginSlot)(nil),            // 4: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 5: rowel.v1.PluginEvent
-		(*BeginUpload)(nil),           // 6: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 7: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 8: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 9: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 10: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 11: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 12: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 13: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 14: rowel.v1.SealSeeds
-		(*StoredUpload)(nil),          // 15: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 16: rowel.v1.StoredPiece
-		(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	}
-)
-
+var file_core_wire_plugin_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_core_wire_plugin_types_proto_goTypes = []any{
+	(*Plugin)(nil),                // 0: rowel.v1.Plugin
+	(*PluginRef)(nil),             // 1: rowel.v1.PluginRef
+	(*Activation)(nil),            // 2: rowel.v1.Activation
+	(*Routine)(nil),               // 3: rowel.v1.Routine
+	(*PluginSlot)(nil),            // 4: rowel.v1.PluginSlot
+	(*PluginEvent)(nil),           // 5: rowel.v1.PluginEvent
+	(*BeginUpload)(nil),           // 6: rowel.v1.BeginUpload
+	(*UploadPiece)(nil),           // 7: rowel.v1.UploadPiece
+	(*InstallPlugin)(nil),         // 8: rowel.v1.InstallPlugin
+	(*RemovePlugin)(nil),          // 9: rowel.v1.RemovePlugin
+	(*ActivatePlugin)(nil),        // 10: rowel.v1.ActivatePlugin
+	(*DeactivatePlugin)(nil),      // 11: rowel.v1.DeactivatePlugin
+	(*RollbackPlugin)(nil),        // 12: rowel.v1.RollbackPlugin
+	(*ResetPlugin)(nil),           // 13: rowel.v1.ResetPlugin
+	(*SealSeeds)(nil),             // 14: rowel.v1.SealSeeds
+	(*StoredUpload)(nil),          // 15: rowel.v1.StoredUpload
+	(*StoredPiece)(nil),           // 16: rowel.v1.StoredPiece
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+}
 var file_core_wire_plugin_types_proto_depIdxs = []int32{
 	17, // 0: rowel.v1.Plugin.installed_at:type_name -> google.protobuf.Timestamp
 	1,  // 1: rowel.v1.Activation.plugin:type_name -> rowel.v1.PluginRef

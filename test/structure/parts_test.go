@@ -15,10 +15,11 @@ var parts = []part{
 		"core/state": 3, "core/consensus": 3,
 	}},
 	{"Plugin host", map[string]int{
-		"sdk":             1,
-		"plugins":         2,
-		"core/plugin":     3,
-		"core/activation": 4, "core/recording": 4, "core/shadow": 4,
+		"sdk":                      1,
+		"plugins":                  2,
+		"core/internal/plugindata": 2,
+		"core/plugin":              3,
+		"core/activation":          4, "core/recording": 4, "core/shadow": 4,
 	}},
 	{"Node", map[string]int{
 		"core/agent": 4,

@@ -19,6 +19,7 @@ type Conn struct {
 	Members   wireconnect.MemberServiceClient
 	Snapshots wireconnect.SnapshotServiceClient
 	Cycles    wireconnect.CycleServiceClient
+	Data      wireconnect.DataServiceClient
 	Spec      wireconnect.SpecServiceClient
 	Access    wireconnect.AccessServiceClient
 }
@@ -46,6 +47,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 		Plugins:   wireconnect.NewPluginServiceClient(e.client, e.baseURL, options),
 		Members:   wireconnect.NewMemberServiceClient(e.client, e.baseURL, options),
 		Snapshots: wireconnect.NewSnapshotServiceClient(e.client, e.baseURL, options),
+		Data:      wireconnect.NewDataServiceClient(e.client, e.baseURL, options, uncompressed),
 		Cycles:    wireconnect.NewCycleServiceClient(e.client, e.baseURL, options, uncompressed),
 		Spec:      wireconnect.NewSpecServiceClient(e.client, e.baseURL, options),
 		Access:    wireconnect.NewAccessServiceClient(e.client, e.baseURL, options),

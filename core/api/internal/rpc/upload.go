@@ -50,6 +50,16 @@ var SnapshotUpload = Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequ
 	getChunk:  (*wire.RestoreSnapshotRequest).GetData,
 }
 
+// FeedUpload is the stream of DataService.PutFeed.
+var FeedUpload = Upload[wire.PutFeedHeader, wire.PutFeedRequest, wire.PutFeedResponse]{
+	noun:      "feed",
+	maxBytes:  core.MaxFeedBytes,
+	header:    func(h *wire.PutFeedHeader) *wire.PutFeedRequest { return &wire.PutFeedRequest{Header: h} },
+	chunk:     func(data []byte) *wire.PutFeedRequest { return &wire.PutFeedRequest{Data: data} },
+	getHeader: (*wire.PutFeedRequest).GetHeader,
+	getChunk:  (*wire.PutFeedRequest).GetData,
+}
+
 // Send uploads data and returns the response. If progress is not nil, it receives the number of bytes sent so far.
 func (u Upload[H, Q, A]) Send(
 	stream *connect.ClientStreamForClient[Q, A], header *H, data []byte, progress func(int),

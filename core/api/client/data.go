@@ -1,0 +1,96 @@
+package client
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// PutFeed creates or atomically replaces a data feed, and returns it without its content.
+func (c *Client) PutFeed(ctx context.Context, name string, content []byte) (feed *core.Feed, err error) {
+	header := &wire.PutFeedHeader{Name: name, Sha256: fmt.Sprintf("%x", sha256.Sum256(content))}
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := rpc.FeedUpload.Send(e.Data.PutFeed(ctx), header, content, nil)
+		if err == nil {
+			feed = wire.ToFeed(response.GetFeed())
+		}
+		return err
+	})
+	return feed, err
+}
+
+// Feed downloads a data feed and verifies its checksum. With stale, a follower may answer.
+func (c *Client) Feed(ctx context.Context, name string, stale bool) (feed *core.Feed, err error) {
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		stream, err := e.Data.GetFeed(ctx, connect.NewRequest(&wire.GetFeedRequest{Name: name, Stale: stale}))
+		if err != nil {
+			return err
+		}
+		defer stream.Close()
+		for feed = nil; stream.Receive(); {
+			if feed == nil {
+				feed = wire.ToFeed(stream.Msg().GetFeed())
+			}
+			if feed.Content = append(feed.Content, stream.Msg().GetData()...); len(feed.Content) > core.MaxFeedBytes {
+				break
+			}
+		}
+		return stream.Err()
+	})
+	if err != nil {
+		return nil, err
+	}
+	if feed == nil || fmt.Sprintf("%x", sha256.Sum256(feed.Content)) != feed.SHA256 {
+		return nil, core.Errorf(core.Internal, "checksum mismatch in the download of feed %s: try again", name)
+	}
+	return feed, nil
+}
+
+// Feeds lists the data feeds by name, without their content. With stale, a follower may answer.
+func (c *Client) Feeds(ctx context.Context, stale bool) (feeds []*core.Feed, err error) {
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Data.ListFeeds(ctx, connect.NewRequest(&wire.ListFeedsRequest{Stale: stale}))
+		if err != nil {
+			return err
+		}
+		for _, m := range response.Msg.GetFeeds() {
+			feeds = append(feeds, wire.ToFeed(m))
+		}
+		return nil
+	})
+	return feeds, err
+}
+
+// RemoveFeed deletes a data feed.
+func (c *Client) RemoveFeed(ctx context.Context, name string) error {
+	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Data.RemoveFeed(ctx, connect.NewRequest(&wire.RemoveFeedRequest{Name: name}))
+		return err
+	})
+}
+
+// PluginState returns the state of the plugin with this name, sorted by key.
+func (c *Client) PluginState(ctx context.Context, plugin string) (info core.StateInfo, entries []core.StateEntry, err error) {
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Data.GetState(ctx, connect.NewRequest(&wire.GetStateRequest{Plugin: plugin}))
+		if err == nil {
+			info, entries = wire.ToPluginState(response.Msg.GetState()), wire.ToStateEntries(response.Msg.GetEntries())
+		}
+		return err
+	})
+	return info, entries, err
+}
+
+// ClearPluginState deletes all keys of the plugin with this name.
+func (c *Client) ClearPluginState(ctx context.Context, plugin string) error {
+	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Data.ClearState(ctx, connect.NewRequest(&wire.ClearStateRequest{Plugin: plugin}))
+		return err
+	})
+}

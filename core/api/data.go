@@ -1,0 +1,225 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// dataService answers rowel.v1.DataService; see core/wire/data.proto for the contract.
+type dataService struct {
+	*Server
+	receiving chan struct{} // a token for each feed that is held in memory before it is stored
+	storing   chan struct{} // a token for the feed that is going through the log
+}
+
+func newDataService(s *Server) dataService {
+	return dataService{s, make(chan struct{}, 16), make(chan struct{}, 1)}
+}
+
+// feedPatterns returns the feeds that a caller may read and write.
+func (s *Server) feedPatterns(id identity) []string {
+	rules := s.config.View().Rules()
+	switch {
+	case id.Role == core.RoleAdmin:
+		return []string{"*"}
+	case id.User == stranger.User, id.Role < min(rules.RoleOf(id.User), core.RoleUser): // a read-only token
+		return nil
+	}
+	for _, writer := range rules.Spec().Rights.FeedWriters {
+		if writer.User == id.User {
+			return writer.Feeds
+		}
+	}
+	return nil
+}
+
+func (s *Server) authorizeFeed(id identity, name string) error {
+	if err := core.ValidateFeedName(name); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(s.feedPatterns(id), func(pattern string) bool { return abi.MatchFeed(pattern, name) }) {
+		return nil
+	}
+	return core.Errorf(core.Denied, "permission denied: user %s has no access to feed %s; add it to their feed_writer block in the specification", id.User, name)
+}
+
+// acquire takes a token of a semaphore, or returns an Unavailable error when ctx ends.
+func acquire(ctx context.Context, semaphore chan struct{}, waitsFor string) (release func(), err error) {
+	select {
+	case semaphore <- struct{}{}:
+		return func() { <-semaphore }, nil
+	case <-ctx.Done():
+		return nil, core.Errorf(core.Unavailable, "wait for %s: %w", waitsFor, ctx.Err())
+	}
+}
+
+// PutFeed receives a whole feed, and then stores it or forwards it to the leader.
+func (s dataService) PutFeed(ctx context.Context, stream *connect.ClientStream[wire.PutFeedRequest]) (*connect.Response[wire.PutFeedResponse], error) {
+	id := callerOf(ctx)
+	release, err := acquire(ctx, s.receiving, "other feed uploads")
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	header, content, err := rpc.FeedUpload.Receive(stream)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.authorizeFeed(id, header.GetName()); err != nil {
+		return nil, err
+	}
+	if got := digest(content); got != header.GetSha256() {
+		return nil, core.Errorf(core.Invalid, "checksum mismatch: the upload has the SHA-256 %s, not %.80q; nothing was replaced", got, header.GetSha256())
+	}
+	leader, err := s.leaderStubs(stream.RequestHeader())
+	if err != nil {
+		return nil, err
+	}
+	if leader != nil {
+		return forwardUpload(ctx, s.Server, rpc.FeedUpload, leader.Data.PutFeed, header, content)
+	}
+	result, err := s.storeFeed(ctx, core.PutFeed{Name: header.GetName(), SHA256: header.GetSha256(), By: id.User}, content)
+	if err != nil {
+		return nil, err
+	}
+	feed := result.(core.Feed)
+	return connect.NewResponse(&wire.PutFeedResponse{Feed: wire.FromFeed(&feed)}), nil
+}
+
+// storeFeed replicates a feed in log entries of at most core.MaxPieceBytes. Only the last one replaces it.
+func (s dataService) storeFeed(ctx context.Context, put core.PutFeed, content []byte) (core.Result, error) {
+	release, err := acquire(ctx, s.storing, "other feed uploads")
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	if err := s.config.Replica.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.config.Admit(); err != nil {
+		return nil, core.Errorf(core.KindOf(err), "feed %s not stored: %w", put.Name, err)
+	}
+	view := s.config.View()
+	if err := view.CheckFeed(put.Name, uint64(len(content))); err != nil {
+		return nil, err
+	}
+	switch known, err := view.Feed(put.Name); {
+	case err == nil && known.SHA256 == put.SHA256:
+	case len(content) <= core.MaxPieceBytes:
+		put.Content = content
+	default:
+		put.Upload = NewRequestKey()
+		if err := s.proposePieces(ctx, core.BeginUpload{Upload: put.Upload, SHA256: put.SHA256, Feed: true}, content); err != nil {
+			return nil, err
+		}
+	}
+	return s.config.Replica.Propose(ctx, put)
+}
+
+// GetFeed sends a feed. An agent is always answered here: its identity cannot be forwarded.
+func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.GetFeedRequest], stream *connect.ServerStream[wire.GetFeedResponse]) error {
+	id := callerOf(ctx)
+	if err := s.authorizeFeed(id, request.Msg.GetName()); err != nil && id.agent == "" {
+		return err
+	}
+	if !request.Msg.GetStale() && id.agent == "" {
+		leader, err := s.leaderStubs(request.Header())
+		if err != nil {
+			return err
+		}
+		if leader != nil {
+			return passStream(ctx, s.Server, leader.Data.GetFeed, request.Msg, stream)
+		}
+		if err := s.config.Replica.Barrier(ctx); err != nil {
+			return err
+		}
+	}
+	feed, err := s.config.View().Feed(request.Msg.GetName())
+	if err != nil {
+		return err
+	}
+	if err := stream.Send(&wire.GetFeedResponse{Feed: wire.FromFeed(feed)}); err != nil {
+		return err
+	}
+	for chunk := range slices.Chunk(feed.Content, rpc.ChunkBytes) {
+		if err := stream.Send(&wire.GetFeedResponse{Data: chunk}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unary is a method of a service's client.
+type unary[Q, A any] = func(context.Context, *connect.Request[Q]) (*connect.Response[A], error)
+
+// ListFeeds describes all feeds.
+func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wire.ListFeedsRequest]) (*connect.Response[wire.ListFeedsResponse], error) {
+	return read(ctx, s.Server, request.Msg.GetStale() || callerOf(ctx).agent != "", request,
+		func(l *rpc.Conn) unary[wire.ListFeedsRequest, wire.ListFeedsResponse] { return l.Data.ListFeeds },
+		func(context.Context, *wire.ListFeedsRequest) (*wire.ListFeedsResponse, error) {
+			response := &wire.ListFeedsResponse{}
+			for feed := range s.config.View().Feeds() {
+				response.Feeds = append(response.Feeds, wire.FromFeed(feed))
+			}
+			return response, nil
+		})
+}
+
+// RemoveFeed deletes a feed.
+func (s dataService) RemoveFeed(ctx context.Context, request *connect.Request[wire.RemoveFeedRequest]) (*connect.Response[wire.RemoveFeedResponse], error) {
+	return onLeader(ctx, s.Server, request,
+		func(l *rpc.Conn) unary[wire.RemoveFeedRequest, wire.RemoveFeedResponse] { return l.Data.RemoveFeed },
+		func(ctx context.Context, id identity, q *wire.RemoveFeedRequest) (*wire.RemoveFeedResponse, error) {
+			if err := s.authorizeFeed(id, q.GetName()); err != nil {
+				return nil, err
+			}
+			_, err := s.config.Replica.Propose(ctx, core.RemoveFeed{Name: q.GetName()})
+			return &wire.RemoveFeedResponse{}, err
+		})
+}
+
+// GetState returns a plugin's state.
+func (s dataService) GetState(ctx context.Context, request *connect.Request[wire.GetStateRequest]) (*connect.Response[wire.GetStateResponse], error) {
+	return read(ctx, s.Server, false, request,
+		func(l *rpc.Conn) unary[wire.GetStateRequest, wire.GetStateResponse] { return l.Data.GetState },
+		func(_ context.Context, q *wire.GetStateRequest) (*wire.GetStateResponse, error) {
+			view := s.config.View()
+			return &wire.GetStateResponse{
+				State:   wire.FromPluginState(view.PluginState(q.GetPlugin())),
+				Entries: wire.FromStateEntries(slices.Collect(view.StateEntries(q.GetPlugin()))),
+			}, s.checkStateOwner(q.GetPlugin())
+		})
+}
+
+// ClearState deletes a plugin's state.
+func (s dataService) ClearState(ctx context.Context, request *connect.Request[wire.ClearStateRequest]) (*connect.Response[wire.ClearStateResponse], error) {
+	return onLeader(ctx, s.Server, request,
+		func(l *rpc.Conn) unary[wire.ClearStateRequest, wire.ClearStateResponse] { return l.Data.ClearState },
+		func(ctx context.Context, _ identity, q *wire.ClearStateRequest) (*wire.ClearStateResponse, error) {
+			if err := s.checkStateOwner(q.GetPlugin()); err != nil {
+				return nil, err
+			}
+			_, err := s.config.Replica.Propose(ctx, core.ClearPluginState{Plugin: q.GetPlugin()})
+			return &wire.ClearStateResponse{}, err
+		})
+}
+
+// checkStateOwner tells a mistyped name from a plugin whose state is empty.
+func (s dataService) checkStateOwner(name string) error {
+	view := s.config.View()
+	known := view.PluginState(name).Version != 0
+	for plugin := range view.Plugins() {
+		known = known || plugin.Name == name
+	}
+	if !known {
+		return core.Errorf(core.NotFound, "plugin %.80q is not installed and has no state: give a name from rowel plugin list, without a version", name)
+	}
+	return nil
+}
