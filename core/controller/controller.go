@@ -206,8 +206,9 @@ func (c *Controller) openRooms(context.Context) error {
 	}, view, c.door(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member},
 		view, c.door(), c.health, c.log.Named("dispatch"))
-	c.scheduler = scheduler.New(scheduler.Config{MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health},
-		view, c.door(), policies{c.room, &c.audience}, &c.fallback, time.Now, c.log.Named("scheduler"))
+	c.scheduler = scheduler.New(scheduler.Config{
+		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
+	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, time.Now, c.log.Named("scheduler"))
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
 		Insecure:       c.config.Insecure,

@@ -136,6 +136,7 @@ func newMetrics(c *Controller) *metrics {
 	counter("scheduler_jobs_started", "Jobs that plans of this controller started.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Started)) })
 	counter("scheduler_seconds", "Time spent in scheduling cycles, by phase.", "phase", cyclePhases)
 	counter("policy_strikes", "Faults of the policy, by kind.", "policy,kind", policyStrikes)
+	gauge("policy_stranded_jobs", "Runnable jobs that the policy leaves pending beside idle nodes without a reason.", "policy", strandedJobs)
 	gauge("policy_fuel_used", "Units of fuel that the policy's last cycle used.", "policy", ofPolicy(func(p policy) float64 { return float64(p.Stats().LastFuel) }))
 	gauge("policy_circuit_open", "1 once the policy has failed too often to be called.", "policy", ofPolicy(func(p policy) float64 { return flag(p.Open())[""] }))
 	gauge("plugins", "Plugins that the state has active, by how they do on this controller.", "state", pluginStates)

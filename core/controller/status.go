@@ -76,7 +76,7 @@ func (c *Controller) status() *wire.StatusResponse {
 // pluginWarnings says which plugins do not do what they were activated for. Only a
 // leader asks policies and rules, and so only there a circuit matters.
 func (c *Controller) pluginWarnings(leading bool) []string {
-	warnings := c.fallback.warnings()
+	warnings := append(c.fallback.warnings(), c.strandedWarnings()...)
 	decides := policy{c.room.Deciding()}.Name()
 	for _, s := range c.room.Standings() {
 		rule := s.Kind == core.PluginAdmission

@@ -134,6 +134,9 @@ func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decis
 		if wrong == nil {
 			out.Policy = policy.Name()
 			s.ledger.deferOvertakers(plan)
+			if s.config.WatchStranded {
+				s.picture.findStranded(plan, policy.Name())
+			}
 			s.ledger.waits(plan, policy.Name())
 			s.ledger.stretch(s.ledger.starts)
 			decided := s.ledger.decision

@@ -86,6 +86,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (Ou
 		_, decides := settled[policy]
 		return !decides
 	})
+	s.publishStrandings()
 	if !due {
 		s.owed = s.owed || !slices.EqualFunc(expected, s.Expected(), sameStart)
 		return all, nil

@@ -18,6 +18,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	s.resumed = false
 	defer func() { // who does not lead any more keeps no old records
 		clear(s.pictures)
+		s.publishStrandings()
 		clear(s.absent.since)
 		s.picture, s.ledger = nil, ledger{}
 	}()

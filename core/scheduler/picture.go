@@ -38,6 +38,7 @@ type picture struct {
 	reasons reasons
 
 	inputs   inputs
+	stranded strandedJobs
 	promises promises
 	demands  demands
 	levels   levels

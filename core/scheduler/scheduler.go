@@ -85,6 +85,9 @@ type Config struct {
 
 	// Loads supplies abi.InputLoad. Nil: no node is measured.
 	Loads Loads
+
+	// WatchStranded enables the check behind Scheduler.Strandings.
+	WatchStranded bool
 }
 
 func (c Config) withDefaults() Config {
@@ -138,7 +141,8 @@ type Scheduler struct {
 	mu    sync.Mutex
 	stats Stats // guarded by mu
 
-	expected []core.ExpectedStart // by the last plans; guarded by mu, and replaced whole
+	expected   []core.ExpectedStart // by the last plans; guarded by mu, and replaced whole
+	strandings []Stranding          // guarded by mu
 }
 
 // New returns a scheduler. view gives the newest state; clock gives the time that goes

@@ -58,6 +58,8 @@ func (l *ledger) waits(plan *abi.Plan, policy string) {
 			l.picture.wait(c.job, deferredBy(policy, l.texts[uint32(row)]))
 		case isLimited:
 			l.picture.wait(c.job, limited)
+		case l.picture.stranded.has(row):
+			l.picture.wait(c.job, deferredBy(policy, "no reason given, although the job fits on idle nodes"))
 		case reason == core.ReasonResources:
 			l.picture.wait(c.job, because(reason, "waits until %s are free", needs(c)))
 		case reason != core.ReasonNone:

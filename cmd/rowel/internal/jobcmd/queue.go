@@ -90,7 +90,7 @@ func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool)
 	for _, j := range jobs {
 		cells := []string{
 			j.DisplayID(), j.Spec.Partition, j.Spec.Name, j.Spec.User, j.State.Code(),
-			notation.Elapsed(j.Ran(now)), strconv.FormatUint(uint64(j.Spec.Nodes), 10), view.NodesOrReason(j),
+			notation.Elapsed(j.Ran(now)), strconv.FormatUint(uint64(j.Spec.Nodes), 10), nodesOrPolicyReason(j),
 		}
 		if long {
 			cells = slices.Insert(cells, at, j.Spec.Account, j.Spec.QOS, view.Decimal(j.Priority),
@@ -99,4 +99,12 @@ func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool)
 		t.Add(cells...)
 	}
 	return t.Write(w, header)
+}
+
+// nodesOrPolicyReason spells out a policy's reason. squeue keeps the single word, because scripts split its lines.
+func nodesOrPolicyReason(j *core.Job) string {
+	if j.State == core.JobPending && j.Reason == core.ReasonPolicy && j.Message != "" {
+		return "(Policy " + j.Message + ")"
+	}
+	return view.NodesOrReason(j)
 }
