@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -273,9 +274,13 @@ func (a *fakeAgents) FollowSteps(context.Context, string, uint32, func(*wire.Ste
 }
 
 func sleepJob(uid uint32) core.Submission {
+	gid := 0
+	if int(uid) == os.Getuid() {
+		gid = os.Getgid()
+	}
 	return core.Submission{
 		Spec: core.JobSpec{
-			Name: "sleep", User: "alice", UID: uid, Partition: core.DefaultPartition,
+			Name: "sleep", User: "alice", UID: uid, GID: uint32(gid), Partition: core.DefaultPartition,
 			Nodes: 1, Tasks: 1, CPUsPerTask: 1, WorkDir: "/tmp",
 		},
 		Payload: core.Payload{Argv: []string{"sleep", "1"}},

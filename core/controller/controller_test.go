@@ -84,7 +84,7 @@ func until(t testing.TB, what string, holds func() bool) {
 func submission() core.Submission {
 	return core.Submission{
 		Spec: core.JobSpec{
-			Name: "job", User: "alice", UID: uint32(os.Getuid()), Partition: core.DefaultPartition,
+			Name: "job", User: "alice", UID: uint32(os.Getuid()), GID: uint32(os.Getgid()), Partition: core.DefaultPartition,
 			Nodes: 1, Tasks: 1, CPUsPerTask: 1,
 		},
 		Payload: core.Payload{Argv: []string{"true"}},
