@@ -30,3 +30,6 @@ func (c *Cycle) Defer(job uint32, reason string) {
 	p := c.propose(abi.Skip, job)
 	p.Reason, p.Text = abi.BecausePolicy, number
 }
+
+// Throttle lets at most that many more elements of an array start in this cycle.
+func (c *Cycle) Throttle(job, starts uint32) { c.left[job] = min(c.left[job], starts) }

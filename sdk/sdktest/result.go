@@ -2,6 +2,7 @@ package sdktest
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -88,6 +89,18 @@ func (r *Result) Waits(id uint64, reason abi.SkipReason) *Result {
 	if len(reasons) != 1 || reasons[0].Reason != reason {
 		r.t.Errorf("job %d should wait with reason %d once, its records are %+v", id, reason, reasons)
 	}
+	return r
+}
+
+// Defers asserts that the policy defers the job with a reason that contains the text.
+func (r *Result) Defers(id uint64, text string) *Result {
+	r.t.Helper()
+	for _, skip := range r.of(abi.Skip, id) {
+		if skip.Reason == abi.BecausePolicy && strings.Contains(r.Plan.ReasonOf(skip), text) {
+			return r
+		}
+	}
+	r.t.Errorf("job %d is not deferred with %q; the plan's reasons are %q", id, text, r.Plan.Reasons)
 	return r
 }
 
