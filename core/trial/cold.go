@@ -28,8 +28,12 @@ func (t *trial) nodes() []question {
 }
 
 func (t *trial) node(name string, facts abi.Facts) question {
+	return t.healthCheck(name, &abi.CheckRequest{Node: "n1", Now: synthetic.Now, Facts: facts})
+}
+
+func (t *trial) healthCheck(name string, request *abi.CheckRequest) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
-		found, err := t.plugin.Check(ctx, &abi.CheckRequest{Node: "n1", Now: synthetic.Now, Facts: facts})
+		found, err := t.plugin.Check(ctx, request)
 		if err != nil || found.Fault != nil {
 			return nil, "", orFault(err, found.Fault)
 		}
@@ -63,6 +67,10 @@ func (t *trial) submission(name string, job abi.Submission) question {
 		Now: synthetic.Now, User: "ada", UID: 1000, GID: 1000, Job: job,
 		Partitions: []abi.Partition{{Name: "default", Nodes: uint32(t.config.Nodes), InService: uint32(t.config.Nodes), CPUs: 64, Memory: 256_000}},
 	}
+	return t.admission(name, request)
+}
+
+func (t *trial) admission(name string, request *abi.AdmissionRequest) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
 		ruling, err := t.plugin.Admit(ctx, request)
 		if err != nil || ruling.Fault != nil {
@@ -79,7 +87,10 @@ func (t *trial) submission(name string, job abi.Submission) question {
 			}
 			words = "amended: " + string(set)
 		}
-		return []byte(words + "\x00" + ruling.Message), words, nil
+		if ruling.Admitted && ruling.Message != "" {
+			words += " (" + ruling.Message + ")"
+		}
+		return []byte(words), words, nil
 	}}
 }
 

@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -43,12 +44,32 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 		answer := make([]byte, plan.Size())
 		plan.Encode(answer)
 		starts, _ := started(picture, plan)
+		if err := t.checkStranded(name, picture, plan, starts); err != nil {
+			return nil, "", err
+		}
 		waiting := 0
 		for _, count := range picture.Jobs.Count {
 			waiting += int(count)
 		}
 		return answer, fmt.Sprintf("starts %d of %d", starts, waiting), nil
 	}}
+}
+
+// checkStranded warns of jobs left pending without a reason. Starting nothing at all on an idle cluster is an error.
+func (t *trial) checkStranded(name string, picture *abi.Picture, plan *abi.Plan, starts int) error {
+	rows := plancheck.Stranded(picture, plan)
+	if len(rows) == 0 {
+		return nil
+	}
+	err := fmt.Errorf("it leaves runnable jobs pending beside idle nodes without a reason (%d in all, first job %d): "+
+		"start them, or give a reason with Defer", len(rows), picture.Jobs.ID[rows[0]])
+	if starts == 0 && picture.Running.Len() == 0 {
+		return err
+	}
+	if warning := (Problem{Question: name, Text: err.Error()}); !slices.Contains(t.report.Warnings, warning) {
+		t.report.Warnings = append(t.report.Warnings, warning)
+	}
+	return nil
 }
 
 // odd is a small cluster with what real ones have now and then: a job that fits nowhere, or may

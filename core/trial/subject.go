@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"strings"
 	"sync"
 
 	"github.com/rowelhq/rowel/core/plugin"
@@ -46,7 +47,7 @@ func (s *Subject) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	answer, err := s.answer(r.Context(), q)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
+		http.Error(w, strings.TrimSpace(err.Error()+"\n"+plugin.StackTrace(err)), http.StatusUnprocessableEntity)
 		return
 	}
 	_, _ = w.Write(answer) // who does not hear it has failed

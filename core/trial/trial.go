@@ -20,6 +20,10 @@ type Config struct {
 	Grant  bool            // give it what it asks for
 	Nodes  int             // of the made-up cluster
 	Jobs   int             // that wait there
+
+	// These replace the synthetic inputs of Check.
+	Submission *abi.AdmissionRequest // for an admission rule
+	Node       *abi.CheckRequest     // for a health check
 }
 
 // Report is what came of a trial.
@@ -32,6 +36,7 @@ type Report struct {
 	MemoryBytes int64         // of the instance that had the most
 	Calls       []Call
 	Problems    []Problem
+	Warnings    []Problem // suspicious, but allowed
 }
 
 // Call is one question, asked several times.
@@ -48,6 +53,7 @@ type Call struct {
 type Problem struct {
 	Question string // in which it showed; empty: before any
 	Text     string // one sentence
+	Trace    string // the stack trace of a fault
 }
 
 // mostStrikes keeps the circuit closed, however much fails in a trial.
@@ -102,6 +108,9 @@ func Check(ctx context.Context, name string, module []byte, config Config) (*Rep
 		return nil, err
 	}
 	defer t.close(ctx)
+	if kind := t.report.Manifest.Kind; config.Submission != nil && kind != abi.KindAdmission || config.Node != nil && kind != abi.KindCheck {
+		return nil, core.Errorf(core.Invalid, "%s is of kind %s: a submission is for admission rules, and facts are for health checks", name, kind)
+	}
 	for _, question := range t.questions() {
 		t.try(ctx, question)
 		if ctx.Err() != nil {
@@ -165,10 +174,17 @@ func (t *trial) try(ctx context.Context, q question) {
 }
 
 func (t *trial) problem(question, format string, args ...any) {
-	t.report.Problems = append(t.report.Problems, Problem{question, fmt.Errorf(format, args...).Error()})
+	err := fmt.Errorf(format, args...)
+	t.report.Problems = append(t.report.Problems, Problem{question, err.Error(), plugin.StackTrace(err)})
 }
 
 func (t *trial) questions() []question {
+	if request := t.config.Submission; request != nil {
+		return []question{t.admission("your submission", request)}
+	}
+	if request := t.config.Node; request != nil {
+		return []question{t.healthCheck("your facts", request)}
+	}
 	switch t.report.Manifest.Kind {
 	case abi.KindCheck:
 		return t.nodes()

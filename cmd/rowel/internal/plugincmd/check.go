@@ -33,6 +33,8 @@ type pluginCheckOutput struct {
 	MemoryBytes  int64                 `json:"memory_bytes"`
 	Calls        []pluginCallOutput    `json:"calls"`
 	Problems     []pluginProblemOutput `json:"problems"`
+	Warnings     []pluginProblemOutput `json:"warnings"`
+	Inputs       []string              `json:"inputs"`
 }
 
 type pluginCallOutput struct {
@@ -47,6 +49,7 @@ type pluginCallOutput struct {
 type pluginProblemOutput struct {
 	Question string `json:"question"`
 	Text     string `json:"text"`
+	Trace    string `json:"trace,omitempty"`
 }
 
 const exitViolation = "65 the file is no plugin, or breaks a rule"
@@ -54,16 +57,16 @@ const exitViolation = "65 the file is no plugin, or breaks a rule"
 func pluginCheckCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "check",
-		Usage:     "try a plugin's file on made-up clusters",
+		Usage:     "test a plugin on synthetic input or your own",
 		ArgsUsage: "FILE.wasm|NAME",
-		Description: command.Manual(`Loads the file in the host and with the limits of a controller, prints what it says of itself and what it takes,
-and asks it several times about clusters, nodes or submissions that are made up. Every rule that it breaks is told: an
-answer that is none or that the core would refuse, a trap, a limit, another answer to the same question. No cluster is asked.
+		Description: command.Manual(`Loads the plugin with a controller's limits, prints its manifest and costs, and calls it on synthetic input or on your
+own. It reports invalid or nondeterministic answers, faults with their stack trace, and policies that leave runnable jobs
+beside idle nodes without a reason. It needs no cluster.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin check patience.wasm
 			rowel plugin check patience.wasm --nodes 5000 --jobs 10000 --config patience.json`,
 			"0 it breaks no rule", command.ExitUsage, exitViolation, exitNoModule),
-		Flags:  append(trialFlags(), command.JSONFlag()),
+		Flags:  append(append(ownInputFlags(), trialFlags()...), command.JSONFlag()),
 		Action: pluginCheck,
 	}
 }
@@ -124,6 +127,9 @@ func pluginCheck(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := readOwnInput(c, &setup); err != nil {
+		return err
+	}
 	report, err := trial.Check(c.Context, c.Args().First(), module, setup)
 	if err != nil {
 		return err
@@ -132,6 +138,9 @@ func pluginCheck(c *cli.Context) error {
 		err = view.WriteJSON(c.App.Writer, toPluginCheckOutput(report))
 	} else {
 		err = writeTrial(c.App.Writer, report)
+	}
+	for _, w := range report.Warnings {
+		command.WarnAll(c.App.ErrWriter, []string{w.Question + ": " + w.Text})
 	}
 	if err == nil && len(report.Problems) > 0 {
 		err = violationsError(report)
@@ -164,6 +173,7 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 		{"on failure", m.OnFailure},
 		{"configuration", takes},
 		{"asks for", asks},
+		{"inputs", strings.Join(m.Inputs, " ")},
 		{"file", fmt.Sprintf("%s, sha256 %s", fileSize(int64(r.Bytes)), r.SHA256)},
 		{"load", fmt.Sprintf("%v with compiling", roundTime(r.Load))},
 		{"start", fmt.Sprint(roundTime(r.Start))},
@@ -187,7 +197,20 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)),
 			megafuel(call.Fuel), call.Answer)
 	}
-	return calls.Write(w, true)
+	if err := calls.Write(w, true); err != nil {
+		return err
+	}
+	shown := map[string]bool{}
+	for _, p := range r.Problems {
+		if p.Trace == "" || shown[p.Text] {
+			continue
+		}
+		shown[p.Text] = true
+		if _, err := fmt.Fprintf(w, "\nStack trace for %s:\n%s\n", p.Question, p.Trace); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fileSize formats a size in KiB or MiB.
@@ -215,8 +238,8 @@ func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
 		Name: m.Name, Version: m.Version, Kind: m.Kind, Description: m.Description,
 		ConfigSchema: view.OrNull(m.ConfigSchema), Grants: append([]string{}, m.Grants...), OnFailure: view.OrNull(m.OnFailure),
 		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(),
-		MemoryBytes: r.MemoryBytes,
-		Calls:       []pluginCallOutput{}, Problems: []pluginProblemOutput{},
+		MemoryBytes: r.MemoryBytes, Inputs: append([]string{}, m.Inputs...),
+		Calls: []pluginCallOutput{}, Problems: []pluginProblemOutput{}, Warnings: []pluginProblemOutput{},
 	}
 	for _, call := range r.Calls {
 		out.Calls = append(out.Calls, pluginCallOutput{
@@ -225,6 +248,9 @@ func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
 	}
 	for _, p := range r.Problems {
 		out.Problems = append(out.Problems, pluginProblemOutput(p))
+	}
+	for _, w := range r.Warnings {
+		out.Warnings = append(out.Warnings, pluginProblemOutput(w))
 	}
 	return out
 }

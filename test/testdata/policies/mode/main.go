@@ -1,24 +1,28 @@
 // A policy that behaves as its configuration says: like backfill, unless it is told to
-// refuse the configuration, to trap always, or to trap once a user has a job in the queue.
+// refuse the configuration, to start nothing, to trap always, or to trap once a user has a job in the queue.
 package main
 
 import (
+	"slices"
 	"errors"
 
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // version is set by the linker where a test needs several.
 var version = "1.0.0"
 
 const schema = `{"type": "object", "additionalProperties": false, "properties": {
+	"idle": {"enum": ["silently", "explained"]},
 	"refuse": {"type": "string"}, "trap": {"type": "boolean"}, "poison": {"type": "string"}, "note": {"type": "string"}}}`
 
 var (
 	trap   bool
 	poison string
+	idle string
 )
 
 func main() {}
@@ -26,11 +30,13 @@ func main() {}
 func init() {
 	sdk.Register(sdk.Policy{
 		Info: sdk.Info{Name: "mode", Version: version, ConfigSchema: schema}, Configure: configure, Schedule: schedule,
+Inputs: []string{abi.InputJobs, abi.InputLoad},
 	})
 }
 
 func configure(config json.Value) error {
 	trap, poison = config.Get("trap").Bool(false), config.Get("poison").Text("")
+	idle = config.Get("idle").Text("")
 	if why := config.Get("refuse").Text(""); why != "" {
 		return errors.New(why)
 	}
@@ -46,5 +52,16 @@ func schedule(c *sdk.Cycle) {
 			panic("poisoned by " + poison)
 		}
 	}
-	backfill.EASY(c)
+	switch idle {
+	case "":
+		backfill.EASY(c)
+	case "explained":
+		load := ", load measured"
+		if slices.Contains(c.Nodes.Load, abi.Unmeasured) {
+			load = ""
+		}
+		for job := range uint32(c.Jobs.Len()) {
+			c.Defer(job, c.String(c.Jobs.Name[job])+" waits for "+c.Hint(job, "until")+load)
+		}
+	}
 }
