@@ -23,6 +23,10 @@ type SubmitJobs struct {
 type Submission struct {
 	Spec    JobSpec
 	Payload Payload
+
+	// Options holds the long names of the sbatch options that the submitter gave, so that admission rules can tell
+	// -N1 from the default. It is nil if unknown, and is not stored.
+	Options []string
 }
 
 // Submitted answers SubmitJobs.

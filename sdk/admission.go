@@ -1,7 +1,7 @@
 package sdk
 
 import (
-	"strconv"
+	"strings"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -19,14 +19,19 @@ type Admission struct {
 	// abi.OnFailureAllow or abi.OnFailureDeny. There is no default.
 	OnFailure string
 
-	// Judge answers with Accept, Reject or Amend.
+	// Judge answers with Accept, Warn, Reject or Amend.
 	Judge func(r *abi.AdmissionRequest) abi.AdmissionAnswer
 }
 
 // Accept lets a submission in as it is.
 func Accept() abi.AdmissionAnswer { return abi.AdmissionAnswer{Verdict: abi.VerdictAccept} }
 
-// Reject refuses a submission and says why, in one sentence that says what to do.
+// Warn accepts a submission unchanged and shows a message to the submitter.
+func Warn(message string) abi.AdmissionAnswer {
+	return abi.AdmissionAnswer{Verdict: abi.VerdictAccept, Message: message}
+}
+
+// Reject refuses a submission. The message gives the reason and the remedy, and may have several lines.
 func Reject(why string) abi.AdmissionAnswer {
 	return abi.AdmissionAnswer{Verdict: abi.VerdictReject, Message: why}
 }
@@ -56,7 +61,8 @@ func (a Admission) work(request, out []byte) []byte {
 func appendAdmission(out []byte, a abi.AdmissionAnswer) []byte {
 	out = json.AppendString(json.AppendField(append(out, '{'), "verdict"), a.Verdict)
 	if a.Message != "" {
-		out = json.AppendString(json.AppendField(out, "message"), cut(a.Message))
+		message := strings.ToValidUTF8(a.Message[:min(len(a.Message), abi.MaxMessage)], "")
+		out = json.AppendString(json.AppendField(out, "message"), message)
 	}
 	if a.Set != nil {
 		out = append(json.AppendField(out, "set"), '{')
@@ -66,60 +72,50 @@ func appendAdmission(out []byte, a abi.AdmissionAnswer) []byte {
 	return append(out, '}')
 }
 
-func appendAmendment(out []byte, set *abi.Amendment) []byte {
-	text := func(name string, value *string) {
-		if value != nil {
-			out = json.AppendString(json.AppendField(out, name), *value)
-		}
-	}
-	count := func(name string, value *uint32) {
-		if value != nil {
-			out = strconv.AppendUint(json.AppendField(out, name), uint64(*value), 10)
-		}
-	}
-	amount := func(name string, value *uint64) {
-		if value != nil {
-			out = strconv.AppendUint(json.AppendField(out, name), *value, 10)
-		}
-	}
-	text("job_name", set.JobName)
-	text("partition", set.Partition)
-	text("account", set.Account)
-	text("qos", set.QOS)
-	text("comment", set.Comment)
-	count("nodes", set.Nodes)
-	count("ntasks", set.Tasks)
-	count("cpus_per_task", set.CPUsPerTask)
-	amount("mem_mib", set.MemoryMiB)
-	amount("mem_per_cpu_mib", set.MemPerCPU)
-	amount("time_seconds", set.TimeSeconds)
-	count("nice", set.Nice)
-	return out
-}
-
 func readAdmission(v json.Value) *abi.AdmissionRequest {
 	r := &abi.AdmissionRequest{
-		Now: v.Get("now").Int(0), User: v.Get("user").Text(""),
-		UID: uint32(v.Get("uid").Uint(0)), GID: uint32(v.Get("gid").Uint(0)), Job: readSubmission(v.Get("job")),
+		Now: v.Get("now").Int(0), UTCOffset: int32(v.Get("utc_offset").Int(0)), User: v.Get("user").Text(""),
+		UID: uint32(v.Get("uid").Uint(0)), GID: uint32(v.Get("gid").Uint(0)), Groups: v.Get("groups").Texts(),
+		DefaultAccount: v.Get("default_account").Text(""), DefaultQOS: v.Get("default_qos").Text(""),
+		Job: readSubmission(v.Get("job")),
 	}
 	for _, p := range v.Get("partitions").Items() {
-		r.Partitions = append(r.Partitions, abi.Partition{
-			Name: p.Get("name").Text(""), Nodes: uint32(p.Get("nodes").Uint(0)), InService: uint32(p.Get("in_service").Uint(0)),
-			CPUs: uint32(p.Get("max_cpus").Uint(0)), Memory: p.Get("max_memory_mib").Uint(0),
+		r.Partitions = append(r.Partitions, readPartition(p))
+	}
+	for _, item := range v.Get("reservations").Items() {
+		r.Reservations = append(r.Reservations, abi.Reservation{
+			Name: item.Get("name").Text(""), Start: item.Get("start").Int(0), End: item.Get("end").Int(0),
+			NodeList: item.Get("nodelist").Text(""), Maintenance: item.Get("maintenance").Bool(false),
+			Users: item.Get("users").Texts(), Accounts: item.Get("accounts").Texts(),
 		})
+	}
+	if u := v.Get("update"); u.Exists() {
+		r.Update = &abi.Update{
+			JobID: u.Get("job_id").Uint(0), State: u.Get("state").Text(""), Held: u.Get("held").Bool(false),
+			Priority: uint32(u.Get("priority").Uint(0)), Starts: uint32(u.Get("starts").Uint(0)),
+			Submitted: u.Get("submitted").Int(0), Old: readSubmission(u.Get("old")), Fields: u.Get("fields").Texts(),
+			User: u.Get("user").Text(""), UID: uint32(u.Get("uid").Uint(0)), Operator: u.Get("operator").Bool(false),
+		}
 	}
 	return r
 }
 
-func readSubmission(v json.Value) abi.Submission {
-	return abi.Submission{
-		JobName: v.Get("job_name").Text(""), Partition: v.Get("partition").Text(""), Comment: v.Get("comment").Text(""),
-		Account: v.Get("account").Text(""), QOS: v.Get("qos").Text(""),
-		Nodes: uint32(v.Get("nodes").Uint(0)), Tasks: uint32(v.Get("ntasks").Uint(0)), CPUsPerTask: uint32(v.Get("cpus_per_task").Uint(0)),
-		MemoryMiB: v.Get("mem_mib").Uint(0), MemPerCPU: v.Get("mem_per_cpu_mib").Uint(0),
-		TimeSeconds: v.Get("time_seconds").Uint(0), Nice: uint32(v.Get("nice").Uint(0)),
-		WorkDir: v.Get("chdir").Text(""), Output: v.Get("output").Text(""), Error: v.Get("error").Text(""),
-		Array: v.Get("array").Text(""), ArrayElements: uint32(v.Get("array_elements").Uint(0)),
-		Script: v.Get("script").Text(""), Argv: v.Get("argv").Texts(),
+func readPartition(p json.Value) abi.Partition {
+	count := func(name string) uint32 { return uint32(p.Get(name).Uint(0)) }
+	return abi.Partition{
+		Name: p.Get("name").Text(""), Nodes: count("nodes"), InService: count("in_service"),
+		CPUs: count("max_cpus"), Memory: p.Get("max_memory_mib").Uint(0), Gres: p.Get("max_gres").Text(""),
+		Default: p.Get("default").Bool(false), State: p.Get("state").Text(""), NodeList: p.Get("nodelist").Text(""),
+		MaxTimeSeconds: p.Get("max_time_seconds").Uint(0), DefaultTimeSeconds: p.Get("default_time_seconds").Uint(0),
+		MinNodes: count("min_nodes"), MaxNodes: count("max_nodes"), TotalCPUs: p.Get("total_cpus").Uint(0),
+		DefaultMemPerCPU: p.Get("default_mem_per_cpu_mib").Uint(0), Tier: count("tier"), Priority: count("priority"),
+		QOS: p.Get("qos").Text(""), Allow: readAccess(p.Get("allow")), Deny: readAccess(p.Get("deny")),
 	}
+}
+
+func readAccess(v json.Value) *abi.Access {
+	if !v.Exists() {
+		return nil
+	}
+	return &abi.Access{Accounts: v.Get("accounts").Texts(), Users: v.Get("users").Texts(), QOS: v.Get("qos").Texts()}
 }

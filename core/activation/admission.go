@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,10 +13,6 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
-
-// partitionsLife is how old what rules are told of the partitions may be: to count the
-// nodes for each submission would take longer than to ask the rules.
-const partitionsLife = time.Second
 
 // rule is an admission rule that is active.
 type rule struct {
@@ -30,6 +27,17 @@ type rule struct {
 // who submits. An error that is Denied is a rule's refusal, and names the rule. user is who
 // asks, as the controller knows them.
 func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
+	notes, err = r.admit(ctx, job, func() *candidate {
+		return &candidate{user: user, job: job, given: plugin.GivenFields(job)}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return append(notes, r.hintWarnings(&job.Spec)...), nil
+}
+
+// admit runs the rules. It calls describe only if there are any, before it fills in the job's defaults.
+func (r *Room) admit(ctx context.Context, job *core.Submission, describe func() *candidate) (notes []string, err error) {
 	rules, view := r.takeRules(ctx)
 	defer func() {
 		for _, asked := range rules {
@@ -37,13 +45,15 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 		}
 	}()
 	if len(rules) == 0 {
-		return r.hintWarnings(&job.Spec), nil
+		return nil, nil
 	}
 	if err := job.Spec.Validate(); err != nil { // an invalid request has no effective size
 		return nil, err
 	}
+	c := describe()
 	for _, asked := range rules {
-		note, err := r.ask(ctx, asked, view, user, job)
+		view.Rules().Assign(&job.Spec)
+		note, err := r.ask(ctx, asked, view, c)
 		if err != nil {
 			return nil, err
 		}
@@ -51,7 +61,7 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 			notes = append(notes, asked.activation.Name+": "+note)
 		}
 	}
-	return append(notes, r.hintWarnings(&job.Spec)...), nil
+	return notes, nil
 }
 
 // takeRules returns the rules in their order. A controller that has just come to lead
@@ -88,26 +98,36 @@ func (r *Room) takeRules(ctx context.Context) ([]rule, *state.View) {
 }
 
 // ask has one rule review a job, applies its amendments, and returns its note.
-func (r *Room) ask(ctx context.Context, asked rule, view *state.View, user string, job *core.Submission) (note string, err error) {
+func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candidate) (note string, err error) {
+	var inputs []string
+	if asked.guest != nil {
+		inputs = asked.guest.plugin.Manifest().Inputs
+	}
+	request := r.admissionRequest(view, c, inputs)
 	var outcome plugin.Ruling // counted once, however many calls the review takes
-	reviewed := review{view: view, rule: asked.activation.Name, call: func(spec *core.JobSpec) (plugin.Ruling, error) {
+	reviewed := review{view: view, rule: asked.activation.Name, inputs: inputs, given: c.given}
+	reviewed.call = func(job abi.Submission) (plugin.Ruling, error) {
 		if outcome.Fault != nil { // one job costs a failing rule one strike and one timeout
 			return plugin.Ruling{Admitted: outcome.Admitted, Message: outcome.Message}, nil
 		}
-		ruling, err := r.call(ctx, asked, r.admissionRequest(view, user, &core.Submission{Spec: *spec, Payload: job.Payload}))
+		request.Job = job
+		ruling, err := r.call(ctx, asked, request)
 		if ruling.Fault != nil || outcome.Set == nil {
 			outcome = ruling
 		}
 		return ruling, err
-	}}
-	spec, err := reviewed.run(job.Spec)
+	}
+	amended, err := reviewed.run(*c.job)
+	if err == nil && c.update != nil {
+		err = c.amendUpdate(reviewed.rule, &amended, slices.Contains(inputs, abi.InputSubmitted))
+	}
 	if outcome.Admitted = err == nil; err == nil || core.KindOf(err) == core.Denied {
 		r.count(asked.activation.PluginRef, outcome)
 	}
 	if err != nil {
 		return "", err
 	}
-	job.Spec = spec
+	*c.job, c.given = amended, reviewed.given
 	return strings.Join(reviewed.notes, "; "), nil
 }
 
@@ -169,52 +189,6 @@ func (r *Room) Rulings() map[Verdict]uint64 {
 		counts[v] = r.rulings[v]
 	}
 	return counts
-}
-
-func (r *Room) admissionRequest(view *state.View, user string, job *core.Submission) *abi.AdmissionRequest {
-	return &abi.AdmissionRequest{
-		Now: time.Now().UnixMilli(), User: user, UID: job.Spec.UID, GID: job.Spec.GID,
-		Job: plugin.Submission(job), Partitions: r.partitions(view),
-	}
-}
-
-// partitions returns what rules are told of the partitions.
-func (r *Room) partitions(view *state.View) []abi.Partition {
-	r.mu.Lock()
-	if r.counted != nil && time.Since(r.countedAt) < partitionsLife {
-		defer r.mu.Unlock()
-		return r.counted
-	}
-	r.mu.Unlock()
-	rules := view.Rules()
-	counted := make([]abi.Partition, len(rules.Spec().Partitions))
-	for i := range counted {
-		countPartition(&counted[i], view, rules.Spec().Partitions[i].Name)
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.counted, r.countedAt = counted, time.Now()
-	return counted
-}
-
-// countPartition fills in what rules are told of a partition.
-func countPartition(to *abi.Partition, view *state.View, name string) {
-	to.Name = name
-	partition, err := view.Rules().Partition(name)
-	if err != nil {
-		return
-	}
-	for node := range view.Nodes() {
-		if !view.Rules().Has(partition, node) {
-			continue
-		}
-		to.Nodes++
-		if node.Schedulable() {
-			to.InService++
-		}
-		to.CPUs = max(to.CPUs, node.Capacity.CPUs)
-		to.Memory = max(to.Memory, node.Capacity.MemoryMiB)
-	}
 }
 
 // rehearseRule asks a rule about a job that is made up. Any ruling of its own will do.

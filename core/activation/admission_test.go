@@ -135,7 +135,7 @@ func TestRulesKnowThePartitions(t *testing.T) {
 		s.apply(core.RegisterNode{Name: fmt.Sprintf("n%d", i), Agent: "a", Capacity: core.Resources{CPUs: cpus, MemoryMiB: 1024}})
 	}
 	s.apply(core.DrainNode{Name: "n0", Drain: true})
-	want := abi.Partition{Name: core.DefaultPartition, Nodes: 2, InService: 1, CPUs: 16, Memory: 1024}
+	want := abi.Partition{Name: core.DefaultPartition, Nodes: 2, InService: 1, CPUs: 16, Memory: 1024, Default: true, State: "up", TotalCPUs: 20}
 	if got := s.partitions(s.store.View()); len(got) != 1 || got[0] != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

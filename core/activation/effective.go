@@ -6,14 +6,29 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // effective is one allocation that a job could get, written as a plain request: one partition, one node count,
 // and CPUs and memory in the fields that every version of the ABI has.
 type effective struct {
 	spec  core.JobSpec
-	cause string // why it is larger than the submitted request; empty if it is not
+	gres  core.Gres // per node
+	cause string    // why it is larger than the submitted request; empty if it is not
+}
+
+// overridesGPUs reports whether an amendment lowers the GPUs per node while other options would still add to them.
+func (e *effective) overridesGPUs(set *abi.Amendment) bool {
+	if set == nil || set.Gres == nil || set.GresPerTask != nil || set.GresPerJob != nil {
+		return false
+	}
+	amended, wanted := plugin.Amend(e.spec, set), abi.Count(*set.Gres, "gpu")
+	if wanted == 0 && e.spec.Gres.Count("gpu") == 0 { // it amends other resources
+		return false
+	}
+	return wanted < e.gres.Count("gpu") && (amended.Exclusive || amended.PerNode(e.spec.Nodes).Gres.Count("gpu") > wanted)
 }
 
 // target is a valid job in one of its partitions.
@@ -85,11 +100,11 @@ func (t *target) fewestNodes() uint32 {
 	return least
 }
 
-// peaks returns the node counts above from, up to to, with the most nodes, the most CPUs and the most memory.
+// peaks returns the node counts above from, up to to, with the most nodes, CPUs, memory and GPUs.
 // They can differ because every node is charged for the fullest one.
 func (t *target) peaks(from, to uint32) []uint32 {
-	counts := []uint32{to, to, to}
-	var cpus, memory uint64
+	counts := []uint32{to, to, to, to}
+	var cpus, memory, gpus uint64
 	for n := to; n > from; n-- {
 		need := t.spec.PerNode(n)
 		if total := uint64(n) * uint64(need.CPUs); total > cpus {
@@ -97,6 +112,9 @@ func (t *target) peaks(from, to uint32) []uint32 {
 		}
 		if total := uint64(n) * need.MemoryMiB; total > memory {
 			counts[2], memory = n, total
+		}
+		if total := uint64(n) * uint64(need.Gres.Count("gpu")); total > gpus {
+			counts[3], gpus = n, total
 		}
 	}
 	slices.Sort(counts)
@@ -107,7 +125,7 @@ func (t *target) peaks(from, to uint32) []uint32 {
 // request has both figures right, so there are two: one with the true CPUs and one with the true tasks.
 func (t *target) on(n uint32) []effective {
 	plain := t.spec
-	plain.Nodes, plain.MaxNodes, plain.Tasks = n, 0, max(plain.Tasks, n)
+	plain.Nodes, plain.Tasks = n, max(plain.Tasks, n)
 	share, tasks := t.spec.PerNode(n), (plain.Tasks+n-1)/n
 	var causes []string
 	if n > t.spec.Nodes {
@@ -126,7 +144,7 @@ func (t *target) on(n uint32) []effective {
 	}
 	cause := strings.Join(causes, "; ")
 	if share.CPUs <= tasks*plain.CPUsPerTask {
-		return []effective{{plain, cause}}
+		return []effective{{plain, share.Gres, cause}}
 	}
 	for share.CPUs%tasks != 0 {
 		tasks--
@@ -134,20 +152,23 @@ func (t *target) on(n uint32) []effective {
 	raised := plain
 	raised.Tasks, raised.CPUsPerTask = tasks*n, share.CPUs/tasks
 	if raised.Tasks < plain.Tasks {
-		return []effective{{raised, cause}, {plain, cause}}
+		return []effective{{raised, share.Gres, cause}, {plain, share.Gres, cause}}
 	}
-	return []effective{{raised, cause}}
+	return []effective{{raised, share.Gres, cause}}
 }
 
-// largestNode returns the most CPUs and memory that an exclusive job could hold on one node.
+// largestNode returns the most CPUs, memory and GPUs that an exclusive job could hold on one node.
 func (t *target) largestNode(spec *core.JobSpec, need core.Resources) (most core.Resources, cause string) {
 	for node := range t.view.Rules().Candidates(spec, t.view.Nodes()) {
 		if need.FitsIn(node.Capacity) {
 			most.CPUs, most.MemoryMiB = max(most.CPUs, node.Capacity.CPUs), max(most.MemoryMiB, node.Capacity.MemoryMiB)
+			if most.Gres == "" || node.Capacity.Gres.Count("gpu") > most.Gres.Count("gpu") {
+				most.Gres = node.Capacity.Gres
+			}
 		}
 	}
 	if most.CPUs == 0 {
-		return core.Resources{CPUs: max(need.CPUs, core.MaxCPUsPerTask), MemoryMiB: max(need.MemoryMiB, core.MaxMemoryMiB)},
+		return core.Resources{CPUs: max(need.CPUs, core.MaxCPUsPerTask), MemoryMiB: max(need.MemoryMiB, core.MaxMemoryMiB), Gres: need.Gres},
 			"no registered node fits the job, so --exclusive counts as the largest node possible"
 	}
 	return most, fmt.Sprintf("--exclusive gives the job whole nodes of up to %v", most)

@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 		return nil
 	}
 	for _, partition := range spec.Partitions() {
+		partition = cmp.Or(partition, r.config.View().Rules().Default().Name)
 		policy, done := r.Take(partition)
 		if m := policy.Manifest(); !slices.Contains(m.Inputs, abi.InputJobs) {
 			warnings = append(warnings, fmt.Sprintf("policy hints have no effect in partition %s: its policy %s does not read them (%s)",

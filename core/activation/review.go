@@ -2,6 +2,7 @@ package activation
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -14,44 +15,69 @@ import (
 // review applies one admission rule to one job, so that the rule has approved every allocation the job can get.
 // A job with one partition and a fixed size takes one call.
 type review struct {
-	view *state.View
-	rule string
-	call func(*core.JobSpec) (plugin.Ruling, error)
+	view   *state.View
+	rule   string
+	inputs []string // of the rule's manifest
+	call   func(abi.Submission) (plugin.Ruling, error)
 
+	given    []string // grows with the rule's amendments
+	payload  core.Payload
 	approved []core.JobSpec // effective requests as the rule amended them, by essence
 	amended  bool
 	notes    []string
 }
 
 // run returns a valid job as the rule amends it, or a Denied error.
-func (r *review) run(spec core.JobSpec) (core.JobSpec, error) {
-	amended, err := r.amend(spec)
+func (r *review) run(job core.Submission) (core.Submission, error) {
+	r.payload = job.Payload
+	amend, asSubmitted := r.amend, slices.Contains(r.inputs, abi.InputSubmitted)
+	if asSubmitted {
+		amend = r.amendSubmitted
+	}
+	set, err := amend(job.Spec)
 	if err != nil {
-		return spec, err
+		return job, err
 	}
-	if r.amended {
-		if err := amended.Validate(); err != nil {
-			return spec, core.Errorf(core.Denied, "admission rule %s turns the job into one that cannot be: %w", r.rule, err)
+	if r.amended = set != nil && *set != (abi.Amendment{}); r.amended {
+		if job, err = plugin.AmendSubmission(job, set); err != nil {
+			return job, core.Errorf(core.Denied, "admission rule %s turns the job into one that cannot be: %w", r.rule, err)
 		}
+		r.payload, r.given = job.Payload, union(r.given, plugin.AmendedFields(*set))
 	}
-	for _, t := range targetsOf(r.view, &amended) {
+	if !asSubmitted {
+		err = r.confirmAll(&job.Spec)
+	}
+	return job, err
+}
+
+// confirmAll confirms the amended job in each partition, and narrows its node range to what the rule accepts.
+func (r *review) confirmAll(amended *core.JobSpec) error {
+	for _, t := range targetsOf(r.view, amended) {
 		fewest := t.fewestNodes()
 		if r.amended {
 			if err := r.confirm(&t, fewest); err != nil {
-				return spec, err
+				return err
 			}
 		}
 		widest, err := r.widest(&t, fewest)
 		if err != nil {
-			return spec, err
+			return err
 		}
 		amended.MaxNodes = min(amended.MaxNodes, widest)
 	}
-	return amended, nil
+	return nil
+}
+
+// amendSubmitted calls the rule once, with the request as submitted.
+func (r *review) amendSubmitted(spec core.JobSpec) (*abi.Amendment, error) {
+	spec.Array = describedArray(spec.Array)
+	ruling, err := r.ask(&effective{spec: spec, gres: spec.PerNode(spec.Nodes).Gres})
+	r.notes = []string{ruling.Message}
+	return ruling.Set, err
 }
 
 // amend calls the rule for each partition and merges its amendments.
-func (r *review) amend(spec core.JobSpec) (core.JobSpec, error) {
+func (r *review) amend(spec core.JobSpec) (*abi.Amendment, error) {
 	var merged abi.Amendment
 	var partitions []string
 	rerouted := false
@@ -60,13 +86,13 @@ func (r *review) amend(spec core.JobSpec) (core.JobSpec, error) {
 		for _, e := range t.on(t.fewestNodes()) {
 			ruling, err := r.ask(&e)
 			if err != nil {
-				return spec, err
+				return nil, err
 			}
 			r.approved = append(r.approved, r.essence(plugin.Amend(e.spec, ruling.Set)))
 			if ruling.Message != "" && !slices.Contains(r.notes, ruling.Message) {
 				r.notes = append(r.notes, ruling.Message)
 			}
-			merge(&merged, ruling.Set, &e.spec)
+			merge(&merged, ruling.Set)
 		}
 		name := t.spec.Partition
 		if merged.Partition != nil {
@@ -82,13 +108,23 @@ func (r *review) amend(spec core.JobSpec) (core.JobSpec, error) {
 		list := strings.Join(partitions, ",")
 		merged.Partition = &list
 	}
-	r.amended = merged != abi.Amendment{}
-	return plugin.Amend(spec, &merged), nil
+	return &merged, nil
 }
 
 // ask calls the rule and turns a rejection into an error.
 func (r *review) ask(e *effective) (plugin.Ruling, error) {
-	ruling, err := r.call(&e.spec)
+	shown := plugin.Submission(&core.Submission{Spec: e.spec, Payload: r.payload})
+	shown.Given, shown.EffectiveGres = r.given, string(e.gres)
+	if slices.Contains(r.inputs, abi.InputEnvironment) {
+		shown.Environment = r.payload.Environment
+	}
+	ruling, err := r.call(shown)
+	if !slices.Contains(r.inputs, abi.InputSubmitted) {
+		if err == nil && e.overridesGPUs(ruling.Set) {
+			err = r.refusal(e, "its amendment conflicts with the job's other options, which give it "+string(e.gres)+" per node")
+		}
+		ruling.Set = effectOf(ruling.Set, &shown)
+	}
 	if err == nil && !ruling.Admitted {
 		err = r.refusal(e, ruling.Message)
 	}
@@ -107,18 +143,20 @@ func (r *review) refusal(e *effective, message string) error {
 func (r *review) confirm(t *target, counts ...uint32) error {
 	for _, n := range counts {
 		for _, e := range t.on(n) {
-			if slices.Contains(r.approved, r.essence(e.spec)) {
+			essence := r.essence(e.spec)
+			same := func(other core.JobSpec) bool { return reflect.DeepEqual(other, essence) }
+			if slices.ContainsFunc(r.approved, same) {
 				continue
 			}
 			ruling, err := r.ask(&e)
 			if err != nil {
 				return err
 			}
-			if r.essence(plugin.Amend(e.spec, ruling.Set)) != r.essence(e.spec) {
+			if !same(r.essence(plugin.Amend(e.spec, ruling.Set))) {
 				return r.refusal(&e, "its amendment for partition "+e.spec.Partition+" conflicts with the job's other options: "+
 					cmp.Or(ruling.Message, "request one partition and a fixed size"))
 			}
-			r.approved = append(r.approved, r.essence(e.spec))
+			r.approved = append(r.approved, essence)
 		}
 	}
 	return nil
@@ -141,39 +179,17 @@ func (r *review) widest(t *target, fewest uint32) (uint32, error) {
 	return accepted, nil
 }
 
-// essence returns a request in comparable form, without the fields that do not affect its allocation.
+// essence returns a request without the fields that do not affect its allocation.
 func (r *review) essence(spec core.JobSpec) core.JobSpec {
 	r.view.Rules().Assign(&spec)
-	spec.Name, spec.Comment, spec.Nice, spec.Array, spec.Terms = "", "", 0, nil, nil
+	on := spec.On()
+	spec.Name, spec.Comment, spec.Nice, spec.Array = "", "", 0, nil
+	spec.WorkDir, spec.Output, spec.Error = "", "", ""
+	spec.Terms = &core.Terms{
+		Constraint: on.Constraint, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: on.Reservation,
+		Licenses: on.Licenses, GresPerTask: on.GresPerTask, GresPerJob: on.GresPerJob, CPUsPerGPU: on.CPUsPerGPU,
+		CPUsPerNode: on.CPUsPerNode, Overcommit: on.Overcommit, TmpMiB: on.TmpMiB, Contiguous: on.Contiguous,
+		Begin: on.Begin, End: on.End, Priority: on.Priority,
+	}
 	return spec
 }
-
-// merge adds the fields that an amendment changes in the request shown. Where two amendments disagree, the
-// first text and the stricter number win.
-func merge(to, set *abi.Amendment, shown *core.JobSpec) {
-	if set == nil {
-		return
-	}
-	first := func(_, _ string) bool { return false }
-	mergeField(&to.JobName, set.JobName, shown.Name, first)
-	mergeField(&to.Comment, set.Comment, shown.Comment, first)
-	mergeField(&to.Partition, set.Partition, shown.Partition, first)
-	mergeField(&to.Account, set.Account, shown.Account, first)
-	mergeField(&to.QOS, set.QOS, shown.QOS, first)
-	mergeField(&to.Nodes, set.Nodes, shown.Nodes, stricter)
-	mergeField(&to.Tasks, set.Tasks, shown.Tasks, stricter)
-	mergeField(&to.CPUsPerTask, set.CPUsPerTask, shown.CPUsPerTask, stricter)
-	mergeField(&to.MemoryMiB, set.MemoryMiB, shown.MemoryMiB, stricter)
-	mergeField(&to.MemPerCPU, set.MemPerCPU, shown.MemPerCPU, stricter)
-	mergeField(&to.TimeSeconds, set.TimeSeconds, uint64(shown.TimeLimit.Seconds()), stricter)
-	mergeField(&to.Nice, set.Nice, shown.Nice, func(a, b uint32) bool { return a > b })
-}
-
-func mergeField[T comparable](to **T, set *T, shown T, wins func(a, b T) bool) {
-	if set != nil && *set != shown && (*to == nil || wins(*set, **to)) {
-		*to = set
-	}
-}
-
-// stricter reports whether a is a lower limit than b; 0 is unlimited.
-func stricter[T uint32 | uint64](a, b T) bool { return a != 0 && (b == 0 || a < b) }

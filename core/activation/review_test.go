@@ -43,6 +43,13 @@ func TestReviewHoldsAmendingRulesToTheirResult(t *testing.T) {
 		comment := j.Comment + "+" + j.Array
 		return &abi.Amendment{Comment: &comment}
 	}
+	oneGPU := func(j abi.Submission) *abi.Amendment {
+		if j.GPUs() > 1 {
+			return &abi.Amendment{Gres: new("gpu")}
+		}
+		return nil
+	}
+	feature := func(j abi.Submission) *abi.Amendment { return &abi.Amendment{Constraint: &j.Partition} }
 	array, err := core.ParseArray("1-9%2")
 	if err != nil {
 		t.Fatal(err)
@@ -68,15 +75,20 @@ func TestReviewHoldsAmendingRulesToTheirResult(t *testing.T) {
 		"tagged once": {
 			tag, func(s spec) { s.Terms.Partitions, s.MaxNodes = "main,long", 4 }, func(s spec) bool { return s.Comment == "+" && s.MaxNodes == 4 },
 		},
-		"array limit": {tag, func(s spec) { s.Array = array }, func(s spec) bool { return s.Comment == "+1-9%5" }},
+		"GPUs":            {oneGPU, func(s spec) { s.Gres = "gpu:2" }, func(s spec) bool { return s.Gres == "gpu:1" }},
+		"GPUs per job":    {oneGPU, func(s spec) { s.Terms.GresPerJob = "gpu:2" }, nil},
+		"exclusive GPUs":  {oneGPU, func(s spec) { s.Exclusive = true }, nil},
+		"two constraints": {feature, func(s spec) { s.Terms.Partitions = "main,long" }, nil},
+		"array limit":     {tag, func(s spec) { s.Array = array }, func(s spec) bool { return s.Comment == "+1-9%5" }},
 	} {
 		asked := job("a").Spec
 		asked.Terms = &core.Terms{}
 		c.asks(&asked)
-		r := review{view: fourNodes(t), rule: "site", call: func(s spec) (plugin.Ruling, error) {
-			return plugin.Ruling{Admitted: true, Set: c.rule(plugin.Submission(&core.Submission{Spec: *s}))}, nil
+		r := review{view: fourNodes(t), rule: "site", call: func(j abi.Submission) (plugin.Ruling, error) {
+			return plugin.Ruling{Admitted: true, Set: c.rule(j)}, nil
 		}}
-		got, err := r.run(asked)
+		result, err := r.run(core.Submission{Spec: asked})
+		got := result.Spec
 		if (c.holds == nil) != (err != nil) || err == nil && !c.holds(&got) {
 			t.Errorf("%s: got %+v %+v, %v", name, got, got.Terms, err)
 		}

@@ -55,9 +55,10 @@ type Room struct {
 	reset   uint64          // guarded by mu; of the standby policies
 	changed chan struct{}   // guarded by mu; closes when a seat changes
 
-	rulings   map[Verdict]uint64 // guarded by mu
-	counted   []abi.Partition    // guarded by mu
-	countedAt time.Time          // guarded by mu
+	rulings    map[Verdict]uint64 // guarded by mu
+	counted    []abi.Partition    // guarded by mu
+	countedFor *core.ClusterSpec  // guarded by mu
+	countedAt  time.Time          // guarded by mu
 }
 
 // New returns a room; Run keeps it.

@@ -98,7 +98,7 @@ func (s jobService) Update(ctx context.Context, request *connect.Request[wire.Up
 			if err != nil {
 				return nil, err
 			}
-			return s.update(ctx, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
+			return s.update(ctx, id, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
 		})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -22,7 +23,7 @@ type updateBatch struct {
 
 // update has admission rules judge each job as the update would leave it, and applies what they accept.
 // Updates run one at a time: two that pass separately, a longer time and another partition, may not pass together.
-func (s *Server) update(ctx context.Context, asked core.UpdateJobs) (*wire.ControlResponse, error) {
+func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs) (*wire.ControlResponse, error) {
 	select {
 	case s.updates <- struct{}{}:
 		defer func() { <-s.updates }()
@@ -42,7 +43,7 @@ func (s *Server) update(ctx context.Context, asked core.UpdateJobs) (*wire.Contr
 	var batches []updateBatch
 	for i := range previews {
 		var command core.UpdateJobs
-		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, view, asked, &previews[i])
+		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, id, view, asked, &previews[i])
 		if err := done.Errors[i]; err != nil && core.KindOf(err) == core.Unavailable {
 			return nil, err
 		} else if err == nil && len(previews[i].Jobs) > 0 {
@@ -83,7 +84,7 @@ func sameChanges(a, b *core.UpdateJobs) bool {
 }
 
 // admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
-func (s *Server) admitUpdate(ctx context.Context, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview) (command core.UpdateJobs, notes []string, err error) {
+func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview) (command core.UpdateJobs, notes []string, err error) {
 	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority}) {
 		return asked, nil, preview.Err // a priority is not part of the request
 	}
@@ -93,7 +94,8 @@ func (s *Server) admitUpdate(ctx context.Context, view *state.View, asked core.U
 		if payload := view.Payload(job.PayloadID()); payload != nil {
 			submission.Payload = *payload
 		}
-		said, err := s.config.Plugins.Admit(ctx, job.Spec.User, &submission)
+		update := activation.Update{Old: view.Job(job.ID), Changes: asked.Changes, User: id.User, UID: id.UID, Role: id.Role}
+		said, err := s.askRulesOnUpdate(ctx, update, &submission)
 		if err == nil && preview.Pending {
 			err = view.Rules().CheckAllocation(submission.Spec, view.Nodes())
 		}
@@ -113,15 +115,22 @@ func (s *Server) admitUpdate(ctx context.Context, view *state.View, asked core.U
 	return command, notes, err
 }
 
-// amendUpdate adds to an update the difference between the request that rules were given and their result. The
-// name and the comment are amended only if the update sets them, or a rule that adds a tag would add it again.
+// updateAdmitter is implemented by Plugins that tell rules about the old job and the caller.
+type updateAdmitter interface {
+	AdmitUpdate(ctx context.Context, update activation.Update, job *core.Submission) (notes []string, err error)
+}
+
+func (s *Server) askRulesOnUpdate(ctx context.Context, update activation.Update, job *core.Submission) ([]string, error) {
+	if rules, ok := s.config.Plugins.(updateAdmitter); ok {
+		return rules.AdmitUpdate(ctx, update, job)
+	}
+	return s.config.Plugins.Admit(ctx, job.Spec.User, job)
+}
+
+// amendUpdate adds to an update the difference between the request that rules were given and their result.
 func amendUpdate(c core.UpdateJobs, given, amended *core.JobSpec, pending bool) core.UpdateJobs {
-	if c.Changes.Name != nil {
-		c.Changes.Name = &amended.Name
-	}
-	if c.Changes.Comment != nil {
-		c.Changes.Comment = &amended.Comment
-	}
+	setIfChanged(&c.Changes.Name, given.Name, amended.Name)
+	setIfChanged(&c.Changes.Comment, given.Comment, amended.Comment)
 	if pending {
 		setIfChanged(&c.Changes.Partition, strings.Join(given.Partitions(), ","), strings.Join(amended.Partitions(), ","))
 		setIfChanged(&c.Changes.Account, given.Account, amended.Account)
@@ -129,8 +138,24 @@ func amendUpdate(c core.UpdateJobs, given, amended *core.JobSpec, pending bool) 
 		setIfChanged(&c.Changes.TimeLimit, given.TimeLimit, amended.TimeLimit)
 		setIfChanged(&c.Changes.Nice, given.Nice, amended.Nice)
 		setIfChanged(&c.Size, given.Size(), amended.Size())
+		amendTerms(&c.Changes, given.On(), amended.On())
+		if given.Array != nil && amended.Array != nil {
+			setIfChanged(&c.Changes.MaxAtOnce, given.Array.MaxAtOnce, amended.Array.MaxAtOnce)
+		}
 	}
 	return c
+}
+
+func amendTerms(c *core.JobChanges, given, amended *core.Terms) {
+	setIfChanged(&c.Constraint, given.Constraint, amended.Constraint)
+	setIfChanged(&c.NodeList, given.NodeList, amended.NodeList)
+	setIfChanged(&c.Exclude, given.Exclude, amended.Exclude)
+	setIfChanged(&c.Reservation, given.Reservation, amended.Reservation)
+	setIfChanged(&c.Begin, given.Begin, amended.Begin)
+	setIfChanged(&c.End, given.End, amended.End)
+	if given.AnyOf != amended.AnyOf || !reflect.DeepEqual(given.Dependencies, amended.Dependencies) {
+		c.Dependencies = &core.Dependencies{List: amended.Dependencies, AnyOf: amended.AnyOf}
+	}
 }
 
 func setIfChanged[T comparable](change **T, before, after T) {

@@ -106,6 +106,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if err != nil {
 			return command, nil, core.Errorf(core.Invalid, "job %d of the request: %w", i+1, err)
 		}
+		if i < len(q.GetOptions()) {
+			job.Options = append([]string{}, q.GetOptions()[i].GetNames()...)
+		}
 		if err := s.sign(id, &job.Spec); err != nil {
 			return command, nil, err
 		}
@@ -120,7 +123,6 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
 			return command, nil, core.Errorf(core.Denied, "only operators give jobs a priority: use --nice to lower it")
 		}
-		s.config.View().Rules().Assign(&job.Spec)
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
 		}
@@ -167,6 +169,7 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 		}
 		said, err := s.config.Plugins.Admit(ctx, user, job)
 		if view := s.config.View(); err == nil {
+			view.Rules().Assign(&job.Spec)
 			err = view.Rules().CheckAllocation(job.Spec, view.Nodes())
 		}
 		if err != nil && len(command.Jobs) > 1 {

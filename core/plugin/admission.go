@@ -3,6 +3,7 @@ package plugin
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -10,7 +11,7 @@ import (
 // Ruling is what came of asking an admission rule.
 type Ruling struct {
 	Admitted bool
-	Message  string         // for who submits; of a refusal one sentence, else possibly empty
+	Message  string         // lines for the submitter; a refusal always has one
 	Set      *abi.Amendment // nil: nothing is changed
 	Fault    error          // nil: the rule's own answer; else why its on_failure decided
 }
@@ -32,6 +33,14 @@ func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruli
 	return Ruling{Admitted: true, Fault: fault}, nil
 }
 
+// amendmentRoom returns the bytes by which an answer may exceed Limits.Verdict, so that a rule can amend a long script.
+func amendmentRoom(request any, size int) int64 {
+	if r, ok := request.(*abi.AdmissionRequest); ok && (r.Job.Script != "" || len(r.Job.Argv) > 0) {
+		return 3 * int64(size) // a guest may use longer JSON escapes than the host
+	}
+	return 0
+}
+
 func judgeAdmission(a *abi.AdmissionAnswer) error {
 	switch a.Verdict {
 	case abi.VerdictAccept, abi.VerdictReject:
@@ -46,5 +55,16 @@ func judgeAdmission(a *abi.AdmissionAnswer) error {
 		return fmt.Errorf("its verdict is %q; an admission rule says %q, %q or %q", shorten(a.Verdict),
 			abi.VerdictAccept, abi.VerdictReject, abi.VerdictAmend)
 	}
-	return sentence(&a.Message, a.Verdict == abi.VerdictReject, a.Verdict)
+	if a.Verdict == abi.VerdictReject && a.Message == "" {
+		return fmt.Errorf("it says %s and not why", a.Verdict)
+	}
+	if len(a.Message) > abi.MaxMessage {
+		return fmt.Errorf("its message has %d bytes, the most is %d", len(a.Message), abi.MaxMessage)
+	}
+	lines := strings.Split(a.Message, "\n")
+	for i, line := range lines {
+		lines[i] = printable(line)
+	}
+	a.Message = strings.Join(lines, "\n")
+	return nil
 }

@@ -35,7 +35,7 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 		if err := i.writeBytes(ctx, text); err != nil {
 			return err
 		}
-		said, err := i.ask(ctx, i.work, uint32(min(p.limits.Verdict, maxMemory-1)), uint64(len(text)))
+		said, err := i.ask(ctx, i.work, uint32(min(p.limits.Verdict+amendmentRoom(request, len(text)), maxMemory-1)), uint64(len(text)))
 		if err != nil {
 			return err
 		}

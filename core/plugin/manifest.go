@@ -65,7 +65,8 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 // checkInputs refuses an input that the host cannot give to a plugin of this kind.
 func checkInputs(m abi.Manifest) error {
 	known := map[string][]string{
-		abi.KindPolicy: abi.PolicyInputs(),
+		abi.KindPolicy:    abi.PolicyInputs(),
+		abi.KindAdmission: abi.AdmissionInputs(),
 	}[m.Kind]
 	for _, input := range m.Inputs {
 		if isData, err := checkDataInput(m.Kind, input); err != nil {

@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -1659,39 +1660,42 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 	return file_core_wire_agent_proto_rawDescData
 }
 
-var file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_core_wire_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
-var file_core_wire_agent_proto_goTypes = []any{
-	(SignalScope)(0),              // 0: rowel.v1.SignalScope
-	(OutputStream)(0),             // 1: rowel.v1.OutputStream
-	(*AgentMessage)(nil),          // 2: rowel.v1.AgentMessage
-	(*AgentHello)(nil),            // 3: rowel.v1.AgentHello
-	(*ClusterBinding)(nil),        // 4: rowel.v1.ClusterBinding
-	(*RunningJob)(nil),            // 5: rowel.v1.RunningJob
-	(*Heartbeat)(nil),             // 6: rowel.v1.Heartbeat
-	(*JobReports)(nil),            // 7: rowel.v1.JobReports
-	(*ControllerMessage)(nil),     // 8: rowel.v1.ControllerMessage
-	(*Welcome)(nil),               // 9: rowel.v1.Welcome
-	(*Checks)(nil),                // 10: rowel.v1.Checks
-	(*ActiveCheck)(nil),           // 11: rowel.v1.ActiveCheck
-	(*LeaderTime)(nil),            // 12: rowel.v1.LeaderTime
-	(*Launch)(nil),                // 13: rowel.v1.Launch
-	(*Terminate)(nil),             // 14: rowel.v1.Terminate
-	(*SuspendJob)(nil),            // 15: rowel.v1.SuspendJob
-	(*SignalJob)(nil),             // 16: rowel.v1.SignalJob
-	(*ReportsAck)(nil),            // 17: rowel.v1.ReportsAck
-	(*ReadOutput)(nil),            // 18: rowel.v1.ReadOutput
-	(*StopOutput)(nil),            // 19: rowel.v1.StopOutput
-	(*OutputChunk)(nil),           // 20: rowel.v1.OutputChunk
-	(*StepTransit)(nil),           // 21: rowel.v1.StepTransit
-	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-	(*RegisterNode)(nil),          // 23: rowel.v1.RegisterNode
-	(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
-	(*JobReport)(nil),             // 25: rowel.v1.JobReport
-	(*Activation)(nil),            // 26: rowel.v1.Activation
-	(*Job)(nil),                   // 27: rowel.v1.Job
-	(*Payload)(nil),               // 28: rowel.v1.Payload
-}
+var (
+	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 19)
+	file_core_wire_agent_proto_goTypes   = []any{
+		SignalScope(0),                // 0: rowel.v1.SignalScope
+		OutputStream(0),               // 1: rowel.v1.OutputStream
+		(*AgentMessage)(nil),          // 2: rowel.v1.AgentMessage
+		(*AgentHello)(nil),            // 3: rowel.v1.AgentHello
+		(*ClusterBinding)(nil),        // 4: rowel.v1.ClusterBinding
+		(*RunningJob)(nil),            // 5: rowel.v1.RunningJob
+		(*Heartbeat)(nil),             // 6: rowel.v1.Heartbeat
+		(*JobReports)(nil),            // 7: rowel.v1.JobReports
+		(*ControllerMessage)(nil),     // 8: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 9: rowel.v1.Welcome
+		(*Checks)(nil),                // 10: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 11: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 12: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 13: rowel.v1.Launch
+		(*Terminate)(nil),             // 14: rowel.v1.Terminate
+		(*SuspendJob)(nil),            // 15: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 16: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 17: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 18: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 19: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 20: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 21: rowel.v1.StepTransit
+		(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 23: rowel.v1.RegisterNode
+		(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 25: rowel.v1.JobReport
+		(*Activation)(nil),            // 26: rowel.v1.Activation
+		(*Job)(nil),                   // 27: rowel.v1.Job
+		(*Payload)(nil),               // 28: rowel.v1.Payload
+	}
+)
+
 var file_core_wire_agent_proto_depIdxs = []int32{
 	3,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	6,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat

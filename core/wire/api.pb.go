@@ -10,13 +10,14 @@
 package wire
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -31,6 +32,7 @@ type SubmitRequest struct {
 	RequestKey    string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"` // random, kept through retries: makes them harmless
 	Jobs          []*Submission          `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	TestOnly      bool                   `protobuf:"varint,3,opt,name=test_only,json=testOnly,proto3" json:"test_only,omitempty"` // judge the one job and foretell its start, but do not queue it
+	Options       []*GivenOptions        `protobuf:"bytes,4,rep,name=options,proto3" json:"options,omitempty"`                    // for admission rules, one per job; none: values other than the default count as given
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -86,6 +88,57 @@ func (x *SubmitRequest) GetTestOnly() bool {
 	return false
 }
 
+func (x *SubmitRequest) GetOptions() []*GivenOptions {
+	if x != nil {
+		return x.Options
+	}
+	return nil
+}
+
+type GivenOptions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"` // long names of the sbatch options that the submitter gave, such as "nodes"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GivenOptions) Reset() {
+	*x = GivenOptions{}
+	mi := &file_core_wire_api_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GivenOptions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GivenOptions) ProtoMessage() {}
+
+func (x *GivenOptions) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GivenOptions.ProtoReflect.Descriptor instead.
+func (*GivenOptions) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GivenOptions) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
 type SubmitResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"` // one for each submission, in order
@@ -98,7 +151,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[1]
+	mi := &file_core_wire_api_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -110,7 +163,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[1]
+	mi := &file_core_wire_api_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -123,7 +176,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SubmitResponse) GetIds() []uint64 {
@@ -163,7 +216,7 @@ type SubmitEachRequest struct {
 
 func (x *SubmitEachRequest) Reset() {
 	*x = SubmitEachRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[2]
+	mi := &file_core_wire_api_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +228,7 @@ func (x *SubmitEachRequest) String() string {
 func (*SubmitEachRequest) ProtoMessage() {}
 
 func (x *SubmitEachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[2]
+	mi := &file_core_wire_api_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +241,7 @@ func (x *SubmitEachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitEachRequest.ProtoReflect.Descriptor instead.
 func (*SubmitEachRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SubmitEachRequest) GetRequests() []*SubmitRequest {
@@ -207,7 +260,7 @@ type SubmitEachResponse struct {
 
 func (x *SubmitEachResponse) Reset() {
 	*x = SubmitEachResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[3]
+	mi := &file_core_wire_api_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -219,7 +272,7 @@ func (x *SubmitEachResponse) String() string {
 func (*SubmitEachResponse) ProtoMessage() {}
 
 func (x *SubmitEachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[3]
+	mi := &file_core_wire_api_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -232,7 +285,7 @@ func (x *SubmitEachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitEachResponse.ProtoReflect.Descriptor instead.
 func (*SubmitEachResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SubmitEachResponse) GetOutcomes() []*SubmitOutcome {
@@ -253,7 +306,7 @@ type SubmitOutcome struct {
 
 func (x *SubmitOutcome) Reset() {
 	*x = SubmitOutcome{}
-	mi := &file_core_wire_api_proto_msgTypes[4]
+	mi := &file_core_wire_api_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +318,7 @@ func (x *SubmitOutcome) String() string {
 func (*SubmitOutcome) ProtoMessage() {}
 
 func (x *SubmitOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[4]
+	mi := &file_core_wire_api_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,7 +331,7 @@ func (x *SubmitOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitOutcome.ProtoReflect.Descriptor instead.
 func (*SubmitOutcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SubmitOutcome) GetResponse() *SubmitResponse {
@@ -315,7 +368,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[5]
+	mi := &file_core_wire_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -327,7 +380,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[5]
+	mi := &file_core_wire_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -340,7 +393,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListJobsRequest) GetStale() bool {
@@ -388,7 +441,7 @@ type ListJobsResponse struct {
 
 func (x *ListJobsResponse) Reset() {
 	*x = ListJobsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[6]
+	mi := &file_core_wire_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +453,7 @@ func (x *ListJobsResponse) String() string {
 func (*ListJobsResponse) ProtoMessage() {}
 
 func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[6]
+	mi := &file_core_wire_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +466,7 @@ func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
 func (*ListJobsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListJobsResponse) GetJobs() []*Job {
@@ -440,7 +493,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[7]
+	mi := &file_core_wire_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +505,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[7]
+	mi := &file_core_wire_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +518,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetJobRequest) GetRef() *JobRef {
@@ -492,7 +545,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[8]
+	mi := &file_core_wire_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -504,7 +557,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[8]
+	mi := &file_core_wire_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -517,7 +570,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetJobResponse) GetJobs() []*Job {
@@ -544,7 +597,7 @@ type CancelRequest struct {
 
 func (x *CancelRequest) Reset() {
 	*x = CancelRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[9]
+	mi := &file_core_wire_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -556,7 +609,7 @@ func (x *CancelRequest) String() string {
 func (*CancelRequest) ProtoMessage() {}
 
 func (x *CancelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[9]
+	mi := &file_core_wire_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -569,7 +622,7 @@ func (x *CancelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CancelRequest) GetRefs() []*JobRef {
@@ -596,7 +649,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[10]
+	mi := &file_core_wire_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +661,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[10]
+	mi := &file_core_wire_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +674,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CancelResponse) GetOutcomes() []*CancelOutcome {
@@ -648,7 +701,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[11]
+	mi := &file_core_wire_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -660,7 +713,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[11]
+	mi := &file_core_wire_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -673,7 +726,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HoldRequest) GetJobs() *JobSelection {
@@ -699,7 +752,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[12]
+	mi := &file_core_wire_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +764,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[12]
+	mi := &file_core_wire_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +777,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReleaseRequest) GetJobs() *JobSelection {
@@ -744,7 +797,7 @@ type RequeueRequest struct {
 
 func (x *RequeueRequest) Reset() {
 	*x = RequeueRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[13]
+	mi := &file_core_wire_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -756,7 +809,7 @@ func (x *RequeueRequest) String() string {
 func (*RequeueRequest) ProtoMessage() {}
 
 func (x *RequeueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[13]
+	mi := &file_core_wire_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -769,7 +822,7 @@ func (x *RequeueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueRequest.ProtoReflect.Descriptor instead.
 func (*RequeueRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RequeueRequest) GetJobs() *JobSelection {
@@ -796,7 +849,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[14]
+	mi := &file_core_wire_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +861,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[14]
+	mi := &file_core_wire_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +874,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateRequest) GetJobs() *JobSelection {
@@ -847,7 +900,7 @@ type SuspendJobsRequest struct {
 
 func (x *SuspendJobsRequest) Reset() {
 	*x = SuspendJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[15]
+	mi := &file_core_wire_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -859,7 +912,7 @@ func (x *SuspendJobsRequest) String() string {
 func (*SuspendJobsRequest) ProtoMessage() {}
 
 func (x *SuspendJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[15]
+	mi := &file_core_wire_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -872,7 +925,7 @@ func (x *SuspendJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobsRequest.ProtoReflect.Descriptor instead.
 func (*SuspendJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SuspendJobsRequest) GetJobs() *JobSelection {
@@ -891,7 +944,7 @@ type ResumeJobsRequest struct {
 
 func (x *ResumeJobsRequest) Reset() {
 	*x = ResumeJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[16]
+	mi := &file_core_wire_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +956,7 @@ func (x *ResumeJobsRequest) String() string {
 func (*ResumeJobsRequest) ProtoMessage() {}
 
 func (x *ResumeJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[16]
+	mi := &file_core_wire_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +969,7 @@ func (x *ResumeJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobsRequest.ProtoReflect.Descriptor instead.
 func (*ResumeJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ResumeJobsRequest) GetJobs() *JobSelection {
@@ -937,7 +990,7 @@ type SignalJobsRequest struct {
 
 func (x *SignalJobsRequest) Reset() {
 	*x = SignalJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[17]
+	mi := &file_core_wire_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -949,7 +1002,7 @@ func (x *SignalJobsRequest) String() string {
 func (*SignalJobsRequest) ProtoMessage() {}
 
 func (x *SignalJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[17]
+	mi := &file_core_wire_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -962,7 +1015,7 @@ func (x *SignalJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJobsRequest.ProtoReflect.Descriptor instead.
 func (*SignalJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SignalJobsRequest) GetJobs() *JobSelection {
@@ -997,7 +1050,7 @@ type ControlResponse struct {
 
 func (x *ControlResponse) Reset() {
 	*x = ControlResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[18]
+	mi := &file_core_wire_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1062,7 @@ func (x *ControlResponse) String() string {
 func (*ControlResponse) ProtoMessage() {}
 
 func (x *ControlResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[18]
+	mi := &file_core_wire_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1075,7 @@ func (x *ControlResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlResponse.ProtoReflect.Descriptor instead.
 func (*ControlResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ControlResponse) GetOutcomes() []*CancelOutcome {
@@ -1055,7 +1108,7 @@ type CancelOutcome struct {
 
 func (x *CancelOutcome) Reset() {
 	*x = CancelOutcome{}
-	mi := &file_core_wire_api_proto_msgTypes[19]
+	mi := &file_core_wire_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1120,7 @@ func (x *CancelOutcome) String() string {
 func (*CancelOutcome) ProtoMessage() {}
 
 func (x *CancelOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[19]
+	mi := &file_core_wire_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1133,7 @@ func (x *CancelOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelOutcome.ProtoReflect.Descriptor instead.
 func (*CancelOutcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CancelOutcome) GetError() string {
@@ -1100,7 +1153,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[20]
+	mi := &file_core_wire_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1165,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[20]
+	mi := &file_core_wire_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1178,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WaitRequest) GetRef() *JobRef {
@@ -1152,7 +1205,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[21]
+	mi := &file_core_wire_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1164,7 +1217,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[21]
+	mi := &file_core_wire_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1230,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WaitResponse) GetDone() bool {
@@ -1207,7 +1260,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[22]
+	mi := &file_core_wire_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1272,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[22]
+	mi := &file_core_wire_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1285,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LogsRequest) GetRef() *JobRef {
@@ -1281,7 +1334,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[23]
+	mi := &file_core_wire_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1293,7 +1346,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[23]
+	mi := &file_core_wire_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1306,7 +1359,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LogsResponse) GetStream() OutputStream {
@@ -1339,7 +1392,7 @@ type PostStepsRequest struct {
 
 func (x *PostStepsRequest) Reset() {
 	*x = PostStepsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[24]
+	mi := &file_core_wire_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1404,7 @@ func (x *PostStepsRequest) String() string {
 func (*PostStepsRequest) ProtoMessage() {}
 
 func (x *PostStepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[24]
+	mi := &file_core_wire_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1417,7 @@ func (x *PostStepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostStepsRequest.ProtoReflect.Descriptor instead.
 func (*PostStepsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PostStepsRequest) GetMessages() []*StepMessage {
@@ -1382,7 +1435,7 @@ type PostStepsResponse struct {
 
 func (x *PostStepsResponse) Reset() {
 	*x = PostStepsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[25]
+	mi := &file_core_wire_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1394,7 +1447,7 @@ func (x *PostStepsResponse) String() string {
 func (*PostStepsResponse) ProtoMessage() {}
 
 func (x *PostStepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[25]
+	mi := &file_core_wire_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1407,7 +1460,7 @@ func (x *PostStepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostStepsResponse.ProtoReflect.Descriptor instead.
 func (*PostStepsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{26}
 }
 
 type FollowStepsRequest struct {
@@ -1419,7 +1472,7 @@ type FollowStepsRequest struct {
 
 func (x *FollowStepsRequest) Reset() {
 	*x = FollowStepsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[26]
+	mi := &file_core_wire_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1484,7 @@ func (x *FollowStepsRequest) String() string {
 func (*FollowStepsRequest) ProtoMessage() {}
 
 func (x *FollowStepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[26]
+	mi := &file_core_wire_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1497,7 @@ func (x *FollowStepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowStepsRequest.ProtoReflect.Descriptor instead.
 func (*FollowStepsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FollowStepsRequest) GetCaller() string {
@@ -1476,7 +1529,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[27]
+	mi := &file_core_wire_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1541,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[27]
+	mi := &file_core_wire_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1554,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HistoryRequest) GetIds() []uint64 {
@@ -1612,7 +1665,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[28]
+	mi := &file_core_wire_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1677,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[28]
+	mi := &file_core_wire_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1690,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HistoryResponse) GetJobs() []*Job {
@@ -1664,7 +1717,7 @@ type EndedRequest struct {
 
 func (x *EndedRequest) Reset() {
 	*x = EndedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[29]
+	mi := &file_core_wire_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1729,7 @@ func (x *EndedRequest) String() string {
 func (*EndedRequest) ProtoMessage() {}
 
 func (x *EndedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[29]
+	mi := &file_core_wire_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1742,7 @@ func (x *EndedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedRequest.ProtoReflect.Descriptor instead.
 func (*EndedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EndedRequest) GetAfter() []byte {
@@ -1716,7 +1769,7 @@ type EndedResponse struct {
 
 func (x *EndedResponse) Reset() {
 	*x = EndedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[30]
+	mi := &file_core_wire_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +1781,7 @@ func (x *EndedResponse) String() string {
 func (*EndedResponse) ProtoMessage() {}
 
 func (x *EndedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[30]
+	mi := &file_core_wire_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +1794,7 @@ func (x *EndedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedResponse.ProtoReflect.Descriptor instead.
 func (*EndedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EndedResponse) GetJobs() []*Job {
@@ -1773,7 +1826,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[31]
+	mi := &file_core_wire_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +1838,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[31]
+	mi := &file_core_wire_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +1851,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReportRequest) GetSince() *timestamppb.Timestamp {
@@ -1869,7 +1922,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[32]
+	mi := &file_core_wire_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1881,7 +1934,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[32]
+	mi := &file_core_wire_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1894,7 +1947,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReportResponse) GetSince() *timestamppb.Timestamp {
@@ -1991,7 +2044,7 @@ type ReportSum struct {
 
 func (x *ReportSum) Reset() {
 	*x = ReportSum{}
-	mi := &file_core_wire_api_proto_msgTypes[33]
+	mi := &file_core_wire_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2056,7 @@ func (x *ReportSum) String() string {
 func (*ReportSum) ProtoMessage() {}
 
 func (x *ReportSum) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[33]
+	mi := &file_core_wire_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2069,7 @@ func (x *ReportSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSum.ProtoReflect.Descriptor instead.
 func (*ReportSum) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReportSum) GetName() string {
@@ -2084,7 +2137,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[34]
+	mi := &file_core_wire_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2149,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[34]
+	mi := &file_core_wire_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2162,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExplainRequest) GetRef() *JobRef {
@@ -2138,7 +2191,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2150,7 +2203,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2163,7 +2216,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExplainResponse) GetJob() *Job {
@@ -2247,7 +2300,7 @@ type RuleCount struct {
 
 func (x *RuleCount) Reset() {
 	*x = RuleCount{}
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2312,7 @@ func (x *RuleCount) String() string {
 func (*RuleCount) ProtoMessage() {}
 
 func (x *RuleCount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2325,7 @@ func (x *RuleCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleCount.ProtoReflect.Descriptor instead.
 func (*RuleCount) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RuleCount) GetRule() string {
@@ -2304,7 +2357,7 @@ type ExpectedRequest struct {
 
 func (x *ExpectedRequest) Reset() {
 	*x = ExpectedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2316,7 +2369,7 @@ func (x *ExpectedRequest) String() string {
 func (*ExpectedRequest) ProtoMessage() {}
 
 func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2329,7 +2382,7 @@ func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedRequest.ProtoReflect.Descriptor instead.
 func (*ExpectedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
 }
 
 type ExpectedResponse struct {
@@ -2341,7 +2394,7 @@ type ExpectedResponse struct {
 
 func (x *ExpectedResponse) Reset() {
 	*x = ExpectedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2406,7 @@ func (x *ExpectedResponse) String() string {
 func (*ExpectedResponse) ProtoMessage() {}
 
 func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2419,7 @@ func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedResponse.ProtoReflect.Descriptor instead.
 func (*ExpectedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExpectedResponse) GetStarts() []*ExpectedStart {
@@ -2387,7 +2440,7 @@ type ExpectedStart struct {
 
 func (x *ExpectedStart) Reset() {
 	*x = ExpectedStart{}
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2399,7 +2452,7 @@ func (x *ExpectedStart) String() string {
 func (*ExpectedStart) ProtoMessage() {}
 
 func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2412,7 +2465,7 @@ func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedStart.ProtoReflect.Descriptor instead.
 func (*ExpectedStart) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ExpectedStart) GetJob() uint64 {
@@ -2448,7 +2501,7 @@ type PrioritiesRequest struct {
 
 func (x *PrioritiesRequest) Reset() {
 	*x = PrioritiesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2513,7 @@ func (x *PrioritiesRequest) String() string {
 func (*PrioritiesRequest) ProtoMessage() {}
 
 func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2526,7 @@ func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesRequest.ProtoReflect.Descriptor instead.
 func (*PrioritiesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PrioritiesRequest) GetIds() []uint64 {
@@ -2514,7 +2567,7 @@ type PrioritiesResponse struct {
 
 func (x *PrioritiesResponse) Reset() {
 	*x = PrioritiesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2526,7 +2579,7 @@ func (x *PrioritiesResponse) String() string {
 func (*PrioritiesResponse) ProtoMessage() {}
 
 func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2539,7 +2592,7 @@ func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesResponse.ProtoReflect.Descriptor instead.
 func (*PrioritiesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PrioritiesResponse) GetJobs() []*JobPriority {
@@ -2566,7 +2619,7 @@ type JobPriority struct {
 
 func (x *JobPriority) Reset() {
 	*x = JobPriority{}
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2631,7 @@ func (x *JobPriority) String() string {
 func (*JobPriority) ProtoMessage() {}
 
 func (x *JobPriority) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2644,7 @@ func (x *JobPriority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPriority.ProtoReflect.Descriptor instead.
 func (*JobPriority) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *JobPriority) GetJob() *Job {
@@ -2624,7 +2677,7 @@ type Factors struct {
 
 func (x *Factors) Reset() {
 	*x = Factors{}
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2689,7 @@ func (x *Factors) String() string {
 func (*Factors) ProtoMessage() {}
 
 func (x *Factors) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2702,7 @@ func (x *Factors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Factors.ProtoReflect.Descriptor instead.
 func (*Factors) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Factors) GetBase() uint32 {
@@ -2710,7 +2763,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +2775,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +2788,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -2754,7 +2807,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2819,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +2832,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -2799,7 +2852,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +2864,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +2877,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -2856,7 +2909,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +2921,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +2934,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -2943,7 +2996,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3008,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3021,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -2993,7 +3046,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3005,7 +3058,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3018,7 +3071,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 type ResumeRequest struct {
@@ -3030,7 +3083,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3042,7 +3095,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3055,7 +3108,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -3074,7 +3127,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3086,7 +3139,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3099,7 +3152,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -3117,7 +3170,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +3182,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3195,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 type StatusResponse struct {
@@ -3174,7 +3227,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3239,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3252,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3359,7 +3412,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3371,7 +3424,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3384,7 +3437,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -3410,7 +3463,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3475,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3488,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -3460,7 +3513,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3472,7 +3525,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3485,7 +3538,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -3554,7 +3607,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3619,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3632,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -3649,12 +3702,15 @@ var File_core_wire_api_proto protoreflect.FileDescriptor
 
 const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"w\n" +
+	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
 	"\rSubmitRequest\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
 	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\x12\x1b\n" +
-	"\ttest_only\x18\x03 \x01(\bR\btestOnly\"\x8d\x01\n" +
+	"\ttest_only\x18\x03 \x01(\bR\btestOnly\x120\n" +
+	"\aoptions\x18\x04 \x03(\v2\x16.rowel.v1.GivenOptionsR\aoptions\"$\n" +
+	"\fGivenOptions\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"\x8d\x01\n" +
 	"\x0eSubmitResponse\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12\x14\n" +
@@ -3977,217 +4033,222 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 	return file_core_wire_api_proto_rawDescData
 }
 
-var file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
-var file_core_wire_api_proto_goTypes = []any{
-	(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
-	(*SubmitResponse)(nil),        // 1: rowel.v1.SubmitResponse
-	(*SubmitEachRequest)(nil),     // 2: rowel.v1.SubmitEachRequest
-	(*SubmitEachResponse)(nil),    // 3: rowel.v1.SubmitEachResponse
-	(*SubmitOutcome)(nil),         // 4: rowel.v1.SubmitOutcome
-	(*ListJobsRequest)(nil),       // 5: rowel.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),      // 6: rowel.v1.ListJobsResponse
-	(*GetJobRequest)(nil),         // 7: rowel.v1.GetJobRequest
-	(*GetJobResponse)(nil),        // 8: rowel.v1.GetJobResponse
-	(*CancelRequest)(nil),         // 9: rowel.v1.CancelRequest
-	(*CancelResponse)(nil),        // 10: rowel.v1.CancelResponse
-	(*HoldRequest)(nil),           // 11: rowel.v1.HoldRequest
-	(*ReleaseRequest)(nil),        // 12: rowel.v1.ReleaseRequest
-	(*RequeueRequest)(nil),        // 13: rowel.v1.RequeueRequest
-	(*UpdateRequest)(nil),         // 14: rowel.v1.UpdateRequest
-	(*SuspendJobsRequest)(nil),    // 15: rowel.v1.SuspendJobsRequest
-	(*ResumeJobsRequest)(nil),     // 16: rowel.v1.ResumeJobsRequest
-	(*SignalJobsRequest)(nil),     // 17: rowel.v1.SignalJobsRequest
-	(*ControlResponse)(nil),       // 18: rowel.v1.ControlResponse
-	(*CancelOutcome)(nil),         // 19: rowel.v1.CancelOutcome
-	(*WaitRequest)(nil),           // 20: rowel.v1.WaitRequest
-	(*WaitResponse)(nil),          // 21: rowel.v1.WaitResponse
-	(*LogsRequest)(nil),           // 22: rowel.v1.LogsRequest
-	(*LogsResponse)(nil),          // 23: rowel.v1.LogsResponse
-	(*PostStepsRequest)(nil),      // 24: rowel.v1.PostStepsRequest
-	(*PostStepsResponse)(nil),     // 25: rowel.v1.PostStepsResponse
-	(*FollowStepsRequest)(nil),    // 26: rowel.v1.FollowStepsRequest
-	(*HistoryRequest)(nil),        // 27: rowel.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 28: rowel.v1.HistoryResponse
-	(*EndedRequest)(nil),          // 29: rowel.v1.EndedRequest
-	(*EndedResponse)(nil),         // 30: rowel.v1.EndedResponse
-	(*ReportRequest)(nil),         // 31: rowel.v1.ReportRequest
-	(*ReportResponse)(nil),        // 32: rowel.v1.ReportResponse
-	(*ReportSum)(nil),             // 33: rowel.v1.ReportSum
-	(*ExplainRequest)(nil),        // 34: rowel.v1.ExplainRequest
-	(*ExplainResponse)(nil),       // 35: rowel.v1.ExplainResponse
-	(*RuleCount)(nil),             // 36: rowel.v1.RuleCount
-	(*ExpectedRequest)(nil),       // 37: rowel.v1.ExpectedRequest
-	(*ExpectedResponse)(nil),      // 38: rowel.v1.ExpectedResponse
-	(*ExpectedStart)(nil),         // 39: rowel.v1.ExpectedStart
-	(*PrioritiesRequest)(nil),     // 40: rowel.v1.PrioritiesRequest
-	(*PrioritiesResponse)(nil),    // 41: rowel.v1.PrioritiesResponse
-	(*JobPriority)(nil),           // 42: rowel.v1.JobPriority
-	(*Factors)(nil),               // 43: rowel.v1.Factors
-	(*ListNodesRequest)(nil),      // 44: rowel.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),     // 45: rowel.v1.ListNodesResponse
-	(*GetNodeRequest)(nil),        // 46: rowel.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),       // 47: rowel.v1.GetNodeResponse
-	(*DrainRequest)(nil),          // 48: rowel.v1.DrainRequest
-	(*DrainResponse)(nil),         // 49: rowel.v1.DrainResponse
-	(*ResumeRequest)(nil),         // 50: rowel.v1.ResumeRequest
-	(*ResumeResponse)(nil),        // 51: rowel.v1.ResumeResponse
-	(*StatusRequest)(nil),         // 52: rowel.v1.StatusRequest
-	(*StatusResponse)(nil),        // 53: rowel.v1.StatusResponse
-	(*EventsRequest)(nil),         // 54: rowel.v1.EventsRequest
-	(*EventsResponse)(nil),        // 55: rowel.v1.EventsResponse
-	(*Event)(nil),                 // 56: rowel.v1.Event
-	(*PolicyStatus)(nil),          // 57: rowel.v1.PolicyStatus
-	nil,                           // 58: rowel.v1.StatusResponse.JobsEntry
-	nil,                           // 59: rowel.v1.StatusResponse.NodesEntry
-	(*Submission)(nil),            // 60: rowel.v1.Submission
-	(JobState)(0),                 // 61: rowel.v1.JobState
-	(*Job)(nil),                   // 62: rowel.v1.Job
-	(*JobRef)(nil),                // 63: rowel.v1.JobRef
-	(*Payload)(nil),               // 64: rowel.v1.Payload
-	(*JobFilter)(nil),             // 65: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 66: rowel.v1.JobSelection
-	(*JobChanges)(nil),            // 67: rowel.v1.JobChanges
-	(SignalScope)(0),              // 68: rowel.v1.SignalScope
-	(OutputStream)(0),             // 69: rowel.v1.OutputStream
-	(*StepMessage)(nil),           // 70: rowel.v1.StepMessage
-	(*timestamppb.Timestamp)(nil), // 71: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 72: google.protobuf.Duration
-	(*Resources)(nil),             // 73: rowel.v1.Resources
-	(*Node)(nil),                  // 74: rowel.v1.Node
-	(*CheckReport)(nil),           // 75: rowel.v1.CheckReport
-	(*MemberStatus)(nil),          // 76: rowel.v1.MemberStatus
-}
+var (
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+	file_core_wire_api_proto_goTypes  = []any{
+		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
+		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
+		(*SubmitResponse)(nil),        // 2: rowel.v1.SubmitResponse
+		(*SubmitEachRequest)(nil),     // 3: rowel.v1.SubmitEachRequest
+		(*SubmitEachResponse)(nil),    // 4: rowel.v1.SubmitEachResponse
+		(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
+		(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
+		(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
+		(*GetJobRequest)(nil),         // 8: rowel.v1.GetJobRequest
+		(*GetJobResponse)(nil),        // 9: rowel.v1.GetJobResponse
+		(*CancelRequest)(nil),         // 10: rowel.v1.CancelRequest
+		(*CancelResponse)(nil),        // 11: rowel.v1.CancelResponse
+		(*HoldRequest)(nil),           // 12: rowel.v1.HoldRequest
+		(*ReleaseRequest)(nil),        // 13: rowel.v1.ReleaseRequest
+		(*RequeueRequest)(nil),        // 14: rowel.v1.RequeueRequest
+		(*UpdateRequest)(nil),         // 15: rowel.v1.UpdateRequest
+		(*SuspendJobsRequest)(nil),    // 16: rowel.v1.SuspendJobsRequest
+		(*ResumeJobsRequest)(nil),     // 17: rowel.v1.ResumeJobsRequest
+		(*SignalJobsRequest)(nil),     // 18: rowel.v1.SignalJobsRequest
+		(*ControlResponse)(nil),       // 19: rowel.v1.ControlResponse
+		(*CancelOutcome)(nil),         // 20: rowel.v1.CancelOutcome
+		(*WaitRequest)(nil),           // 21: rowel.v1.WaitRequest
+		(*WaitResponse)(nil),          // 22: rowel.v1.WaitResponse
+		(*LogsRequest)(nil),           // 23: rowel.v1.LogsRequest
+		(*LogsResponse)(nil),          // 24: rowel.v1.LogsResponse
+		(*PostStepsRequest)(nil),      // 25: rowel.v1.PostStepsRequest
+		(*PostStepsResponse)(nil),     // 26: rowel.v1.PostStepsResponse
+		(*FollowStepsRequest)(nil),    // 27: rowel.v1.FollowStepsRequest
+		(*HistoryRequest)(nil),        // 28: rowel.v1.HistoryRequest
+		(*HistoryResponse)(nil),       // 29: rowel.v1.HistoryResponse
+		(*EndedRequest)(nil),          // 30: rowel.v1.EndedRequest
+		(*EndedResponse)(nil),         // 31: rowel.v1.EndedResponse
+		(*ReportRequest)(nil),         // 32: rowel.v1.ReportRequest
+		(*ReportResponse)(nil),        // 33: rowel.v1.ReportResponse
+		(*ReportSum)(nil),             // 34: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),        // 35: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),       // 36: rowel.v1.ExplainResponse
+		(*RuleCount)(nil),             // 37: rowel.v1.RuleCount
+		(*ExpectedRequest)(nil),       // 38: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),      // 39: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),         // 40: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),     // 41: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),    // 42: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),           // 43: rowel.v1.JobPriority
+		(*Factors)(nil),               // 44: rowel.v1.Factors
+		(*ListNodesRequest)(nil),      // 45: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),     // 46: rowel.v1.ListNodesResponse
+		(*GetNodeRequest)(nil),        // 47: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),       // 48: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),          // 49: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),         // 50: rowel.v1.DrainResponse
+		(*ResumeRequest)(nil),         // 51: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),        // 52: rowel.v1.ResumeResponse
+		(*StatusRequest)(nil),         // 53: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 54: rowel.v1.StatusResponse
+		(*EventsRequest)(nil),         // 55: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 56: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 57: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 58: rowel.v1.PolicyStatus
+		nil,                           // 59: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 60: rowel.v1.StatusResponse.NodesEntry
+		(*Submission)(nil),            // 61: rowel.v1.Submission
+		JobState(0),                   // 62: rowel.v1.JobState
+		(*Job)(nil),                   // 63: rowel.v1.Job
+		(*JobRef)(nil),                // 64: rowel.v1.JobRef
+		(*Payload)(nil),               // 65: rowel.v1.Payload
+		(*JobFilter)(nil),             // 66: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 67: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 68: rowel.v1.JobChanges
+		SignalScope(0),                // 69: rowel.v1.SignalScope
+		OutputStream(0),               // 70: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 71: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 72: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 73: google.protobuf.Duration
+		(*Resources)(nil),             // 74: rowel.v1.Resources
+		(*Node)(nil),                  // 75: rowel.v1.Node
+		(*CheckReport)(nil),           // 76: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 77: rowel.v1.MemberStatus
+	}
+)
+
 var file_core_wire_api_proto_depIdxs = []int32{
-	60, // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
-	35, // 1: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
-	0,  // 2: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
-	4,  // 3: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
-	1,  // 4: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	61, // 5: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	62, // 6: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
-	63, // 7: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	62, // 8: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	64, // 9: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	63, // 10: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	65, // 11: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
-	19, // 12: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	66, // 13: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	66, // 14: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	66, // 15: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	66, // 16: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	67, // 17: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	66, // 18: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	66, // 19: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	66, // 20: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	68, // 21: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
-	19, // 22: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	63, // 23: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	62, // 24: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	63, // 25: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	69, // 26: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	69, // 27: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	70, // 28: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	61, // 29: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	71, // 30: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	71, // 31: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	62, // 32: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	62, // 33: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	71, // 34: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	71, // 35: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	71, // 36: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	71, // 37: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	33, // 38: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	33, // 39: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	33, // 40: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	33, // 41: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	62, // 42: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	72, // 43: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	63, // 44: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	62, // 45: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	73, // 46: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	36, // 47: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	39, // 48: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	39, // 49: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	71, // 50: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	42, // 51: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	43, // 52: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	62, // 53: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	43, // 54: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	74, // 55: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	74, // 56: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	62, // 57: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	71, // 58: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	72, // 59: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	75, // 60: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	76, // 61: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	58, // 62: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	59, // 63: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	57, // 64: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	71, // 65: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	71, // 66: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	56, // 67: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	71, // 68: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	0,  // 69: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	2,  // 70: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	5,  // 71: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	7,  // 72: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	9,  // 73: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	11, // 74: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	12, // 75: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	13, // 76: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	14, // 77: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	15, // 78: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	16, // 79: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	17, // 80: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	20, // 81: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	22, // 82: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	24, // 83: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	26, // 84: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	27, // 85: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	29, // 86: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	31, // 87: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	34, // 88: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	37, // 89: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	40, // 90: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	44, // 91: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	46, // 92: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	48, // 93: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	50, // 94: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	52, // 95: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	54, // 96: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	1,  // 97: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	3,  // 98: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	6,  // 99: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	8,  // 100: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	10, // 101: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	18, // 102: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	18, // 103: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	18, // 104: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	18, // 105: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	18, // 106: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	18, // 107: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	18, // 108: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	21, // 109: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	23, // 110: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	25, // 111: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	70, // 112: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	28, // 113: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	30, // 114: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	32, // 115: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	35, // 116: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	38, // 117: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	41, // 118: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	45, // 119: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	47, // 120: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	49, // 121: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	51, // 122: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	53, // 123: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	55, // 124: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	97, // [97:125] is the sub-list for method output_type
-	69, // [69:97] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	61, // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	1,  // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
+	36, // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
+	0,  // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
+	5,  // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
+	2,  // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
+	62, // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	63, // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	64, // 8: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	63, // 9: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	65, // 10: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	64, // 11: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	66, // 12: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	20, // 13: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	67, // 14: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	67, // 15: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	67, // 16: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	67, // 17: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	68, // 18: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	67, // 19: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	67, // 20: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	67, // 21: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	69, // 22: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	20, // 23: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	64, // 24: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	63, // 25: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	64, // 26: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	70, // 27: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	70, // 28: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	71, // 29: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	62, // 30: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	72, // 31: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	72, // 32: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	63, // 33: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	63, // 34: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	72, // 35: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	72, // 36: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	72, // 37: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	72, // 38: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	34, // 39: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	34, // 40: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	34, // 41: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	34, // 42: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	63, // 43: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	73, // 44: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	64, // 45: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	63, // 46: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	74, // 47: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	37, // 48: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	40, // 49: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	40, // 50: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	72, // 51: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	43, // 52: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	44, // 53: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	63, // 54: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	44, // 55: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	75, // 56: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	75, // 57: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	63, // 58: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	72, // 59: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	73, // 60: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	76, // 61: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	77, // 62: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	59, // 63: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	60, // 64: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	58, // 65: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	72, // 66: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	72, // 67: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	57, // 68: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	72, // 69: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	0,  // 70: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,  // 71: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,  // 72: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	8,  // 73: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	10, // 74: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	12, // 75: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	13, // 76: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	14, // 77: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	15, // 78: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	16, // 79: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	17, // 80: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	18, // 81: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	21, // 82: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	23, // 83: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	25, // 84: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	27, // 85: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	28, // 86: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	30, // 87: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	32, // 88: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	35, // 89: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	38, // 90: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	41, // 91: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	45, // 92: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	47, // 93: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	49, // 94: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	51, // 95: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	53, // 96: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	55, // 97: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,  // 98: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,  // 99: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,  // 100: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	9,  // 101: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	11, // 102: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	19, // 103: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	19, // 104: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	19, // 105: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	19, // 106: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	19, // 107: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	19, // 108: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	19, // 109: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	22, // 110: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	24, // 111: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	26, // 112: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	71, // 113: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	29, // 114: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	31, // 115: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	33, // 116: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	36, // 117: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	39, // 118: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	42, // 119: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	46, // 120: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	48, // 121: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	50, // 122: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	52, // 123: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	54, // 124: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	56, // 125: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	98, // [98:126] is the sub-list for method output_type
+	70, // [70:98] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -4206,7 +4267,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   60,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

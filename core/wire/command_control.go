@@ -200,6 +200,9 @@ func fromJobSize(s *core.JobSize) *JobSize {
 	return &JobSize{
 		Nodes: s.Nodes, MaxNodes: s.MaxNodes, Tasks: s.Tasks, CpusPerTask: s.CPUsPerTask,
 		MemoryMib: s.MemoryMiB, MemPerCpuMib: s.MemPerCPU, MemPerGpuMib: s.MemPerGPU,
+		TasksPerNode: s.TasksPerNode, CpusPerNode: s.CPUsPerNode, CpusPerGpu: s.CPUsPerGPU, Exclusive: s.Exclusive,
+		Gres: string(s.Gres), GresPerTask: string(s.GresPerTask), GresPerJob: string(s.GresPerJob),
+		Licenses: string(s.Licenses),
 	}
 }
 
@@ -210,6 +213,9 @@ func toJobSize(m *JobSize) *core.JobSize {
 	return &core.JobSize{
 		Nodes: m.Nodes, MaxNodes: m.MaxNodes, Tasks: m.Tasks, CPUsPerTask: m.CpusPerTask,
 		MemoryMiB: m.MemoryMib, MemPerCPU: m.MemPerCpuMib, MemPerGPU: m.MemPerGpuMib,
+		TasksPerNode: m.TasksPerNode, CPUsPerNode: m.CpusPerNode, CPUsPerGPU: m.CpusPerGpu, Exclusive: m.Exclusive,
+		Gres: core.Gres(m.Gres), GresPerTask: core.Gres(m.GresPerTask), GresPerJob: core.Gres(m.GresPerJob),
+		Licenses: core.Gres(m.Licenses),
 	}
 }
 

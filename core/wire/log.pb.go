@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -1471,6 +1472,14 @@ type JobSize struct {
 	MemoryMib     uint64                 `protobuf:"varint,5,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
 	MemPerCpuMib  uint64                 `protobuf:"varint,6,opt,name=mem_per_cpu_mib,json=memPerCpuMib,proto3" json:"mem_per_cpu_mib,omitempty"`
 	MemPerGpuMib  uint64                 `protobuf:"varint,7,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
+	TasksPerNode  uint32                 `protobuf:"varint,8,opt,name=tasks_per_node,json=tasksPerNode,proto3" json:"tasks_per_node,omitempty"`
+	CpusPerNode   uint32                 `protobuf:"varint,9,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`
+	CpusPerGpu    uint32                 `protobuf:"varint,10,opt,name=cpus_per_gpu,json=cpusPerGpu,proto3" json:"cpus_per_gpu,omitempty"`
+	Gres          string                 `protobuf:"bytes,11,opt,name=gres,proto3" json:"gres,omitempty"`
+	GresPerTask   string                 `protobuf:"bytes,12,opt,name=gres_per_task,json=gresPerTask,proto3" json:"gres_per_task,omitempty"`
+	GresPerJob    string                 `protobuf:"bytes,13,opt,name=gres_per_job,json=gresPerJob,proto3" json:"gres_per_job,omitempty"`
+	Licenses      string                 `protobuf:"bytes,14,opt,name=licenses,proto3" json:"licenses,omitempty"`
+	Exclusive     bool                   `protobuf:"varint,15,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1552,6 +1561,62 @@ func (x *JobSize) GetMemPerGpuMib() uint64 {
 		return x.MemPerGpuMib
 	}
 	return 0
+}
+
+func (x *JobSize) GetTasksPerNode() uint32 {
+	if x != nil {
+		return x.TasksPerNode
+	}
+	return 0
+}
+
+func (x *JobSize) GetCpusPerNode() uint32 {
+	if x != nil {
+		return x.CpusPerNode
+	}
+	return 0
+}
+
+func (x *JobSize) GetCpusPerGpu() uint32 {
+	if x != nil {
+		return x.CpusPerGpu
+	}
+	return 0
+}
+
+func (x *JobSize) GetGres() string {
+	if x != nil {
+		return x.Gres
+	}
+	return ""
+}
+
+func (x *JobSize) GetGresPerTask() string {
+	if x != nil {
+		return x.GresPerTask
+	}
+	return ""
+}
+
+func (x *JobSize) GetGresPerJob() string {
+	if x != nil {
+		return x.GresPerJob
+	}
+	return ""
+}
+
+func (x *JobSize) GetLicenses() string {
+	if x != nil {
+		return x.Licenses
+	}
+	return ""
+}
+
+func (x *JobSize) GetExclusive() bool {
+	if x != nil {
+		return x.Exclusive
+	}
+	return false
 }
 
 type ApplyPlan struct {
@@ -3893,7 +3958,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12.\n" +
 	"\achanges\x18\x02 \x01(\v2\x14.rowel.v1.JobChangesR\achanges\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12%\n" +
-	"\x04size\x18\x04 \x01(\v2\x11.rowel.v1.JobSizeR\x04size\"\xe3\x01\n" +
+	"\x04size\x18\x04 \x01(\v2\x11.rowel.v1.JobSizeR\x04size\"\xe3\x03\n" +
 	"\aJobSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12\x14\n" +
@@ -3902,7 +3967,18 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"memory_mib\x18\x05 \x01(\x04R\tmemoryMib\x12%\n" +
 	"\x0fmem_per_cpu_mib\x18\x06 \x01(\x04R\fmemPerCpuMib\x12%\n" +
-	"\x0fmem_per_gpu_mib\x18\a \x01(\x04R\fmemPerGpuMib\"\xad\x02\n" +
+	"\x0fmem_per_gpu_mib\x18\a \x01(\x04R\fmemPerGpuMib\x12$\n" +
+	"\x0etasks_per_node\x18\b \x01(\rR\ftasksPerNode\x12\"\n" +
+	"\rcpus_per_node\x18\t \x01(\rR\vcpusPerNode\x12 \n" +
+	"\fcpus_per_gpu\x18\n" +
+	" \x01(\rR\n" +
+	"cpusPerGpu\x12\x12\n" +
+	"\x04gres\x18\v \x01(\tR\x04gres\x12\"\n" +
+	"\rgres_per_task\x18\f \x01(\tR\vgresPerTask\x12 \n" +
+	"\fgres_per_job\x18\r \x01(\tR\n" +
+	"gresPerJob\x12\x1a\n" +
+	"\blicenses\x18\x0e \x01(\tR\blicenses\x12\x1c\n" +
+	"\texclusive\x18\x0f \x01(\bR\texclusive\"\xad\x02\n" +
 	"\tApplyPlan\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x14\n" +
 	"\x05cycle\x18\x02 \x01(\x04R\x05cycle\x12'\n" +
@@ -4090,90 +4166,93 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 	return file_core_wire_log_proto_rawDescData
 }
 
-var file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
-var file_core_wire_log_proto_goTypes = []any{
-	(*Entry)(nil),                 // 0: rowel.v1.Entry
-	(*Command)(nil),               // 1: rowel.v1.Command
-	(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
-	(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
-	(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
-	(*RecordEvents)(nil),          // 5: rowel.v1.RecordEvents
-	(*Submission)(nil),            // 6: rowel.v1.Submission
-	(*SubmitJobs)(nil),            // 7: rowel.v1.SubmitJobs
-	(*CancelJobs)(nil),            // 8: rowel.v1.CancelJobs
-	(*HoldJobs)(nil),              // 9: rowel.v1.HoldJobs
-	(*ReleaseJobs)(nil),           // 10: rowel.v1.ReleaseJobs
-	(*RequeueJobs)(nil),           // 11: rowel.v1.RequeueJobs
-	(*SuspendJobs)(nil),           // 12: rowel.v1.SuspendJobs
-	(*ResumeJobs)(nil),            // 13: rowel.v1.ResumeJobs
-	(*UpdateJobs)(nil),            // 14: rowel.v1.UpdateJobs
-	(*JobSize)(nil),               // 15: rowel.v1.JobSize
-	(*ApplyPlan)(nil),             // 16: rowel.v1.ApplyPlan
-	(*Promise)(nil),               // 17: rowel.v1.Promise
-	(*Preempt)(nil),               // 18: rowel.v1.Preempt
-	(*Start)(nil),                 // 19: rowel.v1.Start
-	(*Wait)(nil),                  // 20: rowel.v1.Wait
-	(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
-	(*JobReport)(nil),             // 22: rowel.v1.JobReport
-	(*ReportUsage)(nil),           // 23: rowel.v1.ReportUsage
-	(*NodeUsage)(nil),             // 24: rowel.v1.NodeUsage
-	(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
-	(*DrainNode)(nil),             // 26: rowel.v1.DrainNode
-	(*MarkNodes)(nil),             // 27: rowel.v1.MarkNodes
-	(*NodeMark)(nil),              // 28: rowel.v1.NodeMark
-	(*JudgeNodes)(nil),            // 29: rowel.v1.JudgeNodes
-	(*Judgement)(nil),             // 30: rowel.v1.Judgement
-	(*ClaimNodes)(nil),            // 31: rowel.v1.ClaimNodes
-	(*Forget)(nil),                // 32: rowel.v1.Forget
-	(*AnnounceMember)(nil),        // 33: rowel.v1.AnnounceMember
-	(*RestoreState)(nil),          // 34: rowel.v1.RestoreState
-	(*ReplaceSpec)(nil),           // 35: rowel.v1.ReplaceSpec
-	(*SnapshotLabel)(nil),         // 36: rowel.v1.SnapshotLabel
-	(*SnapshotRecord)(nil),        // 37: rowel.v1.SnapshotRecord
-	(*SnapshotHeader)(nil),        // 38: rowel.v1.SnapshotHeader
-	(*StoredSpec)(nil),            // 39: rowel.v1.StoredSpec
-	(*StoredBill)(nil),            // 40: rowel.v1.StoredBill
-	(*StoredPayload)(nil),         // 41: rowel.v1.StoredPayload
-	(*StoredRequest)(nil),         // 42: rowel.v1.StoredRequest
-	(*SnapshotEnd)(nil),           // 43: rowel.v1.SnapshotEnd
-	nil,                           // 44: rowel.v1.RegisterNode.LabelsEntry
-	(*BeginUpload)(nil),           // 45: rowel.v1.BeginUpload
-	(*UploadPiece)(nil),           // 46: rowel.v1.UploadPiece
-	(*InstallPlugin)(nil),         // 47: rowel.v1.InstallPlugin
-	(*RemovePlugin)(nil),          // 48: rowel.v1.RemovePlugin
-	(*ActivatePlugin)(nil),        // 49: rowel.v1.ActivatePlugin
-	(*DeactivatePlugin)(nil),      // 50: rowel.v1.DeactivatePlugin
-	(*RollbackPlugin)(nil),        // 51: rowel.v1.RollbackPlugin
-	(*ResetPlugin)(nil),           // 52: rowel.v1.ResetPlugin
-	(*SealSeeds)(nil),             // 53: rowel.v1.SealSeeds
-	(*PutFeed)(nil),               // 54: rowel.v1.PutFeed
-	(*RemoveFeed)(nil),            // 55: rowel.v1.RemoveFeed
-	(*ClearPluginState)(nil),      // 56: rowel.v1.ClearPluginState
-	(*AuditEvent)(nil),            // 57: rowel.v1.AuditEvent
-	(*Token)(nil),                 // 58: rowel.v1.Token
-	(*JobSpec)(nil),               // 59: rowel.v1.JobSpec
-	(*Payload)(nil),               // 60: rowel.v1.Payload
-	(*StateChange)(nil),           // 61: rowel.v1.StateChange
-	(*JobRef)(nil),                // 62: rowel.v1.JobRef
-	(*JobFilter)(nil),             // 63: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 64: rowel.v1.JobSelection
-	(*JobChanges)(nil),            // 65: rowel.v1.JobChanges
-	(*timestamppb.Timestamp)(nil), // 66: google.protobuf.Timestamp
-	(JobState)(0),                 // 67: rowel.v1.JobState
-	(*Usage)(nil),                 // 68: rowel.v1.Usage
-	(*Resources)(nil),             // 69: rowel.v1.Resources
-	(*Member)(nil),                // 70: rowel.v1.Member
-	(*Node)(nil),                  // 71: rowel.v1.Node
-	(*Job)(nil),                   // 72: rowel.v1.Job
-	(*Plugin)(nil),                // 73: rowel.v1.Plugin
-	(*PluginSlot)(nil),            // 74: rowel.v1.PluginSlot
-	(*PluginEvent)(nil),           // 75: rowel.v1.PluginEvent
-	(*StoredUpload)(nil),          // 76: rowel.v1.StoredUpload
-	(*StoredPiece)(nil),           // 77: rowel.v1.StoredPiece
-	(*StoredFeed)(nil),            // 78: rowel.v1.StoredFeed
-	(*PluginState)(nil),           // 79: rowel.v1.PluginState
-	(*StoredStateEntry)(nil),      // 80: rowel.v1.StoredStateEntry
-}
+var (
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+	file_core_wire_log_proto_goTypes  = []any{
+		(*Entry)(nil),                 // 0: rowel.v1.Entry
+		(*Command)(nil),               // 1: rowel.v1.Command
+		(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
+		(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
+		(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
+		(*RecordEvents)(nil),          // 5: rowel.v1.RecordEvents
+		(*Submission)(nil),            // 6: rowel.v1.Submission
+		(*SubmitJobs)(nil),            // 7: rowel.v1.SubmitJobs
+		(*CancelJobs)(nil),            // 8: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 9: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 10: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 11: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 12: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 13: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 14: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 15: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 16: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 17: rowel.v1.Promise
+		(*Preempt)(nil),               // 18: rowel.v1.Preempt
+		(*Start)(nil),                 // 19: rowel.v1.Start
+		(*Wait)(nil),                  // 20: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 22: rowel.v1.JobReport
+		(*ReportUsage)(nil),           // 23: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 24: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 26: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 27: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 28: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 29: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 30: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 31: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 32: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 33: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 34: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 35: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 36: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 37: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 38: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 39: rowel.v1.StoredSpec
+		(*StoredBill)(nil),            // 40: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 41: rowel.v1.StoredPayload
+		(*StoredRequest)(nil),         // 42: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 43: rowel.v1.SnapshotEnd
+		nil,                           // 44: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 45: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 46: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 47: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 48: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 49: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 50: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 51: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 52: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 53: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 54: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 55: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 56: rowel.v1.ClearPluginState
+		(*AuditEvent)(nil),            // 57: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 58: rowel.v1.Token
+		(*JobSpec)(nil),               // 59: rowel.v1.JobSpec
+		(*Payload)(nil),               // 60: rowel.v1.Payload
+		(*StateChange)(nil),           // 61: rowel.v1.StateChange
+		(*JobRef)(nil),                // 62: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 63: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 64: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 65: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 66: google.protobuf.Timestamp
+		JobState(0),                   // 67: rowel.v1.JobState
+		(*Usage)(nil),                 // 68: rowel.v1.Usage
+		(*Resources)(nil),             // 69: rowel.v1.Resources
+		(*Member)(nil),                // 70: rowel.v1.Member
+		(*Node)(nil),                  // 71: rowel.v1.Node
+		(*Job)(nil),                   // 72: rowel.v1.Job
+		(*Plugin)(nil),                // 73: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 74: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 75: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 76: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 77: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 78: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 79: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 80: rowel.v1.StoredStateEntry
+	}
+)
+
 var file_core_wire_log_proto_depIdxs = []int32{
 	7,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	8,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs

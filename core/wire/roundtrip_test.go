@@ -97,6 +97,9 @@ func fill(r *rand.Rand, v reflect.Value) {
 		for i := range v.NumField() {
 			fill(r, v.Field(i))
 		}
+		if s, ok := v.Addr().Interface().(*core.Submission); ok {
+			s.Options = nil // part of the request, not of the log
+		}
 	case reflect.Pointer:
 		if v.Type() == reflect.TypeFor[*core.JobSpec]() || r.IntN(2) == 0 {
 			v.Set(reflect.New(v.Type().Elem()))

@@ -11,12 +11,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 )
 
 const (
@@ -716,23 +717,26 @@ func file_core_wire_shim_proto_rawDescGZIP() []byte {
 	return file_core_wire_shim_proto_rawDescData
 }
 
-var file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
-var file_core_wire_shim_proto_goTypes = []any{
-	(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
-	(*RunJob)(nil),              // 1: rowel.v1.RunJob
-	(*Hooks)(nil),               // 2: rowel.v1.Hooks
-	(*Share)(nil),               // 3: rowel.v1.Share
-	(*Device)(nil),              // 4: rowel.v1.Device
-	(*EndJob)(nil),              // 5: rowel.v1.EndJob
-	(*ShimNews)(nil),            // 6: rowel.v1.ShimNews
-	(*ShimHello)(nil),           // 7: rowel.v1.ShimHello
-	(*SuspendJob)(nil),          // 8: rowel.v1.SuspendJob
-	(*SignalJob)(nil),           // 9: rowel.v1.SignalJob
-	(*Launch)(nil),              // 10: rowel.v1.Launch
-	(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
-	(*JobReport)(nil),           // 12: rowel.v1.JobReport
-	(*RunningJob)(nil),          // 13: rowel.v1.RunningJob
-}
+var (
+	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_shim_proto_goTypes  = []any{
+		(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
+		(*RunJob)(nil),              // 1: rowel.v1.RunJob
+		(*Hooks)(nil),               // 2: rowel.v1.Hooks
+		(*Share)(nil),               // 3: rowel.v1.Share
+		(*Device)(nil),              // 4: rowel.v1.Device
+		(*EndJob)(nil),              // 5: rowel.v1.EndJob
+		(*ShimNews)(nil),            // 6: rowel.v1.ShimNews
+		(*ShimHello)(nil),           // 7: rowel.v1.ShimHello
+		(*SuspendJob)(nil),          // 8: rowel.v1.SuspendJob
+		(*SignalJob)(nil),           // 9: rowel.v1.SignalJob
+		(*Launch)(nil),              // 10: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
+		(*JobReport)(nil),           // 12: rowel.v1.JobReport
+		(*RunningJob)(nil),          // 13: rowel.v1.RunningJob
+	}
+)
+
 var file_core_wire_shim_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.ShimRequest.run:type_name -> rowel.v1.RunJob
 	5,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob

@@ -11,11 +11,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -874,20 +875,23 @@ func file_core_wire_step_proto_rawDescGZIP() []byte {
 	return file_core_wire_step_proto_rawDescData
 }
 
-var file_core_wire_step_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_core_wire_step_proto_goTypes = []any{
-	(*StepMessage)(nil), // 0: rowel.v1.StepMessage
-	(*StepBody)(nil),    // 1: rowel.v1.StepBody
-	(*StartTasks)(nil),  // 2: rowel.v1.StartTasks
-	(*WindowSize)(nil),  // 3: rowel.v1.WindowSize
-	(*TaskInput)(nil),   // 4: rowel.v1.TaskInput
-	(*InputTaken)(nil),  // 5: rowel.v1.InputTaken
-	(*TaskOutput)(nil),  // 6: rowel.v1.TaskOutput
-	(*TaskEnd)(nil),     // 7: rowel.v1.TaskEnd
-	(*EndHold)(nil),     // 8: rowel.v1.EndHold
-	(*StepTransit)(nil), // 9: rowel.v1.StepTransit
-	(*Job)(nil),         // 10: rowel.v1.Job
-}
+var (
+	file_core_wire_step_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_step_proto_goTypes  = []any{
+		(*StepMessage)(nil), // 0: rowel.v1.StepMessage
+		(*StepBody)(nil),    // 1: rowel.v1.StepBody
+		(*StartTasks)(nil),  // 2: rowel.v1.StartTasks
+		(*WindowSize)(nil),  // 3: rowel.v1.WindowSize
+		(*TaskInput)(nil),   // 4: rowel.v1.TaskInput
+		(*InputTaken)(nil),  // 5: rowel.v1.InputTaken
+		(*TaskOutput)(nil),  // 6: rowel.v1.TaskOutput
+		(*TaskEnd)(nil),     // 7: rowel.v1.TaskEnd
+		(*EndHold)(nil),     // 8: rowel.v1.EndHold
+		(*StepTransit)(nil), // 9: rowel.v1.StepTransit
+		(*Job)(nil),         // 10: rowel.v1.Job
+	}
+)
+
 var file_core_wire_step_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
 	2,  // 1: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks

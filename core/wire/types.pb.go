@@ -10,13 +10,14 @@
 package wire
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -2673,36 +2674,39 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_types_proto_rawDescData
 }
 
-var file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_core_wire_types_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
-var file_core_wire_types_proto_goTypes = []any{
-	(JobState)(0),                 // 0: rowel.v1.JobState
-	(*Resources)(nil),             // 1: rowel.v1.Resources
-	(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
-	(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
-	(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
-	(*Terms)(nil),                 // 5: rowel.v1.Terms
-	(*Dependency)(nil),            // 6: rowel.v1.Dependency
-	(*Awaits)(nil),                // 7: rowel.v1.Awaits
-	(*Awaited)(nil),               // 8: rowel.v1.Awaited
-	(*Payload)(nil),               // 9: rowel.v1.Payload
-	(*Placement)(nil),             // 10: rowel.v1.Placement
-	(*Job)(nil),                   // 11: rowel.v1.Job
-	(*Usage)(nil),                 // 12: rowel.v1.Usage
-	(*Node)(nil),                  // 13: rowel.v1.Node
-	(*Objection)(nil),             // 14: rowel.v1.Objection
-	(*Claim)(nil),                 // 15: rowel.v1.Claim
-	(*CheckReport)(nil),           // 16: rowel.v1.CheckReport
-	(*Member)(nil),                // 17: rowel.v1.Member
-	(*JobRef)(nil),                // 18: rowel.v1.JobRef
-	(*JobFilter)(nil),             // 19: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 20: rowel.v1.JobSelection
-	(*Dependencies)(nil),          // 21: rowel.v1.Dependencies
-	(*JobChanges)(nil),            // 22: rowel.v1.JobChanges
-	nil,                           // 23: rowel.v1.Node.LabelsEntry
-	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 25: google.protobuf.Duration
-}
+var (
+	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 23)
+	file_core_wire_types_proto_goTypes   = []any{
+		JobState(0),                   // 0: rowel.v1.JobState
+		(*Resources)(nil),             // 1: rowel.v1.Resources
+		(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
+		(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
+		(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
+		(*Terms)(nil),                 // 5: rowel.v1.Terms
+		(*Dependency)(nil),            // 6: rowel.v1.Dependency
+		(*Awaits)(nil),                // 7: rowel.v1.Awaits
+		(*Awaited)(nil),               // 8: rowel.v1.Awaited
+		(*Payload)(nil),               // 9: rowel.v1.Payload
+		(*Placement)(nil),             // 10: rowel.v1.Placement
+		(*Job)(nil),                   // 11: rowel.v1.Job
+		(*Usage)(nil),                 // 12: rowel.v1.Usage
+		(*Node)(nil),                  // 13: rowel.v1.Node
+		(*Objection)(nil),             // 14: rowel.v1.Objection
+		(*Claim)(nil),                 // 15: rowel.v1.Claim
+		(*CheckReport)(nil),           // 16: rowel.v1.CheckReport
+		(*Member)(nil),                // 17: rowel.v1.Member
+		(*JobRef)(nil),                // 18: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 19: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 20: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 21: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 22: rowel.v1.JobChanges
+		nil,                           // 23: rowel.v1.Node.LabelsEntry
+		(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 25: google.protobuf.Duration
+	}
+)
+
 var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec

@@ -1,38 +1,58 @@
 package abi
 
-// AdmissionRequest is one submission that somebody wants to queue, as JSON.
+// The optional inputs of an admission rule.
+const (
+	InputEnvironment = "environment" // Submission.Environment
+	InputGroups      = "groups"      // AdmissionRequest.Groups
+	InputAccess      = "access"      // reservations, and the access lists of partitions
+
+	// InputSubmitted replaces the calls for each effective request by one call with the request as submitted.
+	// The rule must then handle partition lists, node ranges, exclusive jobs and updates itself.
+	InputSubmitted = "submitted"
+)
+
+// AdmissionInputs returns the inputs that change an AdmissionRequest.
+func AdmissionInputs() []string {
+	return []string{InputEnvironment, InputGroups, InputAccess, InputSubmitted}
+}
+
+// MaxMessage is the longest message of an admission rule, in bytes.
+const MaxMessage = 8 << 10
+
+// AdmissionRequest asks a rule about one submission or update, as JSON.
 type AdmissionRequest struct {
 	Now        int64       `json:"now"`  // Unix milliseconds; the guest's own clock is not real
-	User       string      `json:"user"` // who asks, as the controller knows them
+	User       string      `json:"user"` // the job's owner
 	UID        uint32      `json:"uid"`
 	GID        uint32      `json:"gid"`
 	Job        Submission  `json:"job"`
 	Partitions []Partition `json:"partitions"`
 
+	// Since ABI 1.3.
+	UTCOffset      int32         `json:"utc_offset,omitempty"`      // of the controller's time zone, in seconds
+	DefaultAccount string        `json:"default_account,omitempty"` // of the owner
+	DefaultQOS     string        `json:"default_qos,omitempty"`     // of the job's account
+	Groups         []string      `json:"groups,omitempty"`          // of the owner, the job's group first; requires InputGroups
+	Reservations   []Reservation `json:"reservations,omitempty"`    // requires InputAccess
+	Update         *Update       `json:"update,omitempty"`          // nil for a new job
+
 	Data *Data `json:"-"` // the state and the feeds
 }
 
-// Submission is what is asked for, under the names of sbatch's options.
-type Submission struct {
-	JobName       string   `json:"job_name"`
-	Partition     string   `json:"partition"`
-	Account       string   `json:"account"` // empty: none pays
-	QOS           string   `json:"qos"`
-	Comment       string   `json:"comment"`
-	Nodes         uint32   `json:"nodes"`
-	Tasks         uint32   `json:"ntasks"`
-	CPUsPerTask   uint32   `json:"cpus_per_task"`
-	MemoryMiB     uint64   `json:"mem_mib"`         // on each node; 0: not asked for
-	MemPerCPU     uint64   `json:"mem_per_cpu_mib"` // 0: not asked for
-	TimeSeconds   uint64   `json:"time_seconds"`    // the time limit; 0: none
-	Nice          uint32   `json:"nice"`
-	WorkDir       string   `json:"chdir"`
-	Output        string   `json:"output"`
-	Error         string   `json:"error"`
-	Array         string   `json:"array"`          // as typed, such as "0-15%4"; empty: no array
-	ArrayElements uint32   `json:"array_elements"` // how many jobs it stands for; 0: no array
-	Script        string   `json:"script"`         // empty: argv is the command
-	Argv          []string `json:"argv"`
+// Update describes a change to a queued job. AdmissionRequest.Job is the job with the change applied.
+type Update struct {
+	JobID     uint64     `json:"job_id"`
+	State     string     `json:"state"` // such as "PENDING"
+	Held      bool       `json:"held"`
+	Priority  uint32     `json:"priority"`
+	Starts    uint32     `json:"starts"`    // how often the job has started
+	Submitted int64      `json:"submitted"` // Unix milliseconds
+	Old       Submission `json:"old"`       // without script, arguments and environment, which do not change
+	Fields    []string   `json:"fields"`    // JSON names of the fields that the update sets
+
+	User     string `json:"user"` // who asks for the update
+	UID      uint32 `json:"uid"`
+	Operator bool   `json:"operator"` // that user has the operator or admin role
 }
 
 // Partition is a set of nodes that a job may name.
@@ -42,6 +62,41 @@ type Partition struct {
 	InService uint32 `json:"in_service"` // that take jobs now
 	CPUs      uint32 `json:"max_cpus"`   // of its largest node
 	Memory    uint64 `json:"max_memory_mib"`
+
+	// Since ABI 1.3. A limit of 0 means none.
+	Default            bool    `json:"default,omitempty"`
+	State              string  `json:"state,omitempty"`    // up, down, drain or inactive
+	NodeList           string  `json:"nodelist,omitempty"` // as the specification has it
+	TotalCPUs          uint64  `json:"total_cpus,omitempty"`
+	Gres               string  `json:"max_gres,omitempty"` // the most of each resource on one node
+	MaxTimeSeconds     uint64  `json:"max_time_seconds,omitempty"`
+	DefaultTimeSeconds uint64  `json:"default_time_seconds,omitempty"`
+	MinNodes           uint32  `json:"min_nodes,omitempty"` // per job
+	MaxNodes           uint32  `json:"max_nodes,omitempty"` // per job
+	DefaultMemPerCPU   uint64  `json:"default_mem_per_cpu_mib,omitempty"`
+	Tier               uint32  `json:"tier,omitempty"`
+	Priority           uint32  `json:"priority,omitempty"`
+	QOS                string  `json:"qos,omitempty"`
+	Allow              *Access `json:"allow,omitempty"` // requires InputAccess
+	Deny               *Access `json:"deny,omitempty"`  // requires InputAccess
+}
+
+// Access is the allow list or the deny list of a partition.
+type Access struct {
+	Accounts []string `json:"accounts,omitempty"`
+	Users    []string `json:"users,omitempty"`
+	QOS      []string `json:"qos,omitempty"`
+}
+
+// Reservation is a reservation of the cluster's specification.
+type Reservation struct {
+	Name        string   `json:"name"`
+	Start       int64    `json:"start"` // Unix milliseconds
+	End         int64    `json:"end"`
+	NodeList    string   `json:"nodelist"`
+	Users       []string `json:"users,omitempty"`
+	Accounts    []string `json:"accounts,omitempty"`
+	Maintenance bool     `json:"maintenance,omitempty"`
 }
 
 // The verdicts of an admission rule.
@@ -54,23 +109,6 @@ const (
 // AdmissionAnswer is what a rule says of a submission, as JSON.
 type AdmissionAnswer struct {
 	Verdict string     `json:"verdict"`
-	Message string     `json:"message,omitempty"` // one sentence for who submits; a reject has one; at most MaxSentence bytes
+	Message string     `json:"message,omitempty"` // lines for the submitter; required with reject; at most MaxMessage bytes
 	Set     *Amendment `json:"set,omitempty"`     // of an amend
-}
-
-// Amendment is what a rule changes of a submission: the fields that are there. The core
-// checks the result as it checks any submission.
-type Amendment struct {
-	JobName     *string `json:"job_name,omitempty"`
-	Partition   *string `json:"partition,omitempty"`
-	Account     *string `json:"account,omitempty"`
-	QOS         *string `json:"qos,omitempty"`
-	Comment     *string `json:"comment,omitempty"`
-	Nodes       *uint32 `json:"nodes,omitempty"`
-	Tasks       *uint32 `json:"ntasks,omitempty"`
-	CPUsPerTask *uint32 `json:"cpus_per_task,omitempty"`
-	MemoryMiB   *uint64 `json:"mem_mib,omitempty"`
-	MemPerCPU   *uint64 `json:"mem_per_cpu_mib,omitempty"`
-	TimeSeconds *uint64 `json:"time_seconds,omitempty"`
-	Nice        *uint32 `json:"nice,omitempty"`
 }

@@ -24,6 +24,7 @@ type Request struct {
 	now   time.Time // that points in time are read by
 	spec  core.JobSpec
 	terms core.Terms
+	given []string // names of the options applied
 
 	// As far as they were given: count makes the numbers of the spec out of them.
 	nodes, mostNodes, tasks, tasksPerNode, tasksPerGPU uint32
@@ -65,6 +66,7 @@ func (r *Request) Apply(settings []Setting) error {
 			return fmt.Errorf("--%s: %w", s.Option.Name, err)
 		}
 		given[s.Option.Name] = true
+		r.given = append(r.given, s.Option.Name)
 	}
 	for _, pair := range rivals {
 		if given[pair[0]] && given[pair[1]] {
@@ -123,5 +125,5 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	if err := spec.Validate(); err != nil {
 		return nil, nil, err
 	}
-	return &core.Submission{Spec: spec, Payload: payload}, append(notes, more...), nil
+	return &core.Submission{Spec: spec, Payload: payload, Options: append([]string{}, r.given...)}, append(notes, more...), nil
 }

@@ -32,7 +32,7 @@ type Submitted struct {
 // Concurrent calls are batched into shared requests. If ctx ends first, jobs may still be read after Submit returns,
 // so do not modify them.
 func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission) (Submitted, error) {
-	request := &wire.SubmitRequest{RequestKey: key}
+	request := &wire.SubmitRequest{RequestKey: key, Options: givenOptions(jobs...)}
 	for i := range jobs {
 		request.Jobs = append(request.Jobs, wire.FromSubmission(&jobs[i]))
 	}
@@ -50,6 +50,17 @@ func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission)
 		return nil
 	})
 	return result, err
+}
+
+// givenOptions returns the options of each job, or nil unless all are known.
+func givenOptions(jobs ...core.Submission) (options []*wire.GivenOptions) {
+	for i := range jobs {
+		if jobs[i].Options == nil {
+			return nil
+		}
+		options = append(options, &wire.GivenOptions{Names: jobs[i].Options})
+	}
+	return options
 }
 
 // JobFilter selects jobs to list. The zero value selects all unfinished jobs.

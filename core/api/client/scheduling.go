@@ -28,7 +28,7 @@ func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation
 
 // TestSubmission returns when a job could start, and the messages of admission plugins. It queues nothing.
 func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (forecast core.Explanation, notes []string, err error) {
-	request := &wire.SubmitRequest{TestOnly: true, Jobs: []*wire.Submission{wire.FromSubmission(job)}}
+	request := &wire.SubmitRequest{TestOnly: true, Options: givenOptions(*job), Jobs: []*wire.Submission{wire.FromSubmission(job)}}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Jobs.Submit(ctx, connect.NewRequest(request)))
 		if err == nil {

@@ -1,0 +1,216 @@
+package plugin
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// Amend returns a job as an admission rule changes it, without the changes that cannot be parsed. The caller must
+// validate the result; AmendSubmission does.
+func Amend(spec core.JobSpec, set *abi.Amendment) core.JobSpec {
+	if set != nil {
+		_ = amendSpec(&spec, set)
+	}
+	return spec
+}
+
+// AmendSubmission returns a job and its payload as an admission rule changes them, or why the result is invalid.
+func AmendSubmission(s core.Submission, set *abi.Amendment) (core.Submission, error) {
+	if set == nil {
+		return s, nil
+	}
+	if err := amendSpec(&s.Spec, set); err != nil {
+		return s, err
+	}
+	if (set.MailType != nil || set.MailUser != nil) && s.Spec.On().MailOn != "" {
+		if _, err := s.Spec.Recipients(); err != nil {
+			return s, err
+		}
+	}
+	if set.Script != nil || set.Argv != nil || set.Environment != nil {
+		amendPayload(&s.Payload, set)
+		if err := s.Payload.Validate(); err != nil {
+			return s, err
+		}
+	}
+	return s, s.Spec.Validate()
+}
+
+func amendPayload(p *core.Payload, set *abi.Amendment) {
+	if set.Script != nil {
+		p.Script = []byte(*set.Script)
+	}
+	replace(&p.Argv, set.Argv)
+	if set.Environment == nil {
+		return
+	}
+	p.Environment = slices.Clone(p.Environment)
+	for _, change := range *set.Environment {
+		name, _, assigns := strings.Cut(change, "=")
+		p.Environment = slices.DeleteFunc(p.Environment, func(v string) bool { return v != change && strings.HasPrefix(v, name+"=") })
+		if assigns && !slices.Contains(p.Environment, change) {
+			p.Environment = append(p.Environment, change)
+		}
+	}
+}
+
+func amendSpec(spec *core.JobSpec, set *abi.Amendment) error {
+	terms := *spec.On()
+	switch { // the ways to request memory override one another
+	case set.MemPerGPU != nil && *set.MemPerGPU > 0:
+		spec.MemoryMiB, spec.MemPerCPU = 0, 0
+	case set.MemoryMiB != nil || set.MemPerCPU != nil:
+		terms.MemPerGPU = 0
+	}
+	replaceFields(spec, &terms, set)
+	if set.Partition != nil {
+		spec.Partition, terms.Partitions = core.SplitPartitions(*set.Partition)
+	}
+	if set.Signal != nil {
+		terms.Signal = int32(min(*set.Signal, math.MaxInt32))
+	}
+	err := errors.Join(
+		parseField("gres", &spec.Gres, set.Gres, core.ParseGres),
+		parseField("gres_per_task", &terms.GresPerTask, set.GresPerTask, core.ParseGres),
+		parseField("gres_per_job", &terms.GresPerJob, set.GresPerJob, core.ParseGres),
+		parseField("licenses", &terms.Licenses, set.Licenses, core.ParseGres),
+		parseField("begin", &terms.Begin, set.Begin, parseTime),
+		parseField("deadline", &terms.End, set.Deadline, parseTime),
+		parseField("array", &spec.Array, set.Array, parseArray),
+		parseField("dependency", &terms.Dependencies, set.Dependency, parseDependencies),
+	)
+	if set.Dependency != nil {
+		terms.AnyOf = strings.Contains(*set.Dependency, "?")
+	}
+	if !reflect.DeepEqual(&terms, spec.On()) {
+		spec.Terms = &terms
+	}
+	return err
+}
+
+// replaceFields applies the amendments that need no parsing.
+func replaceFields(spec *core.JobSpec, terms *core.Terms, set *abi.Amendment) {
+	replace(&spec.Name, set.JobName)
+	replace(&spec.Account, set.Account)
+	replace(&spec.QOS, set.QOS)
+	replace(&spec.Comment, set.Comment)
+	replace(&spec.Nodes, set.Nodes)
+	replace(&spec.Tasks, set.Tasks)
+	replace(&spec.CPUsPerTask, set.CPUsPerTask)
+	replace(&spec.MemoryMiB, set.MemoryMiB)
+	replace(&spec.MemPerCPU, set.MemPerCPU)
+	replaceSeconds(&spec.TimeLimit, set.TimeSeconds)
+	replace(&spec.Nice, set.Nice)
+	replace(&spec.WorkDir, set.WorkDir)
+	replace(&spec.Output, set.Output)
+	replace(&spec.Error, set.Error)
+	replace(&spec.MaxNodes, set.MaxNodes)
+	replace(&terms.TasksPerNode, set.TasksPerNode)
+	replace(&terms.CPUsPerNode, set.MinCPUs)
+	replace(&terms.Overcommit, set.Overcommit)
+	replace(&spec.Exclusive, set.Exclusive)
+	replace(&terms.CPUsPerGPU, set.CPUsPerGPU)
+	replace(&terms.MemPerGPU, set.MemPerGPU)
+	replace(&terms.TmpMiB, set.TmpMiB)
+	replace(&terms.Constraint, set.Constraint)
+	replace(&terms.Prefer, set.Prefer)
+	replace(&terms.NodeList, set.NodeList)
+	replace(&terms.Exclude, set.Exclude)
+	replace(&terms.Reservation, set.Reservation)
+	replace(&terms.Contiguous, set.Contiguous)
+	replace(&terms.Spread, set.Spread)
+	replaceSeconds(&terms.MinTime, set.TimeMinSeconds)
+	replace(&terms.EndIfInvalid, set.KillOnInvalidDep)
+	replace(&spec.Hold, set.Hold)
+	replace(&terms.Priority, set.Priority)
+	replace(&spec.Requeue, set.Requeue)
+	replace(&spec.NoRequeue, set.NoRequeue)
+	replace(&terms.NoKill, set.NoKill)
+	replaceSeconds(&terms.Notice, set.SignalSeconds)
+	replace(&terms.ToScript, set.SignalBatch)
+	replace(&terms.MailOn, set.MailType)
+	replace(&terms.MailTo, set.MailUser)
+	replace(&terms.Input, set.Input)
+	replace(&terms.Append, set.Append)
+	replace(&terms.WCKey, set.WCKey)
+	replace(&terms.Hints, (*core.Hints)(set.Hints))
+}
+
+func replace[T any](field *T, with *T) {
+	if with != nil {
+		*field = *with
+	}
+}
+
+func replaceSeconds(field *time.Duration, with *uint64) {
+	if with != nil { // a time that is too long stays too long instead of overflowing
+		*field = time.Duration(min(*with, uint64(core.MaxTimeLimit/time.Second)+1)) * time.Second
+	}
+}
+
+func parseField[From, To any](name string, field *To, with *From, parse func(From) (To, error)) error {
+	if with == nil {
+		return nil
+	}
+	value, err := parse(*with)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	*field = value
+	return nil
+}
+
+func parseTime(milliseconds int64) (time.Time, error) {
+	switch {
+	case milliseconds == 0:
+		return time.Time{}, nil
+	case milliseconds < 0 || milliseconds > math.MaxInt64/int64(time.Millisecond):
+		return time.Time{}, fmt.Errorf("%d is out of range: give Unix milliseconds", milliseconds)
+	}
+	return time.UnixMilli(milliseconds).UTC(), nil
+}
+
+func parseArray(text string) (*core.ArraySpec, error) {
+	if text == "" {
+		return nil, nil
+	}
+	return core.ParseArray(text)
+}
+
+// parseDependencies reads the output of formatDependencies, and also several jobs after one kind.
+func parseDependencies(text string) (list []core.Dependency, err error) {
+	jobSyntax := regexp.MustCompile(`^(\d{1,18})(?:_(\d{1,9}))?(?:\+(\d{1,7}))?$`)
+	number := func(digits string) uint64 {
+		n, _ := strconv.ParseUint(digits, 10, 64) // 0 if absent
+		return n
+	}
+	for item := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == '?' }) {
+		kind, jobs, named := strings.Cut(item, ":")
+		if !named {
+			list = append(list, core.Dependency{Kind: kind})
+			continue
+		}
+		for job := range strings.SplitSeq(jobs, ":") {
+			parts := jobSyntax.FindStringSubmatch(job)
+			if parts == nil {
+				return nil, fmt.Errorf("invalid job %.80q: write KIND:ID[_INDEX][+MINUTES]", job)
+			}
+			d := core.Dependency{Kind: kind, Delay: time.Duration(number(parts[3])) * time.Minute}
+			if d.On.ID = core.JobID(number(parts[1])); parts[2] != "" {
+				d.On.Index = new(uint32(number(parts[2])))
+			}
+			list = append(list, d)
+		}
+	}
+	return list, nil
+}
