@@ -13,7 +13,26 @@ import (
 //
 // A copy costs nothing and shares all that neither side changes afterwards. An index that
 // belongs to a view is not changed any more, so that any goroutine may read it.
-type index[K, R any] struct{ tree *btree.BTreeG[keyed[K, R]] }
+type index[K, R any] struct{ tree orderedSet[keyed[K, R]] }
+
+// orderedSet hides the B-tree's type. Were it visible through View, the compiler would instantiate all of its
+// methods, for each index, in every package that imports this one.
+type orderedSet[T any] interface {
+	Get(key T) (T, bool)
+	Set(item T) (T, bool)
+	Delete(key T) (T, bool)
+	Ascend(from T, yield func(T) bool)
+	Scan(yield func(T) bool)
+	Reverse(yield func(T) bool)
+	clone() orderedSet[T]
+}
+
+type bTree[T any] struct{ *btree.BTreeG[T] }
+
+func (t bTree[T]) clone() orderedSet[T] {
+	shared := *t.BTreeG // Copy writes into the tree that it is called on
+	return bTree[T]{shared.Copy()}
+}
 
 type keyed[K, R any] struct {
 	key    K
@@ -21,16 +40,13 @@ type keyed[K, R any] struct {
 }
 
 func newIndex[K, R any](less func(a, b K) bool) index[K, R] {
-	return index[K, R]{btree.NewBTreeGOptions(
+	return index[K, R]{bTree[keyed[K, R]]{btree.NewBTreeGOptions(
 		func(a, b keyed[K, R]) bool { return less(a.key, b.key) },
-		btree.Options{NoLocks: true})}
+		btree.Options{NoLocks: true})}}
 }
 
 // copied returns an index to change. This one must not be changed any more: many may copy it at a time.
-func (x index[K, R]) copied() index[K, R] {
-	shared := *x.tree // Copy writes into the tree that it is called on
-	return index[K, R]{shared.Copy()}
-}
+func (x index[K, R]) copied() index[K, R] { return index[K, R]{x.tree.clone()} }
 
 // get returns the record with a key, or nil.
 func (x index[K, R]) get(key K) *R {
