@@ -16,6 +16,10 @@ type Routine struct {
 
 	// MaxUnavailable is how many nodes a check that wants idle ones has to itself at a time; 0: 1.
 	MaxUnavailable uint32 `json:"max_unavailable,omitempty"`
+
+	// Partitions and Select are the check's scope. A node must match both; empty matches every node.
+	Partitions string `json:"partitions,omitempty"` // comma-separated names
+	Select     string `json:"select,omitempty"`     // labels and features, as in Partition.Select
 }
 
 // What a Routine can say beside its defaults.
@@ -58,6 +62,13 @@ func (r Routine) Validate() error {
 		return Errorf(Invalid, "a check on the leader needs no idle node")
 	case r.MaxUnavailable != 0 && r.When != CheckIdle:
 		return Errorf(Invalid, "max_unavailable is for checks that are asked when %q", CheckIdle)
+	}
+	selector, err := ParseConstraint(r.Select)
+	if err != nil {
+		return Errorf(Invalid, "invalid label selector: %w", err)
+	}
+	if len(selector.Counted) > 0 || len(selector.Options) > 1 {
+		return Errorf(Invalid, "invalid label selector %.200q: combine labels with & and | only", r.Select)
 	}
 	return nil
 }

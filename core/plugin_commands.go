@@ -44,7 +44,7 @@ type ActivatePlugin struct {
 	Plugin    PluginRef
 	Partition string // of policies; empty: the whole cluster; or ShadowSlot
 	Config    string
-	Grants    []string // each one that the plugin asks for
+	Grants    []string // those that the plugin asks for; a check can be given more
 	Position  uint32   // of admissions and checks, from 1; 0: where it is, or last
 	Routine   Routine  // of checks
 	By        string
@@ -63,6 +63,8 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 	switch {
 	case p.Kind != PluginPolicy && c.Partition == ShadowSlot:
 		return Errorf(Invalid, "plugin %s is of kind %s: only a policy can be tried beside the one that decides", p.Ref(), p.Kind)
+	case p.Kind == PluginCheck && c.Partition != "":
+		return Errorf(Invalid, "plugin %s is a health check: declare it outside the partition, with routine { partitions = %q }", p.Ref(), c.Partition)
 	case p.Kind != PluginPolicy && c.Partition != "":
 		return Errorf(Invalid, "plugin %s is of kind %s: a partition is for policies", p.Ref(), p.Kind)
 	case p.Kind == PluginPolicy && c.Position != 0:
@@ -71,9 +73,11 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 		return Errorf(Invalid, "plugin %s is of kind %s: when it is asked, and how its verdicts count, is for checks", p.Ref(), p.Kind)
 	case c.Routine.On == CheckOnLeader && len(p.Grants) > 0:
 		return Errorf(Invalid, "plugin %s asks for grants, and a check on the leader sees nothing of the node but its facts", p.Ref())
+	case c.Routine.On == CheckOnLeader && len(c.Grants) > 0:
+		return Errorf(Invalid, "plugin %s cannot use grants on the leader: run it on the nodes", p.Ref())
 	}
 	for _, grant := range c.Grants {
-		if !slices.Contains(p.Grants, grant) {
+		if p.Kind != PluginCheck && !slices.Contains(p.Grants, grant) {
 			return Errorf(Invalid, "plugin %s does not ask for the grant %.80q", p.Ref(), grant)
 		}
 	}

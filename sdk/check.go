@@ -15,7 +15,7 @@ type Check struct {
 	Inputs []string
 
 	// Grants is what it needs to read besides the facts, such as "read:/proc"; an operator
-	// gives it, or the check is not used.
+	// gives it, or the check is not used. The operator can grant more.
 	Grants []string
 
 	// OnFailure says what becomes of a node on which the check itself fails:
@@ -85,6 +85,19 @@ func readCheck(v json.Value) *abi.CheckRequest {
 			Path: f.Get("path").Text(""), SizeMiB: f.Get("size_mib").Uint(0), FreeMiB: f.Get("free_mib").Uint(0),
 			Inodes: f.Get("inodes").Uint(0), InodesFree: f.Get("inodes_free").Uint(0), ReadOnly: f.Get("read_only").Bool(false),
 			Silent: f.Get("silent").Bool(false),
+		})
+	}
+	if labels := facts.Get("labels"); labels.Exists() {
+		r.Facts.Labels = map[string]string{}
+		for _, key := range labels.Keys() {
+			r.Facts.Labels[key] = labels.Get(key).Text("")
+		}
+	}
+	for _, c := range v.Get("commands").Items() {
+		r.Commands = append(r.Commands, abi.CommandResult{
+			Name: c.Get("name").Text(""), ExitCode: int(c.Get("exit_code").Int(0)), Error: c.Get("error").Text(""),
+			Stdout: c.Get("stdout").Text(""), Stderr: c.Get("stderr").Text(""),
+			InvalidUTF8: c.Get("invalid_utf8").Bool(false), Drain: c.Get("drain").Text(""),
 		})
 	}
 	return r

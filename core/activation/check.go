@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +32,9 @@ func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activ
 	if err := check.Takes(settingsOf(a)); err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}
+	if err := requireCommands(check, a); err != nil {
+		return err
+	}
 	if !isHere(a.Grants) {
 		return nil
 	}
@@ -43,10 +47,21 @@ func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activ
 	return nil
 }
 
+// requireCommands refuses a check that reads command output and would get none: it would pass every node.
+func requireCommands(check *plugin.Plugin, a *core.Activation) error {
+	isCommand := func(grant string) bool { return strings.HasPrefix(grant, abi.GrantCommandPrefix) }
+	if slices.Contains(check.Manifest().Inputs, abi.InputCommands) && !slices.ContainsFunc(a.Grants, isCommand) {
+		return core.Errorf(core.Invalid,
+			"missing grant: plugin %s reads command output; define a command in the agents' configuration and grant command:NAME", a.PluginRef)
+	}
+	return nil
+}
+
 // isHere reports whether this machine has the directories that a check is granted on nodes.
 func isHere(grants []string) bool {
 	for _, grant := range grants {
-		if _, err := os.Stat(strings.TrimPrefix(grant, abi.GrantReadPrefix)); err != nil {
+		path, isPath := strings.CutPrefix(grant, abi.GrantReadPrefix)
+		if _, err := os.Stat(path); isPath && err != nil {
 			return false
 		}
 	}
@@ -82,6 +97,9 @@ func (r *Room) Examine(ctx context.Context, active *core.Activation, node string
 	request := abi.CheckRequest{Node: node, Now: began.UnixMilli()}
 	if err := json.Unmarshal(facts, &request.Facts); err != nil {
 		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: "the agent's facts are not understood: " + err.Error(), At: began}, true
+	}
+	if known := r.config.View().Node(node); known != nil {
+		request.Facts.Labels = known.Labels // older agents do not send them
 	}
 	found, err := check.Check(ctx, &request)
 	return found.Report(active, began), err == nil

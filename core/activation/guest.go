@@ -85,6 +85,10 @@ func (r *Room) load(ctx context.Context, view *state.View, a *core.Activation) (
 	if err != nil {
 		return nil, err
 	}
+	if err := requireCommands(loaded, a); err != nil {
+		closeAll(ctx, []*guest{{plugin: loaded}})
+		return nil, err
+	}
 	if err := loaded.Configure(ctx, settingsOf(a)); err != nil {
 		closeAll(ctx, []*guest{{plugin: loaded}})
 		return nil, core.Errorf(core.Invalid, "%w", err)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/checkup"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -41,6 +42,8 @@ type Config struct {
 
 	// UnkillableTimeout is how long processes may survive SIGKILL before the node is drained; 0: a minute.
 	UnkillableTimeout time.Duration
+
+	Commands []checkup.Command // that health checks can be granted
 
 	Limits  plugin.Limits // of the checks that are asked here
 	Trusted plugin.Trust  // whose plugins are run

@@ -49,7 +49,7 @@ func (a *Agent) openVitals() error {
 	var err error
 	a.vitals.checkup, err = checkup.New(checkup.Config{
 		Node: a.cfg.NodeName, Dir: filepath.Join(a.spool.Dir(), "checks"), Limits: a.cfg.Limits, Trusted: a.cfg.Trusted,
-		Fetch: fetch, Facts: a.measure, Logger: a.logger.Named("checkup"),
+		Fetch: fetch, Facts: a.measure, Commands: a.cfg.Commands, Logger: a.logger.Named("checkup"),
 	})
 	return err
 }
@@ -65,7 +65,7 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 	measured := v.gauge.Measure(ctx)
 	gpus := uint32(len(findGPUs("/")))
 	measured.GPUs, measured.CPUs, measured.Jobs = &gpus, a.capacity.CPUs, uint32(len(a.registry.jobs()))
-	measured.BootID, measured.Version = a.boot, a.cfg.Version
+	measured.BootID, measured.Version, measured.Labels = a.boot, a.cfg.Version, a.cfg.Labels
 	v.mu.Lock()
 	if v.offset != nil {
 		ms := v.offset.Milliseconds()

@@ -40,6 +40,11 @@ func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return core.Activated{}, err
 	}
+	// A check has one slot in the cluster; its partitions are a scope.
+	if p := s.config.View().Plugin(command.Plugin); p != nil && p.Kind == core.PluginCheck &&
+		command.Partition != core.ShadowSlot && command.Routine.Partitions == "" {
+		command.Routine.Partitions, command.Partition = command.Partition, ""
+	}
 	if err := s.config.Plugins.Prepare(ctx, command); err != nil {
 		return core.Activated{}, err
 	}

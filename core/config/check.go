@@ -44,6 +44,7 @@ func (c *Config) check(found Problems) Problems {
 	k.raft()
 	k.agent()
 	k.hooks()
+	k.commands()
 	k.limits()
 	k.seeds()
 	k.oneOf("log.level", c.Log.Level, "trace", "debug", "info", "warn", "error")

@@ -38,7 +38,8 @@ type Config struct {
 
 	Accounting Accounting `hcl:"accounting"`
 
-	Seeds []Seed `hcl:"plugin"`
+	Seeds    []Seed    `hcl:"plugin"`
+	Commands []Command `hcl:"command"`
 
 	source source // where each key was set; empty for a Config that no file made
 }

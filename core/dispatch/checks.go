@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -14,9 +15,10 @@ import (
 // is none.
 func checksFor(view *state.View, node string) *wire.Checks {
 	var checks wire.Checks
+	known := view.Node(node)
 	for _, slot := range view.PluginSlots(core.PluginCheck) {
 		active := slot.Active
-		if active == nil {
+		if active == nil || !view.Rules().Scope(active.Routine)(known) {
 			continue
 		}
 		if active.Routine.On == core.CheckOnLeader {
@@ -30,7 +32,7 @@ func checksFor(view *state.View, node string) *wire.Checks {
 		if plugin := view.Plugin(active.PluginRef); plugin != nil {
 			check.Signature = plugin.Signature
 		}
-		if known := view.Node(node); known != nil && known.Claim.Check == slot.Name {
+		if known != nil && known.Claim.Check == slot.Name {
 			check.Claim = known.Claim.Index
 		}
 		checks.List = append(checks.List, check)
@@ -59,6 +61,7 @@ func (s *session) tellChecks(view *state.View) {
 type checkNews struct {
 	slots  uint64                // the newest change of a check's slot
 	claims map[string]core.Claim // by node
+	rules  *cluster.Rules        // which decide the scopes
 }
 
 // follow returns the nodes whose agents have to hear of a view; all: every one.
@@ -67,8 +70,9 @@ func (n *checkNews) follow(view *state.View) (nodes []string, all bool) {
 	for _, slot := range view.PluginSlots(core.PluginCheck) {
 		newest = max(newest, slot.ModifyIndex)
 	}
-	all = newest != n.slots
+	all = newest != n.slots || view.Rules() != n.rules
 	n.slots = newest
+	n.rules = view.Rules()
 	claims := map[string]core.Claim{}
 	for node := range view.ClaimedNodes() {
 		claims[node.Name] = node.Claim

@@ -94,7 +94,7 @@ func (m *Monitor) judgeChecks(view *state.View) []core.Judgement {
 			continue
 		}
 		routine := slot.Active.Routine.WithDefaults()
-		for node := range view.Nodes() {
+		for node := range view.NodesInScope(slot.Active.Routine) {
 			if report, known := m.word(node, slot.Active); known {
 				if j, changes := judgeWord(node, routine, report); changes {
 					judgements = append(judgements, j)
@@ -129,7 +129,7 @@ func (m *Monitor) word(node *core.Node, active *core.Activation) (core.CheckRepo
 func (m *Monitor) words(view *state.View, name string) (reports []core.CheckReport) {
 	node := view.Node(name)
 	for _, slot := range view.PluginSlots(core.PluginCheck) {
-		if slot.Active == nil || node == nil {
+		if slot.Active == nil || node == nil || !view.Rules().Scope(slot.Active.Routine)(node) {
 			continue
 		}
 		if report, known := m.word(node, slot.Active); known {
@@ -150,7 +150,7 @@ func (m *Monitor) Verdicts() map[string]map[core.Verdict]int {
 			continue
 		}
 		counts[slot.Name] = map[core.Verdict]int{core.VerdictFit: 0, core.VerdictUnfit: 0, "": 0}
-		for node := range view.Nodes() {
+		for node := range view.NodesInScope(slot.Active.Routine) {
 			if report, known := m.word(node, slot.Active); known {
 				counts[slot.Name][report.Verdict]++
 			}
@@ -180,7 +180,7 @@ func (m *Monitor) wanted(view *state.View, active *core.Activation) []string {
 		since time.Time
 	}
 	var due []candidate
-	for node := range view.Nodes() {
+	for node := range view.NodesInScope(routine) {
 		b := m.beats[node.Name]
 		if node.Down || node.Jobs > 0 || node.Claim.Check != "" || b == nil || b.heard.IsZero() {
 			continue

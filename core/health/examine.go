@@ -25,7 +25,7 @@ func (m *Monitor) RunChecks(ctx context.Context) error {
 		view := m.view()
 		for _, slot := range view.PluginSlots(core.PluginCheck) {
 			if slot.Active != nil && slot.Active.Routine.On == core.CheckOnLeader {
-				for node := range view.Nodes() {
+				for node := range view.NodesInScope(slot.Active.Routine) {
 					m.examine(ctx, slot.Active, node)
 				}
 			}

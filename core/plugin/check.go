@@ -24,6 +24,7 @@ type Finding struct {
 	Standing Standing
 	Reason   string // one sentence; of an unfit node
 	Fault    error  // nil: the check's own verdict; else why its on_failure decided
+	Denied   string // of an unfit node: why the host refused the check a file, if it did
 }
 
 // Report returns the finding as the last word of an activation that was asked at began.
@@ -35,6 +36,9 @@ func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 	case StandingUnfit:
 		r.Verdict = core.VerdictUnfit
 	}
+	if f.Denied != "" {
+		r.Reason += " (" + f.Denied + ")"
+	}
 	if f.Fault != nil {
 		r.Fault = faultText(f.Fault)
 	}
@@ -45,6 +49,7 @@ func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 // what its manifest's on_failure says, with the fault. An error means that nobody was asked: ctx
 // was done, the plugin is closed or is no check.
 func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding, error) {
+	p.denied.Store(new(string))
 	var answer abi.CheckAnswer
 	fault, err := p.consult(ctx, abi.KindCheck, request, &answer, func() error { return judgeCheck(&answer) })
 	switch {
@@ -53,7 +58,7 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	case fault == nil && answer.Verdict == abi.VerdictFit:
 		return Finding{Standing: StandingFit}, nil
 	case fault == nil:
-		return Finding{Standing: StandingUnfit, Reason: answer.Reason}, nil
+		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Denied: *p.denied.Load()}, nil
 	case p.manifest.OnFailure == abi.OnFailureDrain:
 		return Finding{Standing: StandingUnfit, Reason: "the check itself failed: " + faultText(fault), Fault: fault}, nil
 	}

@@ -1,88 +1,109 @@
 package plugin
 
 import (
-	"fmt"
+	"embed"
+	"errors"
 	"io/fs"
 	"os"
 	"path"
-	"strings"
+	"path/filepath"
+	"slices"
 	"time"
 
-	"github.com/tetratelabs/wazero"
 	"golang.org/x/sys/unix"
-
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// grants is what an instance may read: the directories that an operator has named.
-type grants struct{ roots []*os.Root }
-
-// open makes the files below the granted directories readable, at their own paths.
-func (g *grants) open(names []string, t *tank) (wazero.FSConfig, error) {
-	config := wazero.NewFSConfig()
-	for _, name := range names {
-		dir := strings.TrimPrefix(name, abi.GrantReadPrefix)
-		root, err := os.OpenRoot(dir)
-		if err != nil {
-			return nil, fmt.Errorf("open what the grant %q names: %w", name, err)
-		}
-		g.roots = append(g.roots, root)
-		config = config.WithFSMount(publicFiles{root: root, tank: t}, dir)
-	}
-	return config, nil
-}
-
-func (g *grants) close() {
-	for _, root := range g.roots {
-		_ = root.Close() // it was only read
-	}
-	g.roots = nil
-}
-
-// publicFiles is a directory as a guest sees it: plain files and directories that everybody
-// may read. An agent runs as root, and with /proc would otherwise hand a guest the memory
-// and the environment of every process. No link leads out of the directory.
+// publicFiles is a directory as a guest sees it: the granted, world-readable files and directories below it. An agent
+// runs as root, and with /proc would otherwise give a guest the memory and the environment of every process.
 type publicFiles struct {
-	root *os.Root
-	tank *tank
+	dir    string
+	grants *grants
+	tank   *tank
+	deny   func(reason string)
 }
 
 // Open implements fs.FS.
 func (f publicFiles) Open(name string) (fs.File, error) {
 	f.tank.check()
-	if err := f.public(name); err != nil {
-		return nil, err
+	full := path.Join(f.dir, name)
+	file, err := f.open(full)
+	var reason denial
+	switch {
+	case err == nil:
+		return &publicFile{file: file, tank: f.tank}, nil
+	case name == ".":
+		return embed.FS{}.Open(name) // an empty directory: WASI requires every mount point to exist
+	case errors.As(err, &reason):
+		f.deny(printable(shorten(full)) + " " + reason.Error())
+		return nil, &fs.PathError{Op: "open", Path: name, Err: unix.EACCES}
 	}
-	// Not to wait for the other end of a pipe that took the file's place.
-	file, err := f.root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, err
-	}
-	return &publicFile{file: file, tank: f.tank}, nil
+	return nil, err
 }
 
-// public refuses a file that, by its own permissions or those of a directory on the way, not
-// everybody may read.
-func (f publicFiles) public(name string) error {
-	refused := &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
-	info, err := f.root.Stat(name)
+// denial is the reason for refusing a path.
+type denial string
+
+const (
+	errNotGranted denial = "is not granted"
+	errEscapes    denial = "is behind a symlink that leaves the granted paths: grant its target too"
+	errPrivate    denial = "is not a world-readable file or directory: read it with a command"
+)
+
+func (d denial) Error() string { return string(d) }
+
+func (f publicFiles) open(name string) (*os.File, error) {
+	paths := f.grants.paths
+	from := slices.IndexFunc(paths, func(g grantedPath) bool { return within(g.name, name) })
+	if from < 0 {
+		return nil, errNotGranted
+	}
+	target, err := filepath.EvalSymlinks(name)
+	if failed := new(fs.PathError); errors.As(err, &failed) {
+		target = failed.Path // the guest must not learn whether a file outside its grants exists
+	}
+	// Only the kernel makes links in sysfs, so they may lead anywhere within it.
+	to := from
+	if !within(sysfs, paths[from].target) || !within(sysfs, target) {
+		to = slices.IndexFunc(paths, func(g grantedPath) bool { return within(g.target, target) })
+	}
+	if to < 0 {
+		return nil, errEscapes
+	}
 	if err != nil {
-		return err
+		return nil, err
+	}
+	return paths[to].open(target)
+}
+
+// open opens a resolved path if it is world-readable. The root confines a link that appears meanwhile.
+func (g grantedPath) open(target string) (*os.File, error) {
+	name, err := filepath.Rel(g.root.Name(), target)
+	if err != nil {
+		return nil, err
+	}
+	info, err := g.root.Lstat(name)
+	if err != nil {
+		return nil, err
 	}
 	const readable, searchable = 0o004, 0o001
 	if !info.IsDir() && !info.Mode().IsRegular() || name != "." && info.Mode()&readable == 0 {
-		return refused
+		return nil, errPrivate
 	}
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
-		info, err := f.root.Stat(dir)
-		if err != nil {
-			return err
-		}
-		if info.Mode()&searchable == 0 {
-			return refused
+		if info, err := g.root.Lstat(dir); err != nil || !info.IsDir() || info.Mode()&searchable == 0 && !within(path.Join(g.root.Name(), dir), g.target) {
+			return nil, errPrivate
 		}
 	}
-	return nil
+	// O_NONBLOCK, in case a pipe has replaced the file.
+	file, err := g.root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if opened, err := file.Stat(); err != nil || opened.Mode() != info.Mode() {
+		_ = file.Close() // nothing was read
+		return nil, errPrivate
+	}
+	return file, nil
 }
 
 // publicFile can be read, and nothing else.

@@ -14,16 +14,54 @@ import (
 )
 
 // granted opens a directory as a guest sees it.
-func granted(t *testing.T, dir string) fs.FS {
+func granted(t *testing.T, dir string, paths ...string) fs.FS {
 	t.Helper()
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		t.Fatal(err)
+	if len(paths) == 0 {
+		paths = []string{dir}
 	}
-	t.Cleanup(func() { _ = root.Close() })
+	var g grants
+	t.Cleanup(g.close)
+	for _, name := range paths {
+		opened, err := openGrant(name, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.paths = append(g.paths, opened)
+	}
 	var meter tank
 	meter.begin(context.Background(), Limits{Deadline: time.Minute})
-	return publicFiles{root: root, tank: &meter}
+	return publicFiles{dir: dir, grants: &g, tank: &meter, deny: func(string) {}}
+}
+
+func TestSysfsGrants(t *testing.T) {
+	if mtu, err := fs.ReadFile(granted(t, "/sys/class/net"), "lo/mtu"); err != nil || len(mtu) == 0 {
+		t.Errorf("a file behind a class link: %q, %v", mtu, err)
+	}
+	if entries, err := fs.ReadDir(granted(t, "/sys/class/no-such-driver"), "."); err != nil || len(entries) > 0 {
+		t.Errorf("a missing class: %v, %v", entries, err)
+	}
+}
+
+func TestLinksLeadOnlyToGrantedPaths(t *testing.T) {
+	dir, other := t.TempDir(), t.TempDir()
+	if err := errors.Join(
+		os.WriteFile(other+"/granted", nil, 0o644), os.WriteFile(other+"/sibling", nil, 0o644),
+		os.Symlink(other, dir+"/link"), os.Symlink("/sys/kernel", dir+"/sys"),
+	); err != nil {
+		t.Fatal(err)
+	}
+	files := granted(t, dir, dir, other+"/granted", "/sys/class/net")
+	for name, want := range map[string]error{
+		"link/granted": nil, "absent": fs.ErrNotExist,
+		"link/sibling": fs.ErrPermission, "link/absent": fs.ErrPermission, "link": fs.ErrPermission, "sys": fs.ErrPermission,
+	} {
+		if _, err := fs.Stat(files, name); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", name, err, want)
+		}
+	}
+	if _, err := fs.Stat(granted(t, other, other+"/granted"), "sibling"); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("the sibling of a granted file: %v", err)
+	}
 }
 
 func TestGrantedDirectoryShowsWhatEverybodyMayRead(t *testing.T) {

@@ -29,7 +29,7 @@ type instance struct {
 // error too, for its memory to be freed.
 func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, error) {
 	i := &instance{memory: newMemory(p.limits.Memory)}
-	files, err := i.grants.open(p.settings.Grants, out.tank)
+	files, err := i.grants.open(p, out.tank)
 	if err != nil {
 		return i, &Fault{FaultConfig, err}
 	}
@@ -55,6 +55,8 @@ func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, 
 	i.configure = i.module.ExportedFunction(abi.ExportConfigure)
 	if p.manifest.Kind != "" {
 		i.work = i.module.ExportedFunction(workExport[p.manifest.Kind])
+	} else {
+		p.minor = api.DecodeI32(minor[0])
 	}
 	return i, nil
 }

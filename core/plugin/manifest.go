@@ -4,11 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
-	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -67,6 +64,7 @@ func checkInputs(m abi.Manifest) error {
 	known := map[string][]string{
 		abi.KindPolicy:    abi.PolicyInputs(),
 		abi.KindAdmission: abi.AdmissionInputs(),
+		abi.KindCheck:     {abi.InputCommands},
 	}[m.Kind]
 	for _, input := range m.Inputs {
 		if isData, err := checkDataInput(m.Kind, input); err != nil {
@@ -104,14 +102,8 @@ func checkGrants(m abi.Manifest) error {
 		return fmt.Errorf("the plugin asks for %d grants, the most is %d", len(m.Grants), maxGrants)
 	}
 	for _, grant := range m.Grants {
-		dir, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
-		switch {
-		case !isRead:
-			return fmt.Errorf("the plugin asks for the grant %q, which this controller does not know", shorten(grant))
-		case m.Kind != abi.KindCheck:
-			return fmt.Errorf("the plugin asks for the grant %q, which only a check is given", shorten(grant))
-		case !path.IsAbs(dir) || path.Clean(dir) != dir || len(dir) > maxGrantPath || strings.ContainsFunc(dir, unicode.IsControl):
-			return fmt.Errorf("the plugin asks for the grant %q, which names no absolute, clean path", shorten(grant))
+		if err := validateGrant(m, grant); err != nil {
+			return fmt.Errorf("the plugin asks for the grant %q, %w", shorten(grant), err)
 		}
 	}
 	return nil

@@ -39,6 +39,9 @@ type Plugin struct {
 	imports dataImports
 
 	settings Settings
+
+	minor  int32                  // of the ABI that it is built for
+	denied atomic.Pointer[string] // why a check was last refused a file
 }
 
 func newPlugin(sha string, limits Limits, log hclog.Logger) *Plugin {

@@ -19,7 +19,7 @@ type Settings struct {
 }
 
 // Configure puts the plugin to work with these settings, which every later instance gets as
-// well. It judges the configuration by the schema, refuses unless the grants are those that the
+// well. It judges the configuration by the schema, refuses unless the grants include those that the
 // manifest asks for, then starts an instance and lets the guest take the configuration. After
 // any error the plugin goes on as it was. A plugin that is never configured has the zero
 // Settings.
@@ -45,10 +45,8 @@ func (p *Plugin) judge(settings Settings) (Settings, error) {
 	if err != nil {
 		return Settings{}, err
 	}
-	for _, given := range settings.Grants {
-		if !slices.Contains(p.manifest.Grants, given) {
-			return Settings{}, fmt.Errorf("it is given the grant %q and does not ask for it", given)
-		}
+	if err := p.validateExtraGrants(settings.Grants); err != nil {
+		return Settings{}, err
 	}
 	settings = Settings{Config: config, Grants: slices.Clone(settings.Grants)}
 	return settings, missing(p.manifest, settings)

@@ -97,7 +97,8 @@ func TestSchemaThatIsNoneIsRefusedAtLoad(t *testing.T) {
 }
 
 func TestGrantsAreThoseThatThePluginAsksFor(t *testing.T) {
-	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, `,"grants":["read:/proc"]`).bytes(), Limits{})
+	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, `,"grants":["read:/proc"]`).
+		set(abi.ExportVersion, constI32(minorOfExtraGrants-1)).bytes(), Limits{})
 	if fault := onFailure(t, p, abi.OnFailureKeep); fault.Kind != FaultConfig || !strings.Contains(fault.Error(), `asks for the grant "read:/proc", which it is not given`) {
 		t.Errorf("without grants: %v", fault)
 	}
@@ -114,6 +115,19 @@ func TestGrantsAreThoseThatThePluginAsksFor(t *testing.T) {
 	}
 	if finding, err := p.Check(t.Context(), &abi.CheckRequest{}); err != nil || finding.Standing != StandingFit {
 		t.Errorf("got %+v, %v", finding, err)
+	}
+}
+
+func TestOperatorAddsGrants(t *testing.T) {
+	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, `,"inputs":["commands"]`).bytes(), Limits{})
+	must(t, p.Configure(t.Context(), Settings{Grants: []string{"read:/sys/class/net", "read:/etc/passwd", "command:nhc"}}))
+	for grant, want := range map[string]string{
+		"write:/etc": "neither read:PATH nor", "read:etc": "no absolute", "read:/absent": "no such file",
+		"command:/bin/true": "not the name of a command block",
+	} {
+		if err := p.Configure(t.Context(), Settings{Grants: []string{grant}}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", grant, err, want)
+		}
 	}
 }
 

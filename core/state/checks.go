@@ -18,7 +18,7 @@ func (e *entry) judgeNodes(c core.JudgeNodes) error {
 		}
 	}
 	for _, j := range c.Judgements {
-		if e.activeCheck(j.Check) == nil {
+		if active := e.activeCheck(j.Check); active == nil || !e.rules.Scope(active.Routine)(e.node(j.Node)) {
 			continue
 		}
 		if j.Release && e.node(j.Node).Claim.Check == j.Check {
@@ -79,12 +79,13 @@ func (e *entry) claimNodes(c core.ClaimNodes) error {
 			most -= min(most, 1)
 		}
 	}
+	inScope := e.rules.Scope(active.Routine)
 	for _, name := range c.Nodes {
 		node := e.node(name)
 		if most == 0 {
 			break
 		}
-		if node == nil || node.Down || node.Jobs > 0 || node.Claim.Check != "" {
+		if node == nil || node.Down || node.Jobs > 0 || node.Claim.Check != "" || !inScope(node) {
 			continue
 		}
 		e.editNode(name).Claim = core.Claim{Check: c.Check, At: e.at, Index: e.index}
@@ -95,8 +96,7 @@ func (e *entry) claimNodes(c core.ClaimNodes) error {
 
 // forgetChecks drops the objections and claims that no active check can have.
 func (e *entry) forgetChecks() {
-	e.flush()
-	for _, node := range collect[core.Node](e.txn, tableNodes, indexID, nil) {
+	for _, node := range e.allNodes() {
 		gone := func(o core.Objection) bool { return e.activeCheck(o.Check) == nil }
 		if slices.ContainsFunc(node.Objections, gone) {
 			e.withdraw(e.editNode(node.Name), gone)

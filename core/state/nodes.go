@@ -44,6 +44,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 	if node.Down {
 		e.setDown(node, false, "")
 	}
+	e.enforceScopes([]*core.Node{node})
 	return nil
 }
 

@@ -18,7 +18,7 @@ func (e *entry) activatePlugin(c core.ActivatePlugin) (core.Activated, error) {
 	if err := c.Validate(); err != nil {
 		return core.Activated{}, err
 	}
-	if err := c.Fits(plugin); err != nil {
+	if err := e.validateActivation(&c, plugin, e.rules); err != nil {
 		return core.Activated{}, err
 	}
 	if c.Partition != "" && c.Partition != core.ShadowSlot {
@@ -73,6 +73,9 @@ func (e *entry) rollbackPlugin(c core.RollbackPlugin) (core.Activated, error) {
 	slot.Active = nil
 	if len(slot.Before) > 0 {
 		earlier := slot.Before[0]
+		if err := e.rules.ValidateScope(earlier.Name, earlier.Routine); err != nil {
+			return core.Activated{}, err
+		}
 		slot.Before = slices.Clone(slot.Before[1:])
 		e.fill(slot, earlier, c.By)
 	}
@@ -212,6 +215,7 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 	}
 	if slot.Kind == core.PluginCheck {
 		e.forgetChecks()
+		e.enforceScope(slot.Active, e.allNodes())
 	}
 }
 

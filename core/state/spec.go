@@ -101,12 +101,12 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		return core.SpecReplaced{}, core.Errorf(core.Conflict,
 			"the specification, or what plugins are active, has changed since this was planned: look at the difference again")
 	}
-	activations, err := e.planPlugins(&spec)
+	bare := withoutPlugins(&spec)
+	rules := cluster.New(&bare)
+	activations, err := e.planPlugins(&spec, rules)
 	if err != nil {
 		return core.SpecReplaced{}, err
 	}
-	bare := withoutPlugins(&spec)
-	rules := cluster.New(&bare)
 	if err := e.needed(rules); err != nil {
 		return core.SpecReplaced{}, err
 	}
@@ -117,6 +117,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	e.account = account{countUsage(e.tables.jobs, rules)}
 	e.openBills()
 	e.usePlugins(activations, c.By)
+	e.enforceScopes(e.allNodes())
 	return core.SpecReplaced{Index: e.index}, nil
 }
 

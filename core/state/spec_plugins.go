@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // planPlugins returns what activates the plugins of a specification, in its order, or why
 // it cannot be done.
-func (e *entry) planPlugins(spec *core.ClusterSpec) ([]core.ActivatePlugin, error) {
+func (e *entry) planPlugins(spec *core.ClusterSpec, rules *cluster.Rules) ([]core.ActivatePlugin, error) {
 	var plan []core.ActivatePlugin
 	add := func(partition string, uses []core.PluginUse) error {
 		policies := 0
@@ -26,7 +27,7 @@ func (e *entry) planPlugins(spec *core.ClusterSpec) ([]core.ActivatePlugin, erro
 					return core.Errorf(core.Invalid, "plugin %s is a second policy: one decides", command.Plugin)
 				}
 			}
-			if err := command.Fits(plugin); err != nil {
+			if err := e.validateActivation(&command, plugin, rules); err != nil {
 				return err
 			}
 			plan = append(plan, command)

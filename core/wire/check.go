@@ -15,7 +15,7 @@ func FromRoutine(r core.Routine) *Routine {
 	}
 	return &Routine{
 		IntervalSeconds: uint64(time.Duration(r.Interval) / time.Second), FailAfter: r.FailAfter, RecoverAfter: r.RecoverAfter,
-		When: r.When, On: r.On, MaxUnavailable: r.MaxUnavailable,
+		When: r.When, On: r.On, MaxUnavailable: r.MaxUnavailable, Partitions: r.Partitions, Select: r.Select,
 	}
 }
 
@@ -26,6 +26,7 @@ func ToRoutine(m *Routine) core.Routine {
 		Interval:  core.Duration(min(m.GetIntervalSeconds(), maxWireSeconds)) * core.Duration(time.Second),
 		FailAfter: m.GetFailAfter(), RecoverAfter: m.GetRecoverAfter(),
 		When: m.GetWhen(), On: m.GetOn(), MaxUnavailable: m.GetMaxUnavailable(),
+		Partitions: m.GetPartitions(), Select: m.GetSelect(),
 	}
 }
 

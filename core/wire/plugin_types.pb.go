@@ -318,6 +318,8 @@ type Routine struct {
 	When            string                 `protobuf:"bytes,4,opt,name=when,proto3" json:"when,omitempty"` // idle
 	On              string                 `protobuf:"bytes,5,opt,name=on,proto3" json:"on,omitempty"`     // leader
 	MaxUnavailable  uint32                 `protobuf:"varint,6,opt,name=max_unavailable,json=maxUnavailable,proto3" json:"max_unavailable,omitempty"`
+	Partitions      string                 `protobuf:"bytes,7,opt,name=partitions,proto3" json:"partitions,omitempty"` // comma-separated; empty: all nodes
+	Select          string                 `protobuf:"bytes,8,opt,name=select,proto3" json:"select,omitempty"`         // label selector; empty: all nodes
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -392,6 +394,20 @@ func (x *Routine) GetMaxUnavailable() uint32 {
 		return x.MaxUnavailable
 	}
 	return 0
+}
+
+func (x *Routine) GetPartitions() string {
+	if x != nil {
+		return x.Partitions
+	}
+	return ""
+}
+
+func (x *Routine) GetSelect() string {
+	if x != nil {
+		return x.Select
+	}
+	return ""
 }
 
 type PluginSlot struct {
@@ -1336,7 +1352,7 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\x02by\x18\x05 \x01(\tR\x02by\x12*\n" +
 	"\x02at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
 	"\x05index\x18\a \x01(\x04R\x05index\x12+\n" +
-	"\aroutine\x18\b \x01(\v2\x11.rowel.v1.RoutineR\aroutine\"\xc5\x01\n" +
+	"\aroutine\x18\b \x01(\v2\x11.rowel.v1.RoutineR\aroutine\"\xfd\x01\n" +
 	"\aRoutine\x12)\n" +
 	"\x10interval_seconds\x18\x01 \x01(\x04R\x0fintervalSeconds\x12\x1d\n" +
 	"\n" +
@@ -1344,7 +1360,11 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\rrecover_after\x18\x03 \x01(\rR\frecoverAfter\x12\x12\n" +
 	"\x04when\x18\x04 \x01(\tR\x04when\x12\x0e\n" +
 	"\x02on\x18\x05 \x01(\tR\x02on\x12'\n" +
-	"\x0fmax_unavailable\x18\x06 \x01(\rR\x0emaxUnavailable\"\xf0\x01\n" +
+	"\x0fmax_unavailable\x18\x06 \x01(\rR\x0emaxUnavailable\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\a \x01(\tR\n" +
+	"partitions\x12\x16\n" +
+	"\x06select\x18\b \x01(\tR\x06select\"\xf0\x01\n" +
 	"\n" +
 	"PluginSlot\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +

@@ -6,6 +6,9 @@ type CheckRequest struct {
 	Now   int64  `json:"now"` // Unix milliseconds; the guest's own clock is not real
 	Facts Facts  `json:"facts"`
 
+	// Commands has the results of the granted commands that this node defines. It requires InputCommands.
+	Commands []CommandResult `json:"commands,omitempty"`
+
 	Data *Data `json:"-"` // the feeds
 }
 
@@ -29,6 +32,8 @@ type Facts struct {
 	PCI           []PCIDevice  `json:"pci,omitempty"`
 	FailedUnits   []string     `json:"failed_units,omitzero"` // of systemd, by name; nil: not measured
 	Filesystems   []Filesystem `json:"filesystems,omitempty"`
+
+	Labels map[string]string `json:"labels,omitempty"`
 }
 
 // PCIDevice is one device as the kernel shows it.

@@ -18,7 +18,7 @@ const (
 
 // GrantReadPrefix begins the grant to read the files below a directory: "read:/proc". A
 // check may ask for it; the path is absolute and clean. What is granted appears to the
-// guest at the same path, read only, and no link leads out of it.
+// guest at the same path, read only, and only the links of sysfs lead out of it.
 const GrantReadPrefix = "read:"
 
 // Manifest is how a plugin describes itself, as JSON.

@@ -35,6 +35,7 @@ var parts = []part{
 	}},
 	{"Tools", map[string]int{
 		"core/buildinfo":  0,
+		"examples":        2,
 		"core/scaffold":   3,
 		"core/simulation": 5, "core/trial": 5,
 		"cmd/rowel":                     7,

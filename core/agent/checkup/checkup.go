@@ -26,7 +26,7 @@ type Order struct {
 	Claim      uint64 // the check has the node to itself and is to be asked now; 0: it has not
 }
 
-// Config is what a Checkup goes by. All but Trusted is needed.
+// Config is what a Checkup goes by. All but Trusted and Commands is needed.
 type Config struct {
 	Node    string
 	Dir     string // keeps modules and their machine code; nobody else may write there
@@ -37,6 +37,8 @@ type Config struct {
 	// Facts measures the node.
 	Facts  func(ctx context.Context) abi.Facts
 	Logger hclog.Logger
+
+	Commands []Command
 }
 
 // pace is every duration that is nobody's business but this package's and its tests'.
@@ -55,6 +57,8 @@ type Checkup struct {
 	news   chan struct{} // holds a token while a report may matter to the leader
 	wake   chan struct{} // holds a token while Run has to look at the orders
 
+	runners map[string]*runner // by command name
+
 	mu      sync.Mutex
 	told    bool                        // guarded by mu; the leader has said what is active
 	orders  []Order                     // guarded by mu; those of its last word
@@ -70,7 +74,7 @@ func New(config Config) (*Checkup, error) {
 	c := &Checkup{
 		config: config, store: store, pace: pace{spread: 2 * time.Second, retry: 30 * time.Second, again: time.Second},
 		turn: make(chan struct{}, 1), news: make(chan struct{}, 1), wake: make(chan struct{}, 1),
-		reports: map[string]core.CheckReport{},
+		reports: map[string]core.CheckReport{}, runners: newRunners(config.Commands),
 	}
 	c.turn <- struct{}{}
 	return c, nil

@@ -195,7 +195,7 @@ func TestOnlyTheModuleThatWasActivatedIsRun(t *testing.T) {
 		"other bytes":          {nil, order(7, func(o *Order) { o.SHA256 = digest([]byte("other")) }), "not those that were activated"},
 		"unsigned":             {plugin.Trust{trusted}, order(7), "not signed"},
 		"signed by a stranger": {plugin.Trust{trusted}, order(7, func(o *Order) { o.Signature = string(minisign.Sign(stranger, moody)) }), "trusted_keys does not have"},
-		"a grant too many":     {nil, order(7, func(o *Order) { o.Grants = []string{"read:/proc"} }), "does not ask for it"},
+		"a grant too many":     {nil, order(7, func(o *Order) { o.Grants = []string{"command:nhc"} }), "requires the input"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, func(c *Config) { c.Trusted = test.trusted })

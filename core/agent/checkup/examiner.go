@@ -1,9 +1,13 @@
 package checkup
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -17,6 +21,8 @@ type examiner struct {
 	order  Order      // as Run last told it; only Run's goroutine
 	orders chan Order // the newest that was told
 	stop   func()     // ends it and waits for that
+
+	interrupt atomic.Pointer[context.CancelFunc] // kills the commands that are running
 }
 
 // examine starts an examiner.
@@ -42,6 +48,9 @@ func (e *examiner) tell(order Order) {
 	default:
 	}
 	e.orders <- order
+	if interrupt := e.interrupt.Load(); interrupt != nil {
+		(*interrupt)()
+	}
 }
 
 func (e *examiner) run(ctx context.Context, order Order) {
@@ -148,21 +157,58 @@ func (c *Checkup) leave() { c.turn <- struct{}{} }
 // ask asks the check once and notes what it says.
 func (e *examiner) ask(ctx context.Context, guest *plugin.Plugin, order *Order) {
 	facts := e.config.Facts(ctx)
+	results, undefined, finished := e.runCommands(ctx, order.Grants, &facts)
+	if !finished {
+		return
+	}
+	if undefined != "" && len(results) == 0 {
+		report := core.CheckReport{Check: order.Name, Index: order.Index, Fault: undefined, At: time.Now(), Claim: order.Claim}
+		if guest.Manifest().OnFailure == abi.OnFailureDrain {
+			report.Verdict, report.Reason = core.VerdictUnfit, undefined
+		}
+		e.note(report, order)
+		return
+	}
 	if e.take(ctx) != nil {
 		return
 	}
 	defer e.leave()
 	began := time.Now()
-	found, err := guest.Check(ctx, &abi.CheckRequest{Node: e.config.Node, Now: began.UnixMilli(), Facts: facts})
+	found, err := guest.Check(ctx, &abi.CheckRequest{Node: e.config.Node, Now: began.UnixMilli(), Facts: facts, Commands: results})
 	if err != nil {
 		return // it is about to be stopped
 	}
 	report := found.Report(&order.Activation, began)
-	report.Claim = order.Claim
+	report.Claim, report.Fault = order.Claim, cmp.Or(report.Fault, undefined)
 	var fault *plugin.Fault
 	if errors.As(found.Fault, &fault) && fault.Kind != plugin.FaultOpen {
 		e.config.Logger.Warn("check failed, its on_failure decides", "plugin", order.Name, "plugin_version", order.Version,
 			"kind", fault.Kind, "verdict", report.Verdict, "error", fault.Cause)
 	}
 	e.note(report, order)
+}
+
+// runCommands runs the granted commands in order, and describes those that this node does not define. A new order
+// interrupts it, so that a test for idle nodes never runs beside jobs.
+func (e *examiner) runCommands(ctx context.Context, grants []string, facts *abi.Facts) (results []abi.CommandResult, undefined string, finished bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	e.interrupt.Store(&cancel)
+	var missing []string
+	for _, grant := range grants {
+		name, isCommand := strings.CutPrefix(grant, abi.GrantCommandPrefix)
+		switch runner := e.runners[name]; {
+		case !isCommand:
+		case len(e.orders) > 0:
+			return nil, "", false
+		case runner == nil:
+			missing = append(missing, name)
+		default:
+			results = append(results, runner.run(ctx, nodeOf(e.config.Node, facts)))
+		}
+	}
+	if len(missing) > 0 {
+		undefined = fmt.Sprintf("undefined command %s: add a command block to the agent's configuration", strings.Join(missing, ", "))
+	}
+	return results, undefined, ctx.Err() == nil
 }

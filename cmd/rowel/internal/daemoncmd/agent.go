@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/agent/checkup"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
@@ -102,6 +103,13 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 	if err != nil {
 		return nil, err
 	}
+	var commands []checkup.Command
+	for _, command := range c.Commands {
+		commands = append(commands, checkup.Command{
+			Name: command.Name, Argv: command.Argv, User: command.User, Env: command.Env,
+			Timeout: command.Timeout, MaxOutput: int(command.MaxOutput),
+		})
+	}
 	return agent.New(agent.Config{
 		NodeName:    c.Name,
 		Controllers: controllers,
@@ -114,6 +122,7 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 		MaxProcs:    uint64(c.Agent.MaxProcs),
 		MaxOutput:   uint64(c.Agent.MaxOutput),
 		Hooks:       agent.Hooks(c.Hooks),
+		Commands:    commands,
 		KillWait:    c.Agent.KillWait,
 		EndJobs:     endJobs,
 		Shim:        []string{"/proc/self/exe", "shim"}, // the running binary, even if an upgrade replaced the file

@@ -38,8 +38,12 @@ A shipped plugin needs no @VERSION unless several are installed. If none is, it 
 			"65 there is no such configuration file, or the plugin does not take it", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "config", Usage: "`FILE` the plugin's configuration, in JSON"},
-			partitionOfPolicyFlag(),
-			&cli.StringSliceFlag{Name: "grant", Usage: "`GRANT` give the plugin what it asks for; may be repeated"},
+			&cli.StringFlag{
+				Name: "partition", Aliases: []string{"p"},
+				Usage: "`NAME` limit a policy to this partition, or a health check to these (comma-separated); default: the whole cluster",
+			},
+			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE` limit a health check to nodes with this label or feature; may be repeated"},
+			&cli.StringSliceFlag{Name: "grant", Usage: "`GRANT` let a health check read a path (read:PATH) or the output of an agent's command (command:NAME); may be repeated"},
 			&cli.IntFlag{Name: "position", Usage: "`N` of an admission rule or a check: its place in the list, from 1; default: where it is, or last"},
 			&cli.DurationFlag{Name: "interval", Usage: "`DURATION` of a check: between two answers; default: 1m, with --when idle 24h"},
 			&cli.UintFlag{Name: "fail-after", Usage: "`N` of a check: times unfit in a row until the node takes no jobs; default: 3"},
@@ -69,6 +73,9 @@ func pluginActivate(c *cli.Context) error {
 			RecoverAfter: uint32(c.Uint("recover-after")),
 			When:         c.String("when"), On: c.String("on"), MaxUnavailable: uint32(c.Uint("max-unavailable")),
 		},
+	}
+	for _, label := range c.StringSlice("label") {
+		cmd.Routine.Select = core.JoinConstraints(cmd.Routine.Select, label)
 	}
 	if err := cmd.Routine.Validate(); err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)

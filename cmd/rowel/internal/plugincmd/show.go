@@ -289,5 +289,11 @@ func scheduleText(r core.Routine) string {
 	if r.When != "" {
 		text += fmt.Sprintf(" When=%s MaxUnavailable=%d", r.When, r.MaxUnavailable)
 	}
+	if r.Partitions != "" {
+		text += " Partitions=" + r.Partitions
+	}
+	if r.Select != "" {
+		text += " Select=" + r.Select
+	}
 	return text
 }

@@ -34,6 +34,9 @@ func Scontrol() *cli.Command {
 			if len(args) > 1 && strings.EqualFold(args[0], "show") && strings.HasPrefix(strings.ToLower(args[1]), "host") {
 				return showHosts(c, args[1], strings.Join(args[2:], ","))
 			}
+			if handled, err := scontrolInCheck(c, args); handled {
+				return err
+			}
 			words, err := fromScontrol(args)
 			if err != nil {
 				return command.UsageErrorf("%s: %w", command.Name(c), err)

@@ -16,7 +16,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -65,15 +64,7 @@ func sinfo(c *cli.Context) error {
 	if c.IsSet("nodes") && err != nil {
 		return command.UsageErrorf("%s: --nodes: %w", command.Name(c), err)
 	}
-	return remote.Do(c, func(client *api.Client) error {
-		spec, _, err := client.Spec(c.Context)
-		if err != nil {
-			return err
-		}
-		nodes, err := client.Nodes(c.Context, false)
-		if err != nil {
-			return err
-		}
+	return withNodes(c, listed, func(spec *core.ClusterSpec, nodes []*core.Node) error {
 		spec.Normalize()
 		rules := cluster.New(spec)
 		fields := nodeFields(rules)

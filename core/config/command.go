@@ -1,0 +1,47 @@
+package config
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Command is a program that the agent runs for the health checks that are granted command:NAME.
+type Command struct {
+	Name      string            `hcl:"name,label"`
+	Argv      []string          `hcl:"argv"`
+	User      string            `hcl:"user"`       // empty: the agent's
+	Timeout   time.Duration     `hcl:"timeout"`    // 0: the agent's default
+	MaxOutput Size              `hcl:"max_output"` // of each stream; 0: the agent's default
+	Env       map[string]string `hcl:"env"`
+}
+
+func (k *checker) commands() {
+	for _, c := range k.Commands {
+		key := "command." + c.Name
+		if !k.sound(key) {
+			continue
+		}
+		if core.ValidateNodeName(c.Name) != nil {
+			k.addf(key, "the name must have 1 to 63 letters, digits, '-', '_' or '.'")
+		}
+		if k.sound(key+".argv") && (len(c.Argv) == 0 || !filepath.IsAbs(c.Argv[0])) {
+			k.addf(key+".argv", `must start with the program's absolute path, such as ["/usr/sbin/nhc", "-a"]`)
+		}
+		if _, set := k.source.keys[key+".timeout"]; set && k.sound(key+".timeout") {
+			k.atLeast(key+".timeout", c.Timeout, time.Millisecond)
+		}
+		if _, set := k.source.keys[key+".max_output"]; set && k.sound(key+".max_output") {
+			k.between(key+".max_output", c.MaxOutput, 1, 8*MiB)
+		}
+		for _, name := range slices.Sorted(maps.Keys(c.Env)) {
+			if name == "" || strings.Contains(name, "=") {
+				k.addf(key+".env", "invalid variable name %.80q", name)
+			}
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package plugin
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/tetratelabs/wazero"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+const sysfs = "/sys"
+
+// minorOfExtraGrants is the ABI version from which a check takes grants that its manifest does not name. An older
+// agent cannot load such a module and gives no verdict. It would load an older module, refuse the grants, and apply
+// on_failure, which can drain the node.
+const minorOfExtraGrants = 3
+
+// validateGrant returns a relative clause that says why the plugin cannot have a grant.
+func validateGrant(m abi.Manifest, grant string) error {
+	name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
+	command, isCommand := strings.CutPrefix(grant, abi.GrantCommandPrefix)
+	switch {
+	case !isRead && !isCommand:
+		return errors.New("which is neither read:PATH nor command:NAME")
+	case m.Kind != abi.KindCheck:
+		return errors.New("which only a check is given")
+	case isRead && (!path.IsAbs(name) || path.Clean(name) != name || len(name) > maxGrantPath || strings.ContainsFunc(name, unicode.IsControl)):
+		return errors.New(`which names no absolute, clean path (without ".." or a trailing slash)`)
+	case isCommand && core.ValidateNodeName(command) != nil:
+		return errors.New("which is not the name of a command block in an agent's configuration")
+	case isCommand && !slices.Contains(m.Inputs, abi.InputCommands):
+		return fmt.Errorf("which requires the input %q in the manifest", abi.InputCommands)
+	}
+	return nil
+}
+
+// validateExtraGrants checks the grants that an operator adds to those of the manifest.
+func (p *Plugin) validateExtraGrants(given []string) error {
+	for _, grant := range given {
+		if slices.Contains(p.manifest.Grants, grant) {
+			continue
+		}
+		if err := validateGrant(p.manifest, grant); err != nil {
+			return fmt.Errorf("it is given the grant %q, %w", shorten(grant), err)
+		}
+		if p.minor < minorOfExtraGrants {
+			return fmt.Errorf("it is given the grant %q and does not ask for it: rebuild it with the current SDK to allow extra grants", grant)
+		}
+		if len(given) > maxGrants {
+			return fmt.Errorf("too many grants: %d, the limit is %d", len(given), maxGrants)
+		}
+	}
+	return nil
+}
+
+// grants holds the paths that an instance may read.
+type grants struct{ paths []grantedPath }
+
+// grantedPath is a granted file or directory.
+type grantedPath struct {
+	name   string   // as granted
+	mount  string   // the directory in which the guest finds it
+	target string   // name without symlinks
+	root   *os.Root // contains target
+}
+
+// open mounts the plugin's granted paths under their own names.
+func (g *grants) open(p *Plugin, t *tank) (wazero.FSConfig, error) {
+	config := wazero.NewFSConfig()
+	deny := func(reason string) { p.denied.Store(&reason) }
+	for _, grant := range p.settings.Grants {
+		name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
+		if !isRead {
+			continue
+		}
+		opened, err := openGrant(name, p.minor >= minorOfExtraGrants)
+		if err != nil {
+			return nil, fmt.Errorf("open what the grant %q names: %w", grant, err)
+		}
+		g.paths = append(g.paths, opened)
+		config = config.WithFSMount(publicFiles{dir: opened.mount, grants: g, tank: t, deny: deny}, opened.mount)
+	}
+	// Of nested grants, the innermost decides.
+	slices.SortFunc(g.paths, func(a, b grantedPath) int { return len(b.name) - len(a.name) })
+	return config, nil
+}
+
+// openGrant resolves a granted path. With optionalSysfs, a missing path in sysfs is an empty directory: a driver that
+// is not loaded is for the check to judge.
+func openGrant(name string, optionalSysfs bool) (g grantedPath, err error) {
+	g = grantedPath{name: name, mount: name}
+	g.target, err = filepath.EvalSymlinks(name)
+	if optionalSysfs && within(sysfs, name) && errors.Is(err, fs.ErrNotExist) {
+		g.target = name
+	} else if err != nil {
+		return g, err
+	}
+	for step := name; step != "/" && !within(sysfs, step) && !within("/proc", step); step = path.Dir(step) {
+		var link unix.Stat_t
+		if unix.Lstat(step, &link) == nil && link.Mode&unix.S_IFMT == unix.S_IFLNK && link.Uid != 0 && int(link.Uid) != os.Geteuid() {
+			return g, fmt.Errorf("untrusted symlink: %s belongs to uid %d; grant its target instead", step, link.Uid)
+		}
+	}
+	dir := g.target
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		dir, g.mount = path.Dir(dir), path.Dir(name)
+	}
+	if within(sysfs, dir) {
+		dir = sysfs
+	}
+	g.root, err = os.OpenRoot(dir)
+	return g, err
+}
+
+func (g *grants) close() {
+	for _, granted := range g.paths {
+		_ = granted.root.Close() // it was only read
+	}
+	g.paths = nil
+}
+
+// within reports whether a clean path is dir or lies below it.
+func within(dir, name string) bool {
+	return name == dir || strings.HasPrefix(name, strings.TrimSuffix(dir, "/")+"/")
+}

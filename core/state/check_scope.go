@@ -1,0 +1,65 @@
+package state
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// levelOfExtraGrants is the feature level from which a check can have grants that its manifest does not name.
+const levelOfExtraGrants = 4
+
+// NodesInScope yields the nodes to which a health check with this routine applies.
+func (v *View) NodesInScope(routine core.Routine) iter.Seq[*core.Node] {
+	inScope := v.rules.Scope(routine)
+	return func(yield func(*core.Node) bool) {
+		for node := range v.Nodes() {
+			if inScope(node) && !yield(node) {
+				return
+			}
+		}
+	}
+}
+
+// validateActivation checks an activation against its plugin, the feature level and the partitions.
+func (e *entry) validateActivation(c *core.ActivatePlugin, plugin *core.Plugin, rules *cluster.Rules) error {
+	if err := c.Fits(plugin); err != nil {
+		return err
+	}
+	for _, grant := range c.Grants {
+		if e.level < levelOfExtraGrants && !slices.Contains(plugin.Grants, grant) {
+			return core.Errorf(core.Invalid, "plugin %s does not ask for the grant %.80q: upgrade all controllers to give extra grants", c.Plugin, grant)
+		}
+	}
+	return rules.ValidateScope(plugin.Name, c.Routine)
+}
+
+func (e *entry) allNodes() []*core.Node {
+	e.flush()
+	return collect[core.Node](e.txn, tableNodes, indexID, nil)
+}
+
+// enforceScopes is enforceScope for every check.
+func (e *entry) enforceScopes(nodes []*core.Node) {
+	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(core.PluginCheck, "")) {
+		e.enforceScope(slot.Active, nodes)
+	}
+}
+
+// enforceScope removes a check's drain and claim from those of the nodes that are outside its scope.
+func (e *entry) enforceScope(check *core.Activation, nodes []*core.Node) {
+	if check == nil {
+		return
+	}
+	inScope := e.rules.Scope(check.Routine)
+	for _, node := range nodes {
+		if node.Objection(check.Name) != nil && !inScope(node) {
+			e.withdraw(e.editNode(node.Name), func(o core.Objection) bool { return o.Check == check.Name })
+		}
+		if node.Claim.Check == check.Name && !inScope(node) {
+			e.editNode(node.Name).Claim = core.Claim{}
+		}
+	}
+}

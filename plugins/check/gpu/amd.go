@@ -1,0 +1,52 @@
+package main
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/sdk/json"
+)
+
+// parseAMD reads the output of "amd-smi metric --json": a list of GPUs, which newer versions put under "gpu_data".
+func parseAMD(output string) (devices []device, ok bool) {
+	start := strings.IndexAny(output, "[{") // a warning can come first
+	root, err := json.Parse([]byte(output[max(start, 0):]))
+	if start < 0 || err != nil {
+		return nil, false
+	}
+	gpus := root.Items()
+	if wrapped := root.Get("gpu_data"); wrapped.Exists() {
+		gpus = wrapped.Items()
+	} else if len(root.Keys()) > 0 {
+		gpus = []json.Value{root}
+	}
+	for _, gpu := range gpus {
+		if !gpu.Get("ecc").Exists() && !gpu.Get("power").Exists() && !gpu.Get("throttle").Exists() {
+			return nil, false
+		}
+		devices = append(devices, amdDevice(gpu))
+	}
+	return devices, true
+}
+
+func amdDevice(gpu json.Value) device {
+	d := device{id: strconv.FormatUint(gpu.Get("gpu").Uint(0), 10)}
+	ecc := gpu.Get("ecc")
+	for _, key := range ecc.Keys() {
+		if strings.Contains(key, "uncorrectable") { // the total, whatever this version calls it, is the largest
+			d.uncorrectable = max(d.uncorrectable, ecc.Get(key).Uint(0))
+		}
+	}
+	for name, cause := range map[string]string{
+		"prochot": "hardware", "socket_thermal": "thermal", "vr_thermal": "thermal", "hbm_thermal": "thermal", "ppt": "power",
+	} {
+		if status := gpu.Get("throttle").Get(name + "_violation_status"); status.Text("") == "ACTIVE" || status.Bool(false) {
+			d.throttling = append(d.throttling, cause)
+		}
+	}
+	// Before MI300 there is only this flag. It is also set at the power cap, and on some Radeon cards when idle.
+	if gpu.Get("power").Get("throttle_status").Text("") == "THROTTLED" {
+		d.throttling = append(d.throttling, "unspecified")
+	}
+	return d
+}

@@ -1,0 +1,96 @@
+// GPU is a health check that finds hardware faults in the output of nvidia-smi and amd-smi, and in the kernel log.
+package main
+
+import (
+	_ "embed"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/json"
+)
+
+//go:embed schema.json
+var schema string
+
+// settings is the plugin's configuration.
+var settings json.Value
+
+var check = sdk.Check{
+	Info: sdk.Info{
+		Name: "gpu", Version: "0.1.0", ConfigSchema: schema,
+		Description: "Drains nodes whose GPUs have ECC, Xid, link or throttling faults.",
+	},
+	Inputs:    []string{abi.InputCommands},
+	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
+}
+
+func init() { sdk.Register(check) }
+
+func main() {}
+
+func configure(v json.Value) error {
+	settings = v
+	return nil
+}
+
+func judge(node *abi.CheckRequest) string {
+	var problems []string
+	for _, c := range node.Commands {
+		problems = append(problems, inspect(&c)...)
+	}
+	return strings.Join(problems, "; ")
+}
+
+// inspect recognises a command's output and returns the faults in it.
+func inspect(c *abi.CommandResult) []string {
+	switch {
+	case c.Failure() != "":
+		return []string{c.Failure()}
+	case c.Name == settings.Get("kernel_log").Text("dmesg"):
+		return xidFaults(c.Stdout)
+	case strings.Contains(c.Stdout, "</nvidia_smi_log>"):
+		return deviceFaults(c.Name, parseNVIDIA(c.Stdout))
+	case strings.HasPrefix(c.Stdout, "GPU ") && strings.Contains(c.Stdout, "(UUID: "):
+		return nvlinkFaults(c.Stdout + c.Stderr)
+	}
+	if devices, ok := parseAMD(c.Stdout); ok {
+		return deviceFaults(c.Name, devices)
+	}
+	return []string{c.Name + `: unrecognised output: run "nvidia-smi -q -x", "nvidia-smi nvlink -s" or ` +
+		`"amd-smi metric --json", or name the command in kernel_log`}
+}
+
+// device is the health of one GPU.
+type device struct {
+	id            string
+	uncorrectable uint64   // ECC errors since the driver was loaded
+	throttling    []string // active causes, as in the configuration
+	faults        []string
+}
+
+func deviceFaults(command string, devices []device) (problems []string) {
+	if expected := int(settings.Get("expect").Int(1)); len(devices) < expected {
+		problems = append(problems, command+" lists "+strconv.Itoa(len(devices))+" GPUs, expected "+strconv.Itoa(expected))
+	}
+	causes := []string{"hardware", "thermal"}
+	if configured := settings.Get("throttling"); configured.Exists() {
+		causes = configured.Texts()
+	}
+	for _, d := range devices {
+		if d.uncorrectable > settings.Get("max_uncorrectable").Uint(0) {
+			d.faults = append(d.faults, strconv.FormatUint(d.uncorrectable, 10)+" uncorrectable ECC errors")
+		}
+		for _, cause := range causes {
+			if slices.Contains(d.throttling, cause) {
+				d.faults = append(d.faults, cause+" throttling")
+			}
+		}
+		if len(d.faults) > 0 {
+			problems = append(problems, "GPU "+d.id+": "+strings.Join(d.faults, ", "))
+		}
+	}
+	return problems
+}

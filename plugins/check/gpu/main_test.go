@@ -1,0 +1,97 @@
+package main
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/sdktest"
+)
+
+// nvidia returns a report of a healthy GPU and of GPU B with the given elements.
+func nvidia(elements string) string {
+	return `<?xml version="1.0" ?>
+<nvidia_smi_log>
+	<gpu id="A">
+		<gpu_recovery_action>None</gpu_recovery_action>
+		<clocks_event_reason_gpu_idle>Active</clocks_event_reason_gpu_idle>
+		<clocks_event_reason_hw_slowdown>Not Active</clocks_event_reason_hw_slowdown>
+		<ecc_errors>
+			<volatile><dram_correctable>7</dram_correctable><dram_uncorrectable>N/A</dram_uncorrectable></volatile>
+			<aggregate><sram_uncorrectable>9</sram_uncorrectable></aggregate>
+		</ecc_errors>
+		<processes><process_name>GPU is lost <&</process_name></processes>
+	</gpu>
+	<gpu id="B">` + elements + "</gpu>\n</nvidia_smi_log>\n"
+}
+
+func tag(name, content string) string { return "<" + name + ">" + content + "</" + name + ">\n" }
+
+func ecc(counters string) string { return nvidia(tag("ecc_errors", tag("volatile", counters))) }
+
+const (
+	nvlink = "GPU 0: NVIDIA H100 (UUID: GPU-1)\n\t Link 0: 26.562 GB/s\n\t Link 1: <inactive>\n"
+	kernel = `[ 10.1] NVRM: Xid (PCI:0000:32:00): 31, pid=48, name=python, channel 0x00000002
+Dec 01 10:00:00 n1 kernel: NVRM: Xid (PCI:0000:3b:00): 79, pid='<unknown>', GPU has fallen off the bus.
+NVRM: Xid (PCI:0000:3b:00): 79
+NVRM: Xid (0000:01:00): 48, An uncorrectable double bit error`
+)
+
+var samples = []struct{ config, output, want string }{
+	{"", nvidia(""), ""},
+	{`{"expect":4}`, nvidia(""), "tool lists 2 GPUs, expected 4"},
+	{"", ecc(tag("single_bit", tag("total", "5")) + tag("double_bit", tag("l2_cache", "2")+tag("total", "2"))), "GPU B: 2 uncorrectable ECC errors"},
+	{"", ecc(tag("sram_uncorrectable", "1") + tag("dram_uncorrectable", "2")), "GPU B: 3 uncorrectable ECC errors"},
+	{"", ecc(tag("sram_uncorrectable_secded", "4")), "GPU B: 4 uncorrectable ECC errors"},
+	{`{"max_uncorrectable":4}`, ecc(tag("dram_uncorrectable", "4")), ""},
+	{"", nvidia(tag("remapped_row_failure", "Yes") + tag("gpu_recovery_action", "Reset")), "GPU B: row remapping failed, recovery action: Reset"},
+	{"", nvidia(tag("clocks_throttle_reason_hw_slowdown", "Active")), "GPU B: hardware throttling"},
+	{"", nvidia(tag("clocks_event_reason_sw_thermal_slowdown", "Active")), "GPU B: thermal throttling"},
+	{"", nvidia(tag("clocks_event_reason_sw_power_cap", "Active")), ""},
+	{"", nvlink, "GPU 0: 1 active NVLinks, expected 2"},
+	{`{"min_nvlinks":1}`, nvlink, ""},
+	{`{"kernel_log":"tool"}`, kernel, "GPU 0000:3b:00: Xid 79; GPU 0000:01:00: Xid 48"},
+	{`{"kernel_log":"tool","xids":[31]}`, kernel, "GPU 0000:32:00: Xid 31"},
+	{"", `[{"gpu":0,"ecc":"N/A","power":{"throttle_status":"THROTTLED"}}]`, ""},
+	{`{"throttling":["unspecified"]}`, `{"gpu":0,"power":{"throttle_status":"THROTTLED"}}`, "GPU 0: unspecified throttling"},
+	{"", `[{"gpu":1,"ecc":{"total_correctable_count":9,"total_uncorrectable_count":2,"cache_uncorrectable_count":1}}]`, "GPU 1: 2 uncorrectable ECC errors"},
+	{"", `{"gpu_data":[{"gpu":3,"throttle":{"prochot_violation_status":"NOT ACTIVE","hbm_thermal_violation_status":"ACTIVE"}}]}`, "GPU 3: thermal throttling"},
+}
+
+func reason(t *testing.T, config string, result abi.CommandResult) string {
+	return sdktest.Judge(t, check, cmp.Or(config, "{}"), abi.CheckRequest{Commands: []abi.CommandResult{result}}).Reason
+}
+
+func TestSampleOutput(t *testing.T) {
+	for _, test := range samples {
+		if got := reason(t, test.config, abi.CommandResult{Name: "tool", Stdout: test.output}); got != test.want {
+			t.Errorf("%s %s\ngot %q, want %q", test.config, test.output, got, test.want)
+		}
+	}
+}
+
+func TestUnusableOutputIsNotHealthy(t *testing.T) {
+	for _, output := range []string{"", "7", nvidia("")[:200], `[{"gpu":0,"asic":{}}]`, `[{"gpu":0,`} {
+		if got := reason(t, "", abi.CommandResult{Stdout: output}); !strings.Contains(got, "unrecognised output") {
+			t.Errorf("%q: got %q", output, got)
+		}
+	}
+	if got := reason(t, "", abi.CommandResult{Name: "tool", ExitCode: 9, Stdout: "no driver"}); got != "tool: exit code 9: no driver" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func FuzzOutput(f *testing.F) {
+	for _, sample := range samples {
+		f.Add(sample.output)
+	}
+	f.Fuzz(func(t *testing.T, output string) {
+		if got := reason(t, "", abi.CommandResult{Stdout: output}); got == "" && !strings.Contains(strings.ToLower(output), "gpu") && !strings.Contains(output, "{") {
+			t.Error("healthy without a GPU")
+		}
+		if got := reason(t, "", abi.CommandResult{Name: "dmesg", Stdout: output}); got != "" && !strings.Contains(output, "Xid") {
+			t.Errorf("got %q without an Xid", got)
+		}
+	})
+}
