@@ -31,6 +31,12 @@ type Policy struct {
 	// the one with the lowest ID. By default it is the priority in the picture.
 	Priority func(c *Cycle, job uint32) int64
 
+	// BackfillPriority orders the jobs behind the reservation, highest first. By default they keep their order.
+	BackfillPriority func(c *Cycle, job uint32) int64
+
+	// Estimate returns a job's expected run time in seconds, for backfill. By default it is the time limit.
+	Estimate func(c *Cycle, job uint32) uint32
+
 	// Filter reports whether the job may run on the node. It is asked about nodes of the
 	// job's set that have room for it. By default it may run on all of them.
 	Filter func(c *Cycle, job, node uint32) bool
@@ -39,9 +45,15 @@ type Policy struct {
 	// default it is best fit.
 	Score func(c *Cycle, job, node uint32) int64
 
+	// Select chooses the node set of a multi-node job. By default it gets the nodes with the best scores.
+	Select func(c *Cycle, job uint32, from *backfill.Candidates) backfill.Selection
+
 	// Victims says which running jobs make way for one that waits, and on which nodes it then
 	// starts. By default it is backfill.Victims: the fewest that suffice.
 	Victims func(c *Cycle, job uint32) (nodes, victims []uint32)
+
+	// PeerVictims is Victims for jobs of the same partition. It requires abi.InputPeers.
+	PeerVictims func(c *Cycle, job uint32, search backfill.VictimSearch) (nodes, victims []uint32)
 
 	// Schedule replaces all of it; the others are then not used. backfill.Schedule takes
 	// them among its options, with what this type does not offer.
@@ -57,6 +69,7 @@ func (p Policy) Run(picture *abi.Picture) *abi.Plan {
 	return Run(func(c *Cycle) {
 		backfill.Schedule(c, backfill.Options{
 			Defer: p.Defer, Priority: p.Priority, Filter: p.Filter, Score: p.Score, Victims: p.Victims,
+			BackfillPriority: p.BackfillPriority, Estimate: p.Estimate, Select: p.Select, PeerVictims: p.PeerVictims,
 		})
 	}, picture)
 }

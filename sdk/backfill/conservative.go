@@ -154,7 +154,32 @@ func (b *bookings) book(n uint32, r request, from, duration int64, change room) 
 // long. A node's free stretches become edges: a start becomes possible, and no longer; a sweep
 // over all of them in order of time counts.
 func (b *bookings) earliest(r request, set []uint64, duration int64) (at int64, found bool) {
-	const opens, closes = 0, 1
+	sorted := b.edgesOf(r, set, duration)
+	count := uint32(0)
+	for i := range sorted {
+		if sorted[i].second&1 == opens {
+			count++
+		} else {
+			count--
+		}
+		if count >= r.nodes && (i+1 == len(sorted) || sorted[i+1].first > sorted[i].first) {
+			return int64(sorted[i].first), true
+		}
+	}
+	return 0, false
+}
+
+// The kinds of edge.
+const opens, closes = 0, 1
+
+// edge is the time at which a start on a node becomes possible or impossible. The position keeps the second words
+// ascending, which saves sorting by them.
+func edge(at int64, node, position int, kind uint64) pair {
+	return pair{uint64(at), uint64(node)<<32 | uint64(position)<<1 | kind}
+}
+
+// edgesOf returns the edges of a request by time. They are valid until the next call.
+func (b *bookings) edgesOf(r request, set []uint64, duration int64) []pair {
 	edges := b.edges[:0]
 	for n, steps := range b.nodes {
 		if !has(set, uint32(n)) {
@@ -170,28 +195,17 @@ func (b *bookings) earliest(r request, set []uint64, duration int64) (at int64, 
 			case !fits && open:
 				open = false
 				if last := steps[i].at - duration; last >= since {
-					edges = append(edges, pair{uint64(since), opens}, pair{uint64(last + 1), closes})
+					edges = append(edges, edge(since, n, len(edges), opens), edge(last+1, n, len(edges), closes))
 				}
 			}
 		}
 		if open {
-			edges = append(edges, pair{uint64(since), opens})
+			edges = append(edges, edge(since, n, len(edges), opens))
 		}
 	}
 	b.edges = edges
 	sorted, _ := sortPairs(edges, make([]pair, len(edges)))
-	count := uint32(0)
-	for i := range sorted {
-		if sorted[i].second == opens {
-			count++
-		} else {
-			count--
-		}
-		if count >= r.nodes && (i+1 == len(sorted) || sorted[i+1].first > sorted[i].first) {
-			return int64(sorted[i].first), true
-		}
-	}
-	return 0, false
+	return sorted
 }
 
 func after(from, duration int64) int64 {
@@ -217,7 +231,7 @@ func (s *scheduler) book(job uint32, r request) {
 	}
 	if nodes != nil {
 		s.promised++
-		s.keep(job, nodes)
+		s.await(job, nodes)
 	}
 	s.expect(job, at, nodes)
 }
@@ -226,6 +240,12 @@ func (s *scheduler) book(job uint32, r request) {
 func (s *scheduler) placeLater(job uint32, r request, limit uint32) (at int64, nodes []uint32) {
 	if s.impossible.cover(r, limit) {
 		return 0, nil
+	}
+	if s.selects(r) {
+		if !s.selectable(job, r) {
+			return 0, nil
+		}
+		return s.selectLater(s.booked, job, r, lasting(limit))
 	}
 	set, duration := s.allowed(job, r), lasting(limit)
 	at, found := s.booked.earliest(r, set, duration)

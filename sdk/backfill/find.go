@@ -8,11 +8,21 @@ type cursor struct {
 	at    pair
 }
 
+// rewind makes the next search include an entry that has moved.
+func (c *cursor) rewind(moved pair) {
+	if moved.less(c.at) {
+		c.at = moved
+	}
+}
+
 // find puts the nodes for the request into s.picked. With spare set, it leaves alone what
 // the reservation needs; bookings it always does.
 func (s *scheduler) find(job uint32, r request, spare bool) bool {
 	if s.unmet.cover(r, 0) || (spare || s.booked != nil) && s.unmetSpare.cover(r, s.counted(job)) {
 		return false
+	}
+	if s.selector != nil && (s.selects(r) || s.o.NodeScore != nil) {
+		return s.selectNow(job, r, spare)
 	}
 	if s.chooses {
 		return s.choose(job, r, spare)
@@ -121,5 +131,3 @@ func (s *scheduler) counted(job uint32) uint32 {
 	}
 	return s.c.Jobs.Limit[job]
 }
-
-func has(set []uint64, n uint32) bool { return set[n/64]>>(n%64)&1 != 0 }

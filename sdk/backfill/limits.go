@@ -19,6 +19,17 @@ func (s *scheduler) leaveRoom(job uint32, beside bool) bool {
 	return true
 }
 
+// await is keep for a reservation.
+func (s *scheduler) await(job uint32, nodes []uint32) {
+	s.keep(job, nodes)
+	if s.awaited == nil {
+		s.awaited = make([]uint64, s.c.SetWords())
+	}
+	for _, n := range nodes {
+		include(s.awaited, n)
+	}
+}
+
 // keep notes for whom a place is kept on some nodes, and leaves room under its limits.
 func (s *scheduler) keep(job uint32, nodes []uint32) {
 	if s.reserved == nil {

@@ -1,6 +1,10 @@
 package backfill
 
-import "github.com/rowelhq/rowel/sdk/cycle"
+import (
+	"iter"
+
+	"github.com/rowelhq/rowel/sdk/cycle"
+)
 
 // Options is what a policy replaces. The zero value replaces nothing: the queue's order,
 // every node of a job's set, best fit, EASY backfill.
@@ -16,6 +20,23 @@ type Options struct {
 	// the one with the lowest ID. nil: Queue's order.
 	Priority func(c *cycle.Cycle, job uint32) int64
 
+	// Order is for an order that depends on which jobs start, such as a fair share. It gets the jobs of one tier by
+	// Priority. Each yield tries one start: Cycle.Left drops if the job started or preempted, and an array may then be
+	// yielded again. Jobs that are left over are scheduled afterwards.
+	Order func(c *cycle.Cycle, queue []uint32) iter.Seq[uint32]
+
+	// BackfillPriority orders the jobs behind the reservation, highest first within each tier. Only ModeEASY
+	// without an Order uses it.
+	BackfillPriority func(c *cycle.Cycle, job uint32) int64
+
+	// Express reports whether a job of the highest tier starts ahead of the queue if it fits now; otherwise it keeps
+	// its place. Only ModeEASY without an Order uses it, and only while no job can preempt another.
+	Express func(c *cycle.Cycle, job uint32) bool
+
+	// Estimate returns a job's expected run time in seconds. ModeEASY uses it instead of the time limit to decide
+	// whether the job ends before the reservation starts. A job that runs longer delays the reservation.
+	Estimate func(c *cycle.Cycle, job uint32) uint32
+
 	// Filter reports whether the job may run on the node. It is asked about nodes of the
 	// job's set that have room for it. nil: on all of them.
 	Filter func(c *cycle.Cycle, job, node uint32) bool
@@ -25,9 +46,21 @@ type Options struct {
 	// that could be used, which makes a cycle slower.
 	Score func(c *cycle.Cycle, job, node uint32) int64
 
+	// NodeScore is a much faster Score for a ranking that is the same for all jobs. It is called again for a node only
+	// when that node's free resources change. Score takes precedence.
+	NodeScore func(c *cycle.Cycle, node uint32) int64
+
+	// Select chooses the node set of a multi-node job: to start it, to reserve nodes for it and to preempt for it.
+	// nil: Candidates.Best of all candidates.
+	Select func(c *cycle.Cycle, job uint32, from *Candidates) Selection
+
 	// Victims says which running jobs make way for one that waits, and on which nodes it then starts. It is
 	// asked about jobs for which any may; without nodes the job waits. nil: the function Victims.
 	Victims func(c *cycle.Cycle, job uint32) (nodes, victims []uint32)
+
+	// PeerVictims is Victims for jobs of the same partition; it requires abi.InputPeers. It is called for a job that
+	// can neither start nor preempt by tier or QOS. nil: peers are never preempted.
+	PeerVictims func(c *cycle.Cycle, job uint32, search VictimSearch) (nodes, victims []uint32)
 
 	Placement Placement
 	Mode      Mode

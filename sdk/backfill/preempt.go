@@ -31,20 +31,28 @@ func (s *scheduler) preempt(job uint32, r request) bool {
 		return false
 	}
 	nodes, victims := s.victims(job, r)
+	if nodes == nil || !s.evict(job, r, nodes, victims) {
+		if s.vain == nil {
+			s.vain = map[request]bool{}
+		}
+		s.vain[asked] = s.o.Filter == nil && s.o.Victims == nil && !s.selector.refused(job)
+		return false
+	}
+	return true
+}
+
+// evict proposes a preemption and books the resources that the job will get.
+func (s *scheduler) evict(job uint32, r request, nodes, victims []uint32) bool {
 	s.before = s.before[:0]
 	for _, n := range nodes {
 		s.before = append(s.before, roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n]))
 	}
-	if nodes == nil || !s.c.Preempt(job, nodes, victims) {
-		if s.vain == nil {
-			s.vain = map[request]bool{}
-		}
-		s.vain[asked] = s.o.Filter == nil && s.o.Victims == nil
+	if !s.c.Preempt(job, nodes, victims) {
 		return false
 	}
+	s.shrink(nodes)
 	for i, n := range nodes {
 		free := roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n])
-		s.shrink(n, s.before[i], free)
 		if s.booked != nil {
 			s.giveBack(len(s.promises))
 			s.booked.take(n, request{need: s.before[i] - free}, s.c.Now, lasting(s.c.Jobs.Limit[job]))
@@ -62,13 +70,9 @@ func (s *scheduler) victims(job uint32, r request) (nodes, victims []uint32) {
 	if s.o.Victims != nil {
 		return s.o.Victims(s.c, job)
 	}
-	set := s.allowed(job, r)
-	if s.reserved == nil {
-		return victimsIn(s.c, job, set)
+	set := without(s.allowed(job, r), s.reserved)
+	if s.selects(r) {
+		set = s.selectPreemptible(job, r, set)
 	}
-	open := make([]uint64, len(set))
-	for i := range set {
-		open[i] = set[i] &^ s.reserved[i]
-	}
-	return victimsIn(s.c, job, open)
+	return victimsIn(s.c, job, set)
 }

@@ -24,6 +24,9 @@ func (s *scheduler) forecast(job uint32, r request) reservation {
 	if s.impossible.cover(r, 0) {
 		return reservation{}
 	}
+	if s.selects(r) {
+		return s.forecastSelected(job, r)
+	}
 	if r.more != 0 && (s.c.Gres.Len() > 0 || s.c.Whole(r.more)) {
 		return s.forecastMore(job, r)
 	}

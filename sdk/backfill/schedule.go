@@ -25,11 +25,21 @@ func Schedule(c *cycle.Cycle, o Options) {
 	}
 	s := newScheduler(c, o)
 	s.recall()
-	for len(order) > 0 {
+	if o.Order != nil {
+		s.followOrder(order)
+		return
+	}
+	order = s.startExpress(order)
+	for reorder := o.BackfillPriority != nil; len(order) > 0; {
 		if len(s.promises) > 0 {
 			s.uphold(order[0])
 		}
-		s.consider(order[0])
+		s.consider(order[0], c.Left(order[0]))
+		if reorder && s.place.made {
+			reorder = false
+			SortBy(order[1:], func(job uint32) int64 { return o.BackfillPriority(c, job) })
+			byTier(c.Picture, order[1:])
+		}
 		order = s.passOver(order[1:])
 	}
 }
@@ -75,6 +85,7 @@ type scheduler struct {
 
 	above     []bool           // by level: somebody may make way for its jobs; nil: nobody ever does
 	reserved  []uint64         // a node set: those of which a place is kept
+	awaited   []uint64         // those of them that are reserved for a later start, not freed by preemption
 	vain      map[request]bool // that nobody can make way for
 	preempted int
 
@@ -83,6 +94,10 @@ type scheduler struct {
 	unmet      failures // requests that what is free cannot meet
 	unmetSpare failures // nor what is free and not reserved
 	impossible failures // nor the whole set with every job ended
+
+	runTimes []uint32    // by job: the estimate, or else the time limit
+	selector *selector   // nil without Select and NodeScore
+	peers    *peerSearch // nil until it is needed
 
 	last   cursor
 	picked []uint32
@@ -94,17 +109,34 @@ func newScheduler(c *cycle.Cycle, o Options) *scheduler {
 	if o.Reservations == 0 {
 		o.Reservations = DefaultReservations
 	}
+	if score := o.NodeScore; score != nil && o.Score == nil {
+		o.Score = func(c *cycle.Cycle, _, node uint32) int64 { return score(c, node) }
+	} else {
+		o.NodeScore = nil
+	}
 	sets := len(c.Sets) / c.SetWords()
 	return &scheduler{
 		c: c, o: o, nodes: newIndex(c, o.Placement), chooses: o.Filter != nil || o.ranks(),
 		releases: releasesOf(c), blocked: newBlockade(sets),
 		unmet: newFailures(sets), unmetSpare: newFailures(sets), impossible: newFailures(sets),
-		picked: make([]uint32, 0, 64), above: levelsAbove(c),
+		picked: make([]uint32, 0, 64), above: levelsAbove(c), runTimes: runTimesOf(c, o), selector: newSelector(c, o),
 	}
 }
 
-func (s *scheduler) consider(job uint32) {
-	r, limit := requestOf(s.c, job), s.c.Jobs.Limit[job]
+func runTimesOf(c *cycle.Cycle, o Options) []uint32 {
+	if o.Estimate == nil {
+		return c.Jobs.Limit
+	}
+	seconds := make([]uint32, c.Jobs.Len())
+	for job, limit := range c.Jobs.Limit {
+		seconds[job] = min(limit, o.Estimate(c, uint32(job)))
+	}
+	return seconds
+}
+
+// consider tries to start a job left times, and gives it a pending reason if that fails.
+func (s *scheduler) consider(job, left uint32) {
+	r := requestOf(s.c, job)
 	if r.nodes == 0 { // no such job is let in; it would look like a request that everything covers
 		s.c.Skip(job, abi.BecauseResources)
 		return
@@ -113,7 +145,7 @@ func (s *scheduler) consider(job uint32) {
 		s.standBehind(job, r)
 		return
 	}
-	left, outlasts := s.c.Left(job), s.place.outlasts(s.c.Now, limit)
+	outlasts := s.place.outlasts(s.c.Now, s.runTimes[job])
 	beside := outlasts || s.booked != nil
 	for left > 0 && s.permits(job, beside) && s.find(job, r, outlasts) && s.start(job, r, outlasts) {
 		left--
@@ -125,11 +157,12 @@ func (s *scheduler) consider(job uint32) {
 	case !s.permits(job, beside):
 		s.c.Skip(job, abi.BecausePriority)
 	default:
-		for left > 0 && s.preempt(job, r) {
+		for left > 0 && (s.preempt(job, r) || s.o.PeerVictims != nil && s.preemptPeers(job, r)) {
 			left--
 		}
 		if left > 0 {
 			s.wait(job, r)
+			s.selector.explain(job)
 		}
 	}
 }
@@ -137,14 +170,14 @@ func (s *scheduler) consider(job uint32) {
 // passOver skips the next jobs as long as they are known not to fit, and returns the others. On a full cluster that
 // is nearly all of them.
 func (s *scheduler) passOver(order []uint32) []uint32 {
-	if !s.place.made || len(order) == 0 {
+	if !s.place.made || len(order) == 0 || s.o.PeerVictims != nil {
 		return order
 	}
 	if r := requestOf(s.c, order[0]); !s.unmet.cover(r, 0) && !s.unmetSpare.cover(r, 0) {
 		return order // as below, without taking out the columns
 	}
 	sets, nodes, cpus, memory := s.c.Jobs.Set, s.c.Jobs.Nodes, s.c.Jobs.CPUs, s.c.Jobs.Memory
-	limits, more := s.c.Jobs.Limit, s.c.Jobs.Demand
+	limits, more := s.runTimes, s.c.Jobs.Demand
 	known := 0
 	for _, job := range order {
 		r := request{sets[job], nodes[job], roomOf(cpus[job], memory[job]), more[job]}
@@ -169,11 +202,11 @@ func (s *scheduler) start(job uint32, r request, spare bool) bool {
 	if !s.c.Start(job, s.picked...) {
 		return false
 	}
+	s.shrink(s.picked)
 	limit := s.c.Jobs.Limit[job]
 	end := endOf(s.c.Now, limit)
 	for i, n := range s.picked {
 		free := roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n])
-		s.shrink(n, s.before[i], free)
 		if spare {
 			s.place.take(n, r)
 		}
@@ -187,10 +220,21 @@ func (s *scheduler) start(job uint32, r request, spare bool) bool {
 	return true
 }
 
-// shrink notes that a node has less free.
-func (s *scheduler) shrink(n uint32, before, free room) {
-	if moved := s.nodes.shrink(n, before, free); moved.less(s.last.at) {
-		s.last.at = moved
+// shrink updates the indexes for nodes that have less free than s.before says.
+func (s *scheduler) shrink(nodes []uint32) {
+	free := &s.c.Free
+	if s.selector != nil {
+		s.selector.shrink(nodes)
+	}
+	if s.o.NodeScore != nil { // s.nodes is not searched
+		return
+	}
+	if s.nodes.batches(len(nodes)) {
+		s.last.rewind(s.nodes.shrinkAll(nodes, s.before, free))
+		return
+	}
+	for i, n := range nodes {
+		s.last.rewind(s.nodes.shrink(n, s.before[i], roomOf(free.CPUs[n], free.Memory[n])))
 	}
 }
 
@@ -214,7 +258,7 @@ func (s *scheduler) reserve(job uint32, r request) {
 	}
 	if place := s.forecast(job, r); place.nodes != nil { // else nothing that ends would help it
 		s.place = place
-		s.keep(job, place.nodes)
+		s.await(job, place.nodes)
 	}
 	s.expect(job, s.place.shadow, s.place.nodes)
 }

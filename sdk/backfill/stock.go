@@ -124,6 +124,11 @@ func (s *scheduler) forecastMore(job uint32, r request) reservation {
 	if at == s.c.Now && s.c.Whole(r.more) { // what it waits for is not that something ends
 		return reservation{made: true}
 	}
+	return s.reserveAt(b, job, r, set, at)
+}
+
+// reserveAt reserves the best nodes of the set that are free from the given time.
+func (s *scheduler) reserveAt(b *bookings, job uint32, r request, set []uint64, at int64) reservation {
 	t := &timeline{request: r, set: make([]uint64, len(set)), free: make([]room, len(b.nodes))}
 	for n := range uint32(len(b.nodes)) {
 		t.free[n] = b.free(n, at)

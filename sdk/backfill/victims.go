@@ -39,6 +39,11 @@ func victimsIn(c *cycle.Cycle, job uint32, set []uint64) (nodes, victims []uint3
 	if len(best) < wanted || wanted == 0 {
 		return nil, nil
 	}
+	return distinctVictims(c, best)
+}
+
+// distinctVictims returns the nodes, and one row of each job that is preempted on them.
+func distinctVictims(c *cycle.Cycle, best []bag) (nodes, victims []uint32) {
 	seen := map[uint64]bool{}
 	for _, b := range best {
 		nodes = append(nodes, b.node)
@@ -70,6 +75,7 @@ type hunt struct {
 	c     *cycle.Cycle
 	job   uint32
 	alone bool
+	peers []bool // by row: the possible victims; nil: those of a lower tier or QOS
 
 	lack  []uint64 // of each amount, what is missing
 	soon  []uint64
@@ -90,7 +96,7 @@ func (h *hunt) on(n uint32, most int) (victims []uint32, enough bool) {
 	}
 	h.rows = h.rows[:0]
 	for _, row := range h.c.On(n) {
-		if h.c.MayPreempt(h.job, row) {
+		if h.peers == nil && h.c.MayPreempt(h.job, row) || h.peers != nil && h.peers[row] && h.c.MayPreemptPeer(h.job, row) {
 			h.rows = append(h.rows, row)
 		}
 	}

@@ -27,7 +27,8 @@ type Cycle struct {
 	calls  uint32
 	plan   abi.Plan
 
-	reasons map[string]uint16 // the numbers of plan.Reasons
+	reasons  map[string]uint16 // the numbers of plan.Reasons
+	deferred []bool            // by job; nil: none is
 }
 
 // New opens a cycle over a picture, which is not changed. Columns that it leaves out are there in

@@ -19,8 +19,9 @@ func (c *Cycle) Defer(job uint32, reason string) {
 		reason = reason[:end]
 	}
 	if c.reasons == nil {
-		c.reasons = map[string]uint16{"": 0}
+		c.reasons, c.deferred = map[string]uint16{"": 0}, make([]bool, len(c.left))
 	}
+	c.deferred[job] = true
 	number, known := c.reasons[reason]
 	if !known && len(c.plan.Reasons) < abi.MaxReasons {
 		c.plan.Reasons = append(c.plan.Reasons, reason)
@@ -33,3 +34,6 @@ func (c *Cycle) Defer(job uint32, reason string) {
 
 // Throttle lets at most that many more elements of an array start in this cycle.
 func (c *Cycle) Throttle(job, starts uint32) { c.left[job] = min(c.left[job], starts) }
+
+// Deferred reports whether Defer was called for the job in this cycle.
+func (c *Cycle) Deferred(job uint32) bool { return c.deferred != nil && c.deferred[job] }

@@ -69,6 +69,9 @@ func (c *Cycle) Soon(node uint32, to []uint64) []uint64 {
 	return to
 }
 
+// Releasing returns what Soon adds to Free: Amounts values for each node. It is shared: do not change it.
+func (c *Cycle) Releasing() []uint64 { return c.makeWay().soon }
+
 // Asked appends what a job needs of a node: all CPUs and memory of one that it wants for itself.
 func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
 	if c.Whole(c.Jobs.Demand[job]) {
