@@ -8,4 +8,5 @@ import "embed"
 // that uses it can be made where no copy can be fetched. Guests do not have it.
 //
 //go:embed *.go abi/*.go backfill/*.go cycle/*.go json/*.go plancheck/*.go sdktest/*.go synthetic/*.go
+//go:embed parts/*.go parts/*/*.go
 var Source embed.FS

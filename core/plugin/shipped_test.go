@@ -115,7 +115,9 @@ func TestShippedPoliciesWorkInTheHost(t *testing.T) {
 		"backfill": {`{"backfill":"conservative","placement":"least-waste"}`: true, `{"backfill":"none"}`: false},
 		"fifo":     {`{}`: false},
 		"priority": {example(t, "policies"): true, `{"backfill":"none"}`: false},
-		"pack-gpu": {example(t, "pack-gpu"): true, `{"backfill":"none"}`: false},
+		"pack-gpu": {`{"gres":"gpu","priority":{}}`: true, `{"backfill":"none"}`: false},
+		"topology": {`{"labels":["row","rack"]}`: true, `{"backfill":"none"}`: false},
+		"predict":  {`{"min_age_seconds":10}`: true, `{"backfill":"none"}`: false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := load(t, testguest.Module(t, "plugins/policy/"+name), Limits{})

@@ -4,7 +4,10 @@
 // default that the caller gives.
 package json
 
-import "strconv"
+import (
+	"iter"
+	"strconv"
+)
 
 type kind uint8
 
@@ -42,6 +45,17 @@ func (v Value) Get(key string) Value {
 
 // Keys returns the names of an object's fields in the order in which they stand.
 func (v Value) Keys() []string { return v.keys }
+
+// Fields yields the names and values of an object's fields in order. Unlike Get, it suits large objects.
+func (v Value) Fields() iter.Seq2[string, Value] {
+	return func(yield func(string, Value) bool) {
+		for i, key := range v.keys {
+			if !yield(key, v.items[i]) {
+				return
+			}
+		}
+	}
+}
 
 // Items returns an array's elements.
 func (v Value) Items() []Value {
