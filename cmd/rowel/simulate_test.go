@@ -20,7 +20,7 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	picture := filepath.Join(dir, "out.svg")
 	trace := "../../core/simulation/testdata/archive.swf"
 	text := rowel(t, "simulate", "--trace", trace, "--against", "backfill", "--against-config", strict, "--plot", picture).ok(t)
-	for _, want := range []string{"3 jobs (" + trace + ") on 4 nodes with 16 CPUs\n", "jobs that ran                         3              3\n", "USER  JOBS CPU-HOURS     WAIT SLOWDOWN     WAIT SLOWDOWN\n"} {
+	for _, want := range []string{"wait, p99 ", "wait, longest ", "3 jobs (" + trace + ") on 4 nodes with 16 CPUs\n", "jobs that ran                         3              3\n", "USER  JOBS CPU-HOURS     WAIT SLOWDOWN     WAIT SLOWDOWN\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("it does not say %q:\n%s", want, text)
 		}
@@ -47,6 +47,7 @@ func TestSimulateRefusesWhatItCannotDo(t *testing.T) {
 	t.Parallel()
 	small := writeFile(t, filepath.Join(t.TempDir(), "small.swf"), "1 0 0 10 4 0 0 4 300 0 1 3\n")
 	rowel(t, "simulate", "--trace", small).fails(t, core.ExitBadInput, "does not say how large its machine was: give --nodes")
+	rowel(t, "simulate", "--node-labels", "rack").fails(t, core.ExitUsage, "such as rack=32")
 	rowel(t, "simulate", "--nodes", "12").fails(t, core.ExitUsage, `"12" is no number of nodes and their CPUs`)
 	rowel(t, "simulate", "--trace", small, "--from-history").fails(t, core.ExitUsage, "exclude each other")
 	rowel(t, "simulate", "--policy", small).fails(t, core.ExitBadInput, "this is not a valid WebAssembly module")

@@ -14,7 +14,8 @@ type observed struct {
 	*plugin.Plugin
 	took     time.Duration
 	fuel     int64
-	overtook int // starts of the last plan past a job that stood further ahead and waits on
+	overtook int  // starts of the last plan past a job that stood further ahead and waits on
+	deferred bool // the last plan gave a pending reason in words
 }
 
 var _ scheduler.Policy = (*observed)(nil)
@@ -35,7 +36,7 @@ func (o *observed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, 
 	o.took += time.Since(began)
 	o.fuel += o.Stats().LastFuel
 	if err == nil {
-		o.overtook = overtakes(picture, plan)
+		o.overtook, o.deferred = overtakes(picture, plan), len(plan.Reasons) > 0
 	}
 	return plan, err
 }

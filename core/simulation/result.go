@@ -28,6 +28,8 @@ type Result struct {
 	PolicyTime time.Duration
 	Fuel       int64
 	Curve      Curve
+
+	Preemptions int // the lost work does not count toward Busy, and a job waits until its last start
 }
 
 // Utilisation returns which part of the CPUs was in use over the makespan.
@@ -64,6 +66,8 @@ type account struct {
 	last       time.Duration // the end of the last job
 	backfilled int
 	curve      Curve
+
+	preemptions int
 }
 
 // share is what a job that runs has.
@@ -116,7 +120,7 @@ func (a *account) note(s *simulation) {
 func (a *account) result(s *simulation, policy *observed, stats scheduler.Stats) *Result {
 	r := &Result{
 		Policy: policy.Name(), Jobs: len(a.waits), Unfit: len(s.indices), Makespan: a.last, Busy: a.busyTotal, Wait: spreadOf(a.waits),
-		Slowdown: a.slowdowns / float64(max(len(a.waits), 1)), Backfilled: a.backfilled,
+		Slowdown: a.slowdowns / float64(max(len(a.waits), 1)), Backfilled: a.backfilled, Preemptions: a.preemptions,
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: policy.took, Fuel: policy.fuel, Curve: a.curve,
 	}
 	for _, nodes := range s.config.Nodes {

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
 	"crypto/sha256"
@@ -22,8 +23,16 @@ type Nodes struct {
 	Capacity core.Resources
 }
 
+// Identity is the name and the labels of a node.
+type Identity struct {
+	Name   string // empty: n000001, n000002 and so on
+	Labels map[string]string
+}
+
 // Config is what a simulation needs beside the trace.
 type Config struct {
+	Identities []Identity // optional, one for each node in order
+
 	Nodes    []Nodes
 	Policy   *plugin.Plugin
 	Fallback *plugin.Plugin // decides a cycle in which the policy fails
@@ -52,6 +61,9 @@ type simulation struct {
 	ends      ends
 	forgotten int // jobs that were over when the state last forgot
 	account   account
+
+	preempted []core.JobID  // by the last plan
+	retry     time.Duration // the time until the policy is called without an event; 0: it is not
 }
 
 // Run lets the trace happen on a cluster, and says what came of it. The policy is asked whenever jobs came or ended,
@@ -62,16 +74,12 @@ func Run(ctx context.Context, trace *Trace, config Config) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	for s.submitted < len(trace.Jobs) || len(s.ends) > 0 {
+	for s.submitted < len(trace.Jobs) || len(s.ends) > 0 || s.retry > 0 {
 		if err := s.advance(); err != nil {
 			return nil, err
 		}
-		if s.waiting() > 0 {
-			policy.overtook = 0
-			if _, err := sched.Cycle(ctx); err != nil {
-				return nil, fmt.Errorf("at %v of the trace: %w", s.now.Sub(epoch), err)
-			}
-			s.account.backfilled += policy.overtook
+		if err := s.schedule(ctx, sched, policy); err != nil {
+			return nil, fmt.Errorf("at %v of the trace: %w", s.now.Sub(epoch), err)
 		}
 		s.account.note(s)
 		if ctx.Err() != nil {
@@ -79,6 +87,34 @@ func Run(ctx context.Context, trace *Trace, config Config) (*Result, error) {
 		}
 	}
 	return s.account.result(s, policy, sched.Stats()), nil
+}
+
+// A policy that defers jobs may be waiting for a time. It is called again at doubling intervals between these.
+const (
+	firstRetry = 5 * time.Minute
+	lastRetry  = 7 * 24 * time.Hour
+)
+
+// schedule runs a cycle if jobs are pending, and another after each that preempts.
+func (s *simulation) schedule(ctx context.Context, sched *scheduler.Scheduler, policy *observed) error {
+	policy.deferred = false
+	for s.waiting() > 0 {
+		policy.overtook = 0
+		if _, err := sched.Cycle(ctx); err != nil {
+			return err
+		}
+		s.account.backfilled += policy.overtook
+		if len(s.preempted) == 0 {
+			break
+		}
+		if err := s.requeuePreempted(); err != nil {
+			return err
+		}
+	}
+	if s.retry = max(2*s.retry, firstRetry); !policy.deferred || s.retry > lastRetry {
+		s.retry = 0
+	}
+	return nil
 }
 
 // begin makes the cluster and its scheduler.
@@ -103,14 +139,17 @@ func (s *simulation) register() error {
 	for _, nodes := range s.config.Nodes {
 		s.widest = max(s.widest, nodes.Capacity.CPUs)
 		for range nodes.Count {
+			node := core.RegisterNode{Name: fmt.Sprintf("n%06d", number+1), Agent: "simulated", Capacity: nodes.Capacity}
+			if given := s.config.Identities; number < len(given) {
+				node.Name, node.Labels = cmp.Or(given[number].Name, node.Name), given[number].Labels
+			}
 			number++
-			_, err := s.apply(core.RegisterNode{Name: fmt.Sprintf("n%06d", number), Agent: "simulated", Capacity: nodes.Capacity})
-			if err != nil {
+			if _, err := s.apply(node); err != nil {
 				return err
 			}
 		}
 	}
-	return nil
+	return s.allowPeerPreemption()
 }
 
 // advance moves the clock to the next event and applies all events of that second.
@@ -121,6 +160,11 @@ func (s *simulation) advance() error {
 	}
 	if len(s.ends) > 0 && (next < 0 || s.ends[0].at < next) {
 		next = s.ends[0].at
+	}
+	if at := s.now.Sub(epoch) + s.retry; s.retry > 0 && (next < 0 || at < next) {
+		next = at
+	} else {
+		s.retry = 0
 	}
 	s.now = epoch.Add(next)
 	if err := s.end(next); err != nil {
@@ -139,7 +183,7 @@ func (s *simulation) end(now time.Duration) error {
 	var report core.ReportJobs
 	for len(s.ends) > 0 && s.ends[0].at <= now {
 		over := heap.Pop(&s.ends).(end)
-		report.Reports = append(report.Reports, core.JobReport{Job: over.job, Attempt: 1, State: core.JobCompleted})
+		report.Reports = append(report.Reports, s.report(over.job, core.JobCompleted))
 		s.account.end(s, over.job)
 		delete(s.indices, over.job)
 	}
@@ -158,6 +202,10 @@ func (s *simulation) end(now time.Duration) error {
 		return err
 	}
 	return nil
+}
+
+func (s *simulation) report(id core.JobID, state core.JobState) core.JobReport {
+	return core.JobReport{Job: id, Attempt: s.store.View().Job(id).Attempt, State: state}
 }
 
 // submit queues the jobs that come now, as many as one command takes.
@@ -185,7 +233,7 @@ func (s *simulation) waiting() int { return len(s.indices) - len(s.ends) }
 func (s *simulation) Propose(_ context.Context, command core.Command) (core.Result, error) {
 	plan, planned := command.(core.ApplyPlan)
 	if planned {
-		if plan.Plan.Waits = nil; len(plan.Plan.Starts)+len(plan.Plan.State) == 0 {
+		if plan.Plan.Waits = nil; len(plan.Plan.Starts)+len(plan.Plan.Preempts)+len(plan.Plan.State) == 0 {
 			return core.Planned{}, nil
 		}
 		command = plan
@@ -195,6 +243,7 @@ func (s *simulation) Propose(_ context.Context, command core.Command) (core.Resu
 		return nil, err
 	}
 	if planned {
+		s.preempted = append(s.preempted, result.(core.Planned).Preempted...)
 		for _, id := range result.(core.Planned).Started {
 			job := &s.trace.Jobs[s.indices[id]]
 			run := job.Run

@@ -14,11 +14,16 @@ import (
 
 func backfill(t testing.TB, config string) *plugin.Plugin {
 	t.Helper()
+	return loadPolicy(t, plugin.Embedded(), config)
+}
+
+func loadPolicy(t testing.TB, module []byte, config string) *plugin.Plugin {
+	t.Helper()
 	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := host.Load(t.Context(), "backfill.wasm", plugin.Embedded(), plugin.Limits{})
+	p, err := host.Load(t.Context(), "policy.wasm", module, plugin.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}

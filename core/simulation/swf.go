@@ -27,6 +27,7 @@ const (
 	swfAskedMemory  = 9
 	swfStatus       = 10
 	swfUser         = 11
+	swfGroup        = 12
 	swfFields       = 18
 	swfLeastFields  = swfUser + 1 // some archives leave the last ones out
 	swfCancelled    = 5
@@ -132,8 +133,16 @@ func (t *Trace) readJob(line string) error {
 	t.Jobs = append(t.Jobs, Job{
 		Submit: time.Duration(submit) * time.Second, Run: time.Duration(run) * time.Second, Limit: swfLimit(fields[swfAskedTime]),
 		Tasks: uint32(cpus), CPUsPerTask: 1, MemPerCPU: swfMebibytes(memory), User: "user" + strconv.FormatInt(max(fields[swfUser], 0), 10),
+		Account: swfAccount(fields[swfGroup]),
 	})
 	return nil
+}
+
+func swfAccount(group int64) string {
+	if group < 0 {
+		return ""
+	}
+	return "group" + strconv.FormatInt(group, 10)
 }
 
 func swfLimit(seconds int64) time.Duration {

@@ -21,8 +21,8 @@ func TestReadSWFTakesWhatArchivesHave(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := &Trace{MaxNodes: 4, MaxCPUs: 16, LeftOut: 2, Jobs: []Job{
-		{Run: 100 * time.Second, Limit: 5 * time.Minute, Tasks: 4, CPUsPerTask: 1, MemPerCPU: 2, User: "user3"},
-		{Submit: 2 * time.Minute, Run: time.Minute, Limit: 10 * time.Minute, Tasks: 8, CPUsPerTask: 1, User: "user7"},
+		{Run: 100 * time.Second, Limit: 5 * time.Minute, Tasks: 4, CPUsPerTask: 1, MemPerCPU: 2, User: "user3", Account: "group1"},
+		{Submit: 2 * time.Minute, Run: time.Minute, Limit: 10 * time.Minute, Tasks: 8, CPUsPerTask: 1, User: "user7", Account: "group1"},
 		{Submit: 150 * time.Second, Run: 2 * time.Hour, Limit: core.Unlimited, Tasks: 1, CPUsPerTask: 1, MemPerCPU: 2, User: "user0"},
 	}}
 	if !reflect.DeepEqual(got, want) {

@@ -30,6 +30,9 @@ type Job struct {
 	MemoryMiB   uint64 // on each node; 0: not constrained
 	Nice        uint32
 	User        string
+	Account     string
+	Gres        core.Gres   // on each node
+	Terms       *core.Terms // policy hints and further GPU requests; nil: none
 }
 
 // sort puts the jobs in the order in which they came: archives are written as jobs end.
@@ -53,11 +56,12 @@ func (j *Job) spec(cpus uint32) core.JobSpec {
 	return core.JobSpec{
 		Name: "trace", User: j.User, Partition: core.DefaultPartition, Nodes: nodes, Tasks: max(j.Tasks, nodes), CPUsPerTask: j.CPUsPerTask,
 		MemoryMiB: j.MemoryMiB, MemPerCPU: j.MemPerCPU, TimeLimit: j.Limit, Nice: j.Nice,
+		Account: j.Account, Gres: j.Gres, Terms: j.Terms,
 	}
 }
 
 // FromHistory makes a trace of jobs that are over. Of what they asked for it keeps the size, the time limit, the
-// priority and the user.
+// priority, the user, the account, generic resources and policy hints.
 func FromHistory(jobs []*core.Job) *Trace {
 	t := &Trace{}
 	for _, job := range jobs {
@@ -69,8 +73,26 @@ func FromHistory(jobs []*core.Job) *Trace {
 		t.Jobs = append(t.Jobs, Job{
 			Submit: time.Duration(job.SubmittedAt.Unix()) * time.Second, Run: job.EndedAt.Sub(job.StartedAt), Limit: s.TimeLimit,
 			Nodes: s.Nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemPerCPU: s.MemPerCPU, MemoryMiB: s.MemoryMiB, Nice: s.Nice, User: s.User,
+			Account: s.Account, Gres: s.Gres, Terms: simulatedTerms(s.Terms),
 		})
 	}
 	t.sort()
 	return t
+}
+
+func simulatedTerms(t *core.Terms) *core.Terms {
+	if t == nil || len(t.Hints) == 0 && t.GresPerTask == "" && t.GresPerJob == "" {
+		return nil
+	}
+	return &core.Terms{Hints: t.Hints, GresPerTask: t.GresPerTask, GresPerJob: t.GresPerJob}
+}
+
+// IgnoreGres removes the requests for generic resources, to run the trace on nodes that have none.
+func (t *Trace) IgnoreGres() {
+	for i := range t.Jobs {
+		job := &t.Jobs[i]
+		if job.Gres = ""; job.Terms != nil {
+			job.Terms = simulatedTerms(&core.Terms{Hints: job.Terms.Hints})
+		}
+	}
 }

@@ -47,6 +47,7 @@ policy gets the same trace.`,
 			&cli.StringFlag{Name: "trace", Usage: "`FILE.swf` the workload; may be compressed with gzip"},
 			&cli.BoolFlag{Name: "from-history", Usage: "take the workload and the nodes of the cluster, its last 100000 jobs at most"},
 			&cli.StringFlag{Name: "nodes", Usage: "`NxCPUS[xMEMORY]` the nodes, such as 200x64x256G; several by commas"},
+			&cli.StringFlag{Name: "node-labels", Usage: "`KEY=N` give each N consecutive nodes one value of a label; comma-separated, such as row=128,rack=32"},
 			&cli.IntFlag{Name: "jobs", Value: 5000, Usage: "`N` jobs of a workload that is made up"},
 			&cli.Float64Flag{Name: "load", Value: 0.9, Usage: "`PART` of the cluster that it would use without gaps"},
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` another one makes up another workload"},
@@ -62,6 +63,9 @@ func simulate(c *cli.Context) error {
 	s, err := openSimulation(c)
 	if err != nil {
 		return err
+	}
+	if err := s.labelNodes(c.String("node-labels")); err != nil {
+		return command.UsageErrorf("%s: --node-labels: %w", command.Name(c), err)
 	}
 	policies := [][2]string{{c.String("policy"), c.String("config")}}
 	if c.IsSet("against") {
@@ -90,6 +94,8 @@ type workload struct {
 	title string // source of the jobs
 	trace *simulation.Trace
 	nodes []simulation.Nodes
+
+	identities []simulation.Identity
 }
 
 // openSimulation builds the workload from a trace file, the cluster's history or the generator.
@@ -195,6 +201,7 @@ func (s *workload) fetch(c *cli.Context) error {
 			return core.Errorf(core.NotFound, "the cluster's history has no job that ran and is over")
 		}
 		if s.nodes != nil {
+			s.trace.IgnoreGres()
 			return nil
 		}
 		nodes, err := client.Nodes(c.Context, false)
@@ -202,8 +209,8 @@ func (s *workload) fetch(c *cli.Context) error {
 			return err
 		}
 		for _, node := range nodes {
-			s.nodes = append(s.nodes,
-				simulation.Nodes{Count: 1, Capacity: core.Resources{CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB}})
+			s.nodes = append(s.nodes, simulation.Nodes{Count: 1, Capacity: node.Capacity})
+			s.identities = append(s.identities, simulation.Identity{Name: node.Name, Labels: node.Labels})
 		}
 		if len(s.nodes) == 0 {
 			return core.Errorf(core.NotFound, "the cluster has no nodes: give --nodes")
@@ -254,7 +261,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 	group, ctx := errgroup.WithContext(c.Context)
 	for i, config := range configs {
 		group.Go(func() error {
-			config.Nodes = s.nodes
+			config.Nodes, config.Identities = s.nodes, s.identities
 			config.Progress = func(jobs int) {
 				drawing.Lock()
 				defer drawing.Unlock()

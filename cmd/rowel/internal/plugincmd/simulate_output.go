@@ -32,6 +32,7 @@ type simulatedOutput struct {
 	WaitLongestSeconds float64               `json:"wait_longest_seconds"`
 	BoundedSlowdown    float64               `json:"bounded_slowdown"`
 	Backfilled         int                   `json:"backfilled"`
+	Preemptions        int                   `json:"preemptions"`
 	Fairness           float64               `json:"fairness"`
 	Cycles             uint64                `json:"cycles"`
 	Fallbacks          uint64                `json:"fallbacks"`
@@ -60,7 +61,7 @@ func (s *workload) output(results []*simulation.Result) simulateOutput {
 			WaitMeanSeconds: r.Wait.Mean.Seconds(), WaitMedianSeconds: r.Wait.Median.Seconds(),
 			WaitP95Seconds: r.Wait.P95.Seconds(),
 			WaitP99Seconds: r.Wait.P99.Seconds(), WaitLongestSeconds: r.Wait.Most.Seconds(),
-			BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled,
+			BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled, Preemptions: r.Preemptions,
 			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(),
 			Fuel: r.Fuel, Users: []simulatedUserOutput{},
 		}
@@ -101,10 +102,12 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 		{"utilisation", func(r *simulation.Result) string { return fmt.Sprintf("%.1f%%", 100*r.Utilisation()) }},
 		{"wait, mean", func(r *simulation.Result) string { return view.Duration(r.Wait.Mean) }},
 		{"wait, median", func(r *simulation.Result) string { return view.Duration(r.Wait.Median) }},
-		{"wait, 95 of 100 below", func(r *simulation.Result) string { return view.Duration(r.Wait.P95) }},
-		{"wait, 99 of 100 below", func(r *simulation.Result) string { return view.Duration(r.Wait.P99) }},
+		{"wait, p95", func(r *simulation.Result) string { return view.Duration(r.Wait.P95) }},
+		{"wait, p99", func(r *simulation.Result) string { return view.Duration(r.Wait.P99) }},
+		{"wait, longest", func(r *simulation.Result) string { return view.Duration(r.Wait.Most) }},
 		{"bounded slowdown", func(r *simulation.Result) string { return fmt.Sprintf("%.2f", r.Slowdown) }},
 		{"backfilled jobs", func(r *simulation.Result) string { return fmt.Sprint(r.Backfilled) }},
+		{"preemptions", func(r *simulation.Result) string { return fmt.Sprint(r.Preemptions) }},
 		{"fairness among users", func(r *simulation.Result) string { return fmt.Sprintf("%.3f", r.Fairness) }},
 		{"cycles", func(r *simulation.Result) string { return fmt.Sprint(r.Cycles) }},
 		{"cycles that failed", func(r *simulation.Result) string { return fmt.Sprint(r.Fallbacks) }},

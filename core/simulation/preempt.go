@@ -1,0 +1,31 @@
+package simulation
+
+import (
+	"container/heap"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// allowPeerPreemption lets a policy that declares the input "peers" requeue running jobs.
+func (s *simulation) allowPeerPreemption() error {
+	spec, index := s.store.View().Spec()
+	spec.Partitions = slices.Clone(spec.Partitions)
+	spec.Partitions[0].Preempt, spec.Partitions[0].PreemptPeers = core.PreemptRequeue, true
+	_, err := s.apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "simulation"})
+	return err
+}
+
+// requeuePreempted ends the victims of the last plan at once. They lose their work and are pending again.
+func (s *simulation) requeuePreempted() error {
+	var report core.ReportJobs
+	for _, id := range s.preempted {
+		heap.Remove(&s.ends, slices.IndexFunc(s.ends, func(e end) bool { return e.job == id }))
+		report.Reports = append(report.Reports, s.report(id, core.JobCancelled))
+		s.account.busy -= s.account.started[id].cpus
+		s.account.preemptions++
+	}
+	s.preempted = nil
+	_, err := s.apply(report)
+	return err
+}
