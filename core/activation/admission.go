@@ -104,14 +104,22 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 		inputs = asked.guest.plugin.Manifest().Inputs
 	}
 	request := r.admissionRequest(view, c, inputs)
+	data, err := r.ruleData(ctx, asked.guest, view)
+	if err != nil {
+		return "", err
+	}
+	var writes []abi.Entry    // of the last call that accepted the job; each call starts from data
 	var outcome plugin.Ruling // counted once, however many calls the review takes
 	reviewed := review{view: view, rule: asked.activation.Name, inputs: inputs, given: c.given}
 	reviewed.call = func(job abi.Submission) (plugin.Ruling, error) {
 		if outcome.Fault != nil { // one job costs a failing rule one strike and one timeout
 			return plugin.Ruling{Admitted: outcome.Admitted, Message: outcome.Message}, nil
 		}
-		request.Job = job
+		request.Job, request.Data = job, data.Clone()
 		ruling, err := r.call(ctx, asked, request)
+		if ruling.Admitted {
+			writes = request.Data.Changes()
+		}
 		if ruling.Fault != nil || outcome.Set == nil {
 			outcome = ruling
 		}
@@ -127,6 +135,7 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	if err != nil {
 		return "", err
 	}
+	data.Commit(writes)
 	*c.job, c.given = amended, reviewed.given
 	return strings.Join(reviewed.notes, "; "), nil
 }
@@ -192,7 +201,7 @@ func (r *Room) Rulings() map[Verdict]uint64 {
 }
 
 // rehearseRule asks a rule about a job that is made up. Any ruling of its own will do.
-func rehearseRule(ctx context.Context, p *plugin.Plugin) error {
+func rehearseRule(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	job := core.Submission{
 		Spec: core.JobSpec{
 			Name: "drill", User: "drill", UID: 1000, GID: 1000, Partition: core.DefaultPartition,
@@ -201,7 +210,7 @@ func rehearseRule(ctx context.Context, p *plugin.Plugin) error {
 		Payload: core.Payload{Script: []byte("#!/bin/sh\ntrue\n")},
 	}
 	ruling, err := p.Admit(ctx, &abi.AdmissionRequest{
-		Now: time.Now().UnixMilli(), User: "drill", UID: 1000, GID: 1000, Job: plugin.Submission(&job),
+		Now: time.Now().UnixMilli(), User: "drill", UID: 1000, GID: 1000, Job: plugin.Submission(&job), Data: data,
 		Partitions: []abi.Partition{{Name: core.DefaultPartition, Nodes: 1, InService: 1, CPUs: 1, Memory: 1024}},
 	})
 	if err == nil && ruling.Fault != nil {

@@ -41,7 +41,7 @@ func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activ
 	if err := check.Configure(ctx, settingsOf(a)); err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}
-	if err := rehearseCheck(ctx, check); err != nil {
+	if err := rehearseCheck(ctx, check, r.Data(check)); err != nil {
 		return core.Errorf(core.Conflict, "plugin %s failed when it was tried: %w", a.PluginRef, err)
 	}
 	return nil
@@ -69,9 +69,9 @@ func isHere(grants []string) bool {
 }
 
 // rehearseCheck asks a check about a node that is made up. Any verdict of its own will do.
-func rehearseCheck(ctx context.Context, p *plugin.Plugin) error {
+func rehearseCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	gib := uint64(1024)
-	found, err := p.Check(ctx, &abi.CheckRequest{Node: "drill", Now: time.Now().UnixMilli(), Facts: abi.Facts{
+	found, err := p.Check(ctx, &abi.CheckRequest{Node: "drill", Data: data, Now: time.Now().UnixMilli(), Facts: abi.Facts{
 		CPUs: 1, MemoryMiB: &gib, AvailableMiB: &gib, Kernel: "6.0.0",
 		Filesystems: []abi.Filesystem{{Path: "/", SizeMiB: gib, FreeMiB: gib}},
 	}})
@@ -94,7 +94,7 @@ func (r *Room) Examine(ctx context.Context, active *core.Activation, node string
 	r.mu.Unlock()
 	defer done()
 	began := time.Now()
-	request := abi.CheckRequest{Node: node, Now: began.UnixMilli()}
+	request := abi.CheckRequest{Node: node, Now: began.UnixMilli(), Data: r.Data(check)}
 	if err := json.Unmarshal(facts, &request.Facts); err != nil {
 		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: "the agent's facts are not understood: " + err.Error(), At: began}, true
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -24,6 +25,7 @@ const maxSpares = 2
 type guest struct {
 	plugin *plugin.Plugin
 	key    string
+	data   plugindata.Reader
 
 	// Guarded by the room's mu.
 	rehearsed bool // since it was last at work
@@ -72,9 +74,9 @@ func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation) 
 func (r *Room) rehearse(ctx context.Context, p *plugin.Plugin) error {
 	switch p.Manifest().Kind {
 	case abi.KindAdmission:
-		return rehearseRule(ctx, p)
+		return rehearseRule(ctx, p, r.Data(p))
 	case abi.KindCheck:
-		return rehearseCheck(ctx, p)
+		return rehearseCheck(ctx, p, r.Data(p))
 	}
 	return r.config.Rehearse(ctx, p)
 }

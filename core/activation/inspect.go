@@ -24,6 +24,9 @@ func (r *Room) Inspect(ctx context.Context, module []byte, signature string) (co
 	}
 	defer loaded.Close(context.WithoutCancel(ctx)) // nobody else has it, so that nothing can hold it up
 	m := loaded.Manifest()
+	if err := r.checkDataLevel(m); err != nil {
+		return core.Plugin{}, err
+	}
 	p := core.Plugin{
 		Name: m.Name, Version: m.Version, Kind: core.PluginKind(m.Kind), Description: m.Description,
 		ConfigSchema: m.ConfigSchema, Grants: m.Grants, OnFailure: m.OnFailure,

@@ -59,13 +59,15 @@ type Room struct {
 	counted    []abi.Partition    // guarded by mu
 	countedFor *core.ClusterSpec  // guarded by mu
 	countedAt  time.Time          // guarded by mu
+
+	transaction chan struct{} // full while a Transaction uses the state of admission rules
 }
 
 // New returns a room; Run keeps it.
 func New(config Config) *Room {
 	config.Standby = slices.Clone(config.Standby)
 	r := &Room{
-		config: config, log: config.Logger, turn: make(chan struct{}, 1),
+		config: config, log: config.Logger, turn: make(chan struct{}, 1), transaction: make(chan struct{}, 1),
 		seats: map[place]*seat{}, changed: make(chan struct{}), rulings: map[Verdict]uint64{},
 	}
 	r.turn <- struct{}{}

@@ -47,6 +47,8 @@ type Config struct {
 
 	Limits  plugin.Limits // of the checks that are asked here
 	Trusted plugin.Trust  // whose plugins are run
+	// Feeds supplies the data feeds of checks; nil: there are none.
+	Feeds checkup.FeedSource
 	// FetchModule returns the module of a check from some controller; nil: it cannot be had.
 	FetchModule func(ctx context.Context, a *core.Activation) ([]byte, error)
 }

@@ -49,7 +49,7 @@ func (a *Agent) openVitals() error {
 	var err error
 	a.vitals.checkup, err = checkup.New(checkup.Config{
 		Node: a.cfg.NodeName, Dir: filepath.Join(a.spool.Dir(), "checks"), Limits: a.cfg.Limits, Trusted: a.cfg.Trusted,
-		Fetch: fetch, Facts: a.measure, Commands: a.cfg.Commands, Logger: a.logger.Named("checkup"),
+		Fetch: fetch, Feeds: a.cfg.Feeds, Facts: a.measure, Commands: a.cfg.Commands, Logger: a.logger.Named("checkup"),
 	})
 	return err
 }

@@ -2,9 +2,12 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -31,6 +34,28 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 	defer release()
 	s.log.Info("cycles are being recorded", "user", callerOf(ctx).User)
 	return s.config.Cycles.Follow(ctx, func(cycle *wire.RecordedCycle) error {
+		if err := sendLargeData(stream, cycle); err != nil {
+			return err
+		}
 		return stream.Send(&wire.RecordCyclesResponse{Cycle: cycle})
 	})
+}
+
+// sendLargeData moves a cycle's state and feeds into messages of their own if they are large: they may exceed the size
+// limit of one.
+func sendLargeData(stream *connect.ServerStream[wire.RecordCyclesResponse], cycle *wire.RecordedCycle) error {
+	if proto.Size(cycle.GetData()) <= rpc.ChunkBytes {
+		return nil
+	}
+	encoded, err := proto.Marshal(cycle.GetData())
+	if err != nil {
+		return err
+	}
+	cycle.Data = nil
+	for chunk := range slices.Chunk(encoded, rpc.ChunkBytes) {
+		if err := stream.Send(&wire.RecordCyclesResponse{Data: chunk}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

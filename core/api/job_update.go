@@ -41,20 +41,38 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	done := core.Controlled{Errors: make([]error, len(previews))}
 	notes := make([][]string, len(previews))
 	var batches []updateBatch
+	ctx, transaction := activation.Begin(ctx)
+	defer transaction.End()
 	for i := range previews {
 		var command core.UpdateJobs
 		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, id, view, asked, &previews[i])
 		if err := done.Errors[i]; err != nil && core.KindOf(err) == core.Unavailable {
 			return nil, err
 		} else if err == nil && len(previews[i].Jobs) > 0 {
-			batches = addToBatch(batches, command, previews[i].Ref, i)
+			// State changes commit with their own job, before the rules see the next one.
+			if command.State = transaction.Changes(); len(command.State) == 0 {
+				batches = addToBatch(batches, command, previews[i].Ref, i)
+			} else if err := s.proposeUpdates(ctx, addToBatch(nil, command, previews[i].Ref, i), notes, &done); err != nil {
+				return nil, err
+			}
 		}
+		transaction.End()
 	}
+	if err := s.proposeUpdates(ctx, batches, notes, &done); err != nil {
+		return nil, err
+	}
+	done.Errors = done.Errors[:len(asked.Refs)] // a filter skips the jobs that are refused
+	done.Notes = slices.Compact(slices.Sorted(slices.Values(done.Notes)))
+	return s.controlResponse(ctx, done), nil
+}
+
+// proposeUpdates applies batches, and adds their results and notes to done.
+func (s *Server) proposeUpdates(ctx context.Context, batches []updateBatch, notes [][]string, done *core.Controlled) error {
 	for _, batch := range batches {
 		// A client that disconnects must not let the next update be judged before this one is applied.
 		result, err := s.config.Replica.Propose(context.WithoutCancel(ctx), batch.command)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		controlled := result.(core.Controlled)
 		done.Changed += controlled.Changed
@@ -64,9 +82,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 			}
 		}
 	}
-	done.Errors = done.Errors[:len(asked.Refs)] // a filter skips the jobs that are refused
-	done.Notes = slices.Compact(slices.Sorted(slices.Values(done.Notes)))
-	return s.controlResponse(ctx, done), nil
+	return nil
 }
 
 func addToBatch(batches []updateBatch, command core.UpdateJobs, ref core.JobRef, position int) []updateBatch {

@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -43,7 +44,7 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 	for i, one := range q.GetRequests() {
 		command, response, err := s.draftSafely(ctx, id, one)
 		outcomes[i] = outcomeOf(response, err)
-		if err == nil && !one.GetTestOnly() {
+		if err == nil && !one.GetTestOnly() && len(command.State) == 0 {
 			commands, drafted = append(commands, command), append(drafted, i)
 		}
 	}
@@ -59,9 +60,16 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 }
 
 // draftSafely is draft for one of several requests, of which none must be the others' end.
+// A command with state changes is proposed here, because the next request must read them.
 func (s jobService) draftSafely(ctx context.Context, id identity, q *wire.SubmitRequest) (_ core.SubmitJobs, _ *wire.SubmitResponse, err error) {
 	defer (&guard{s.Server}).recover(wireconnect.JobServiceSubmitProcedure, &err)
-	return s.draft(ctx, id, q)
+	ctx, transaction := activation.Begin(ctx)
+	defer transaction.End()
+	command, response, err := s.draft(ctx, id, q)
+	if command.State = transaction.Changes(); err == nil && !q.GetTestOnly() && len(command.State) > 0 {
+		response, err = s.enqueue(ctx, command, response)
+	}
+	return command, response, err
 }
 
 // outcomeOf gives an answer, or an error, its place beside those of others.
@@ -74,10 +82,20 @@ func outcomeOf(response *wire.SubmitResponse, err error) *wire.SubmitOutcome {
 }
 
 func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitRequest) (*wire.SubmitResponse, error) {
+	ctx, transaction := activation.Begin(ctx)
+	defer transaction.End()
 	command, response, err := s.draft(ctx, id, q)
 	if err != nil || q.GetTestOnly() {
 		return response, err
 	}
+	if command.State = transaction.Changes(); len(command.State) == 0 {
+		transaction.End() // other submissions need not wait for the commit
+	}
+	return s.enqueue(ctx, command, response)
+}
+
+// enqueue proposes a drafted command and completes its response.
+func (s jobService) enqueue(ctx context.Context, command core.SubmitJobs, response *wire.SubmitResponse) (*wire.SubmitResponse, error) {
 	result, err := s.config.Replica.Propose(ctx, command)
 	if err != nil {
 		return nil, err

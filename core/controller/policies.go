@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -48,6 +49,9 @@ type followed struct {
 	policy
 	by *audience
 }
+
+// Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same picture.
+func (f followed) Inputs() []string { return slices.Concat(f.policy.Inputs(), f.by.shadow.Inputs()) }
 
 // Cycle implements scheduler.Policy.
 func (f followed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // A file is a zstd stream of protobuf messages, each behind its length: a RecordingHeader, then
@@ -81,6 +82,9 @@ type Reader struct {
 	decoder *zstd.Decoder
 	from    *bufio.Reader
 	calls   int
+
+	recorded *recorded
+	data     *abi.Data // of the last call
 }
 
 // NewReader opens a recording. What is none gives an Invalid error.
@@ -89,7 +93,7 @@ func NewReader(from io.Reader) (*Reader, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "open the recording: %w", err)
 	}
-	r := &Reader{decoder: decoder, from: bufio.NewReader(decoder)}
+	r := &Reader{decoder: decoder, from: bufio.NewReader(decoder), recorded: newRecorded()}
 	var header wire.RecordingHeader
 	switch err := protodelim.UnmarshalFrom(r.from, &header); {
 	case err != nil:
@@ -110,12 +114,18 @@ func (r *Reader) Next() (*wire.RecordedCycle, error) {
 	if errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, io.EOF
 	}
+	if err == nil {
+		r.data, err = r.recorded.decode(call.GetPolicy().GetName(), call.GetData())
+	}
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the recording is damaged or cut short after %d cycles: %w", r.calls, err)
 	}
 	r.calls++
 	return call, nil
 }
+
+// Data returns the state and the feeds of the call that Next returned last, or nil if it had none.
+func (r *Reader) Data() *abi.Data { return r.data }
 
 // Close frees the reader. What it read from stays open.
 func (r *Reader) Close() { r.decoder.Close() }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/plugin/meter"
 	"github.com/rowelhq/rowel/core/wire"
@@ -48,7 +49,15 @@ func (r *Recorder) Cycle(ctx context.Context, p *plugin.Plugin, picture *abi.Pic
 		call := describe(ctx, p, picture, plan, err)
 		call.Fresh = p.Stats().Instances != instances
 		call.TookNanoseconds = took.Nanoseconds()
-		r.deliver(takers, call)
+		var changes []abi.Entry
+		if err == nil {
+			changes = plan.State
+		}
+		var data *abi.Data
+		if inputs := p.Manifest().Inputs; plugindata.Declared(inputs) {
+			data = picture.Data.Select(inputs)
+		}
+		r.deliver(takers, call, data, changes)
 	}
 	return plan, err
 }
@@ -72,17 +81,20 @@ func (r *Recorder) takers(p *plugin.Plugin) (takers []*Listener, renew bool) {
 	return takers, renew
 }
 
-func (r *Recorder) deliver(takers []*Listener, call *wire.RecordedCycle) {
+func (r *Recorder) deliver(takers []*Listener, call *wire.RecordedCycle, data *abi.Data, changes []abi.Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range takers {
 		own := call
-		if l.missed > 0 {
+		if l.missed > 0 || data != nil {
 			own = proto.CloneOf(call)
 			own.Missed, l.missed = l.missed, 0
 		}
+		if data != nil {
+			own.Data = l.recorded.encode(call.GetPolicy().GetName(), data, changes)
+		}
 		l.waiting = append(l.waiting, own)
-		l.bytes += len(call.GetPicture()) + len(call.GetPlan())
+		l.bytes += len(call.GetPicture()) + len(call.GetPlan()) + proto.Size(own.GetData())
 		select {
 		case l.wake <- struct{}{}:
 		default:
@@ -110,6 +122,9 @@ func describe(ctx context.Context, p *plugin.Plugin, picture *abi.Picture, plan 
 	if fault := (*plugin.Fault)(nil); errors.As(err, &fault) {
 		call.Fault, call.Cause = string(fault.Kind), fault.Cause.Error()
 	}
+	if trace := plugin.StackTrace(err); trace != "" {
+		call.Cause += "\n" + trace
+	}
 	return call
 }
 
@@ -131,6 +146,8 @@ type Listener struct {
 	follows []*plugin.Plugin // of whose instances it has had every call
 	missed  uint64           // calls since the last that it had room for
 	behind  bool             // it takes nothing before it has had all that waits
+
+	recorded *recorded
 }
 
 // Listen begins to listen: the next call of each policy starts a fresh instance, so that all calls
@@ -142,7 +159,7 @@ func (r *Recorder) Listen() (*Listener, error) {
 	if len(r.listeners) == maxListeners {
 		return nil, core.Errorf(core.Exhausted, "cycles are being recorded %d times already, which is the limit: end one of the recordings", maxListeners)
 	}
-	l := &Listener{recorder: r, wake: make(chan struct{}, 1)}
+	l := &Listener{recorder: r, wake: make(chan struct{}, 1), recorded: newRecorded()}
 	r.listeners = append(r.listeners, l)
 	r.listening.Add(1)
 	return l, nil
@@ -175,7 +192,7 @@ func (r *Recorder) Follow(ctx context.Context, each func(*wire.RecordedCycle) er
 }
 
 // Next returns the next call, in the order in which they were made. It waits for one, or for
-// ctx. The call is shared and must not be changed.
+// ctx. A call without Data is shared and must not be changed.
 func (l *Listener) Next(ctx context.Context) (*wire.RecordedCycle, error) {
 	for {
 		if call := l.take(); call != nil {
@@ -198,7 +215,7 @@ func (l *Listener) take() *wire.RecordedCycle {
 	call := l.waiting[0]
 	l.waiting[0] = nil
 	l.waiting = l.waiting[1:]
-	l.bytes -= len(call.GetPicture()) + len(call.GetPlan())
+	l.bytes -= len(call.GetPicture()) + len(call.GetPlan()) + proto.Size(call.GetData())
 	return call
 }
 

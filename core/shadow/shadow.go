@@ -28,6 +28,11 @@ type Room interface {
 	Changed() <-chan struct{}
 }
 
+// dataSource is a Room that knows the replicated state of plugins. With any other, a shadow starts with an empty state.
+type dataSource interface {
+	Data(*plugin.Plugin) *abi.Data
+}
+
 // Shadow follows the cycles of a leader. Its methods are safe for concurrent use; Run is for one goroutine.
 type Shadow struct {
 	room  Room
@@ -39,6 +44,9 @@ type Shadow struct {
 	late    []shown // guarded by mu; cycles that came meanwhile, without their pictures
 	starts  int     // guarded by mu; in those
 	account account // guarded by mu
+
+	inputs []string  // guarded by mu; those that the policy declares
+	state  abi.State // the policy's private copy; only the Run goroutine
 }
 
 // shown is a cycle that has been decided.
@@ -68,6 +76,16 @@ func (s *Shadow) Works() bool {
 	return s.works
 }
 
+// Inputs returns the optional inputs that the pictures given to Show should have.
+func (s *Shadow) Inputs() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.works {
+		return nil
+	}
+	return s.inputs
+}
+
 // Show tells of a cycle that a policy has just decided, and of what it took. It copies the picture if the shadow has
 // time for it, and never waits.
 func (s *Shadow) Show(picture *abi.Picture, plan *abi.Plan, took time.Duration, fuel int64) {
@@ -90,6 +108,7 @@ func (s *Shadow) Show(picture *abi.Picture, plan *abi.Plan, took time.Duration, 
 	if err != nil {
 		return // no policy could read it either
 	}
+	own.Data = picture.Data.Clone()
 	cycle.picture, cycle.nodes, s.waits = own, placed(plan), false
 	s.shown <- cycle
 }
@@ -101,7 +120,7 @@ func (s *Shadow) Run(ctx context.Context) error {
 		changed := s.room.Changed()
 		policy, at, done := s.room.Shadow()
 		if policy != nil {
-			s.begin(at)
+			s.begin(policy, at)
 		}
 		s.stand(policy != nil)
 		select {
@@ -135,12 +154,16 @@ func (s *Shadow) stand(works bool) {
 	s.works, s.waits, s.late, s.starts = works, works && len(s.shown) == 0, nil, 0
 }
 
-// begin opens a new account for a new activation.
-func (s *Shadow) begin(at core.Activation) {
+// begin opens a new account for a new activation, and copies the policy's state.
+func (s *Shadow) begin(policy *plugin.Plugin, at core.Activation) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.account.index != at.Index {
 		s.account = account{index: at.Index, report: Report{Policy: at.PluginRef, Since: time.Now()}}
+		s.inputs, s.state = policy.Manifest().Inputs, abi.State{}
+		if source, ok := s.room.(dataSource); ok {
+			s.state = source.Data(policy).State()
+		}
 	}
 }
 
@@ -153,6 +176,7 @@ func (s *Shadow) ask(ctx context.Context, policy *plugin.Plugin, cycle shown) ti
 		s.account.pass(cycle)
 		return 0
 	}
+	cycle.picture.Data = abi.NewData(s.state, cycle.picture.Data.Feeds()...)
 	began := time.Now()
 	plan, err := policy.Cycle(ctx, cycle.picture)
 	took := time.Since(began)
@@ -163,6 +187,9 @@ func (s *Shadow) ask(ctx context.Context, policy *plugin.Plugin, cycle shown) ti
 		if err = plancheck.Check(cycle.picture, plan); err != nil {
 			policy.Strike(plugin.FaultMalformed, err)
 		}
+	}
+	if err == nil {
+		s.state, err = s.state.With(plan.State)
 	}
 	fuel := policy.Stats().LastFuel
 	s.mu.Lock()

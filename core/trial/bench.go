@@ -47,7 +47,7 @@ func Bench(ctx context.Context, name string, module []byte, config Config) ([]Co
 	if m := mine.report.Manifest; m.Kind != abi.KindPolicy {
 		return nil, core.Errorf(core.Invalid, "%s %s is of kind %s: there is an embedded policy only to compare with", m.Name, m.Version, m.Kind)
 	}
-	config.Config, config.Grant = nil, false
+	config.Config, config.Feeds, config.Grant = nil, nil, false
 	baseline, err := plugin.Shipped{}.Module(ctx, plugin.DefaultPolicy) // native code would be no fair comparison
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (t *trial) figures() Figures {
 
 func (t *trial) cycle(ctx context.Context, picture *abi.Picture, f *Figures, took *[]time.Duration) error {
 	began := time.Now()
-	plan, err := t.plugin.Cycle(ctx, picture)
+	plan, err := t.plan(ctx, picture)
 	*took = append(*took, time.Since(began))
 	if err != nil {
 		return err

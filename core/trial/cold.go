@@ -33,6 +33,7 @@ func (t *trial) node(name string, facts abi.Facts) question {
 
 func (t *trial) healthCheck(name string, request *abi.CheckRequest) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
+		request.Data = t.data
 		found, err := t.plugin.Check(ctx, request)
 		if err != nil || found.Fault != nil {
 			return nil, "", orFault(err, found.Fault)
@@ -72,6 +73,7 @@ func (t *trial) submission(name string, job abi.Submission) question {
 
 func (t *trial) admission(name string, request *abi.AdmissionRequest) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
+		request.Data = t.data.Clone()
 		ruling, err := t.plugin.Admit(ctx, request)
 		if err != nil || ruling.Fault != nil {
 			return nil, "", orFault(err, ruling.Fault)

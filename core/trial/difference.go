@@ -67,6 +67,8 @@ func inWords(picture *abi.Picture, plan *abi.Plan, proposal abi.Proposal) string
 		return fmt.Sprintf("waits for %s in %v", on, time.Duration(proposal.At-picture.Now)*time.Millisecond)
 	case proposal.Kind == abi.Preempt:
 		return fmt.Sprintf("has %d jobs make way on %s", proposal.VictimCount, on)
+	case proposal.Reason == abi.BecausePolicy:
+		return "is deferred: " + plan.ReasonOf(proposal)
 	case proposal.Reason == abi.BecauseLimit:
 		return "waits for a limit"
 	case proposal.Reason == abi.BecausePriority:

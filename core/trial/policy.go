@@ -34,7 +34,7 @@ func (t *trial) clusters() []question {
 
 func (t *trial) cluster(name string, picture *abi.Picture) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
-		plan, err := t.plugin.Cycle(ctx, picture)
+		plan, err := t.plan(ctx, picture)
 		if err != nil {
 			return nil, "", err
 		}
@@ -43,6 +43,7 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 		}
 		answer := make([]byte, plan.Size())
 		plan.Encode(answer)
+		answer = fmt.Appendf(answer, "%q", plan.State)
 		starts, _ := started(picture, plan)
 		if err := t.checkStranded(name, picture, plan, starts); err != nil {
 			return nil, "", err

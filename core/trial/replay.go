@@ -31,6 +31,10 @@ type Replay struct {
 	EqualFuel   int
 	Differences []Difference
 	Then, Now   Took
+
+	Faults      []Fault // of the recording, then of the replay
+	EqualFaults int     // the calls among EqualPlans that failed both times
+	Skipped     int     // calls not replayed, because a changed policy repeatedly gave no answer
 }
 
 // Recorded is what a recording has of one policy.
@@ -56,6 +60,7 @@ type Difference struct {
 	FuelNow   int64
 	FaultThen string // empty: there was a plan
 	FaultNow  string
+	StateKeys []string // that the two calls write differently
 }
 
 // Replayed repeats the calls in a recording with a policy, and compares. What the recording
@@ -74,7 +79,7 @@ func ReplayedNatively(ctx context.Context, host *plugin.Host, config json.RawMes
 }
 
 func (r *replayer) run(ctx context.Context, from io.ReadSeeker) (*Replay, error) {
-	err := each(from, func(call *wire.RecordedCycle) error { return r.survey(call) })
+	err := each(from, func(call *wire.RecordedCycle, _ *abi.Data) error { return r.survey(call) })
 	if damage := (*damaged)(nil); errors.As(err, &damage) && len(r.report.Recorded) > 0 {
 		r.report.CutShort, err = damage.err, nil
 	}
@@ -91,7 +96,7 @@ func (r *replayer) run(ctx context.Context, from io.ReadSeeker) (*Replay, error)
 	if _, err := from.Seek(0, io.SeekStart); err != nil {
 		return nil, core.Errorf(core.Invalid, "read the recording again: %w", err)
 	}
-	err = each(from, func(call *wire.RecordedCycle) error { return r.repeat(ctx, call) })
+	err = each(from, func(call *wire.RecordedCycle, data *abi.Data) error { return r.repeat(ctx, call, data) })
 	if damage := (*damaged)(nil); err != nil && !errors.As(err, &damage) {
 		return nil, err
 	}
@@ -107,7 +112,7 @@ func (d *damaged) Error() string { return d.err.Error() }
 func (d *damaged) Unwrap() error { return d.err }
 
 // each gives all calls of a recording to f.
-func each(from io.Reader, f func(*wire.RecordedCycle) error) error {
+func each(from io.Reader, f func(*wire.RecordedCycle, *abi.Data) error) error {
 	reader, err := recording.NewReader(from)
 	if err != nil {
 		return err
@@ -121,7 +126,7 @@ func each(from io.Reader, f func(*wire.RecordedCycle) error) error {
 		if err != nil {
 			return &damaged{err}
 		}
-		if err := f(call); err != nil {
+		if err := f(call, reader.Data()); err != nil {
 			return err
 		}
 	}
@@ -137,6 +142,11 @@ type replayer struct {
 	limits    plugin.Limits  // that it is loaded with
 	settings  json.RawMessage
 	then, now []time.Duration
+
+	state         abi.State     // the policy's own, for the calls of a policy with another name
+	failedCycle   uint64        // the last cycle that was repeated from a failed call; 0: none
+	slowestAnswer time.Duration // in the recording
+	runaways      int
 }
 
 // survey notes whose calls the recording has.
@@ -154,6 +164,11 @@ func (r *replayer) survey(call *wire.RecordedCycle) error {
 	(*all)[at].Calls++
 	(*all)[at].Last = time.UnixMilli(picture.Now)
 	r.report.Missed += call.GetMissed()
+	if len(call.GetPlan()) == 0 {
+		r.noteRecordedFault(picture.Cycle, call)
+	} else {
+		r.slowestAnswer = max(r.slowestAnswer, time.Duration(call.GetTookNanoseconds()))
+	}
 	return nil
 }
 
@@ -190,15 +205,14 @@ func (r *replayer) close(ctx context.Context) {
 
 // prepare gives the policy the limits and the configuration that it had, or is to have.
 func (r *replayer) prepare(ctx context.Context, call *wire.RecordedCycle) error {
-	// Time is no part of what is repeated: a slower machine must come to the same end.
-	limits := plugin.Limits{Fuel: call.GetFuelLimit(), Memory: call.GetMemoryLimit(), Deadline: time.Minute, Strikes: mostStrikes}
+	limits := plugin.Limits{Fuel: call.GetFuelLimit(), Memory: call.GetMemoryLimit(), Deadline: r.deadline(call), Strikes: mostStrikes}
 	if limits != r.limits {
 		if err := r.load(ctx, limits); err != nil {
 			return err
 		}
 	}
 	config := r.config
-	if len(config) == 0 && call.GetPolicy().GetName() == r.report.Policy.Name {
+	if len(config) == 0 && r.hasSameName(call) {
 		config = json.RawMessage(call.GetConfig())
 	}
 	if r.settings != nil && bytes.Equal(config, r.settings) {
@@ -212,9 +226,36 @@ func (r *replayer) prepare(ctx context.Context, call *wire.RecordedCycle) error 
 	return nil
 }
 
+// wants reports whether a call is replayed. Another version of a policy repeats the failed call of a cycle; any other
+// policy repeats the fallback's call.
+func (r *replayer) wants(call *wire.RecordedCycle, cycle uint64) bool {
+	switch {
+	case r.report.Same:
+		return call.GetSha256() == r.report.SHA256
+	case len(call.GetPlan()) > 0:
+		return r.failedCycle == 0 || cycle != r.failedCycle
+	case r.hasSameName(call):
+		r.failedCycle = cycle
+		return true
+	}
+	return false
+}
+
+func (r *replayer) hasSameName(call *wire.RecordedCycle) bool {
+	return call.GetPolicy().GetName() == r.report.Policy.Name
+}
+
 // repeat asks the policy what was asked then.
-func (r *replayer) repeat(ctx context.Context, call *wire.RecordedCycle) error {
-	if r.report.Same && call.GetSha256() != r.report.SHA256 || !r.report.Same && len(call.GetPlan()) == 0 {
+func (r *replayer) repeat(ctx context.Context, call *wire.RecordedCycle, data *abi.Data) error {
+	picture, err := abi.OpenPicture(call.GetPicture())
+	if err != nil {
+		return core.Errorf(core.Invalid, "read a recorded picture: %w", err)
+	}
+	if !r.wants(call, picture.Cycle) {
+		return nil
+	}
+	if r.runaways >= maxRunaways && !r.report.Exact {
+		r.report.Skipped++
 		return nil
 	}
 	if err := r.prepare(ctx, call); err != nil {
@@ -223,10 +264,10 @@ func (r *replayer) repeat(ctx context.Context, call *wire.RecordedCycle) error {
 	if call.GetFresh() {
 		r.plugin.Renew()
 	}
-	picture, err := abi.OpenPicture(call.GetPicture())
-	if err != nil {
-		return core.Errorf(core.Invalid, "read a recorded picture: %w", err)
+	if r.hasSameName(call) && data != nil {
+		r.state = data.State()
 	}
+	picture.Data = abi.NewData(r.state, data.Feeds()...)
 	began := time.Now()
 	plan, fault := r.plugin.Cycle(ctx, picture)
 	r.now = append(r.now, time.Since(began))
@@ -235,7 +276,12 @@ func (r *replayer) repeat(ctx context.Context, call *wire.RecordedCycle) error {
 	}
 	r.then = append(r.then, time.Duration(call.GetTookNanoseconds()))
 	r.compare(picture, call, plan, fault)
-	return nil
+	if fault != nil {
+		r.noteReplayedFault(picture.Cycle, fault)
+		return nil
+	}
+	r.state, err = r.state.With(plan.State)
+	return err
 }
 
 func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan *abi.Plan, fault error) {
@@ -249,7 +295,12 @@ func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan 
 	} else {
 		d.FaultNow = kindOf(fault)
 	}
-	equal := d.FaultThen == d.FaultNow && bytes.Equal(answer, call.GetPlan())
+	if fault == nil && d.FaultThen == "" && r.hasSameName(call) {
+		d.StateKeys = recording.DifferentKeys(call, plan.State)
+	}
+	// The fuel that an endless call uses before its deadline depends on the machine.
+	endless := d.FaultThen == string(plugin.FaultDeadline) && isRunaway(d.FaultNow)
+	equal := endless || d.FaultThen == d.FaultNow && samePlan(answer, call.GetPlan()) && len(d.StateKeys) == 0
 	if !equal {
 		d.Jobs = differences(picture, call.GetPlan(), answer)
 	}
@@ -259,13 +310,22 @@ func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan 
 	if equal {
 		r.report.EqualPlans++
 	}
-	sameFuel := d.FuelThen == d.FuelNow
+	if equal && fault != nil {
+		r.report.EqualFaults++
+	}
+	sameFuel := endless || d.FuelThen == d.FuelNow
 	if sameFuel {
 		r.report.EqualFuel++
 	}
 	if !equal || r.report.Exact && !sameFuel {
 		r.report.Differences = append(r.report.Differences, d)
 	}
+}
+
+// samePlan compares encoded plans without their headers' ABI minor version, which is that of the recording host.
+func samePlan(a, b []byte) bool {
+	const versionEnd = 8
+	return bytes.Equal(a[min(versionEnd, len(a)):], b[min(versionEnd, len(b)):])
 }
 
 func kindOf(fault error) string {

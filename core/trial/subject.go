@@ -36,6 +36,8 @@ const HostVariable = "ROWEL_PLUGIN_HOST"
 type testRequest struct {
 	Config  string `json:"config"`
 	Request []byte `json:"request"`
+
+	Data *testData `json:"data"`
 }
 
 // ServeHTTP answers one request of package sdktest.
@@ -45,7 +47,7 @@ func (s *Subject) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this is no question: "+err.Error(), http.StatusBadRequest)
 		return
 	}
-	answer, err := s.answer(r.Context(), q)
+	answer, err := s.answerWithData(r.Context(), q)
 	if err != nil {
 		http.Error(w, strings.TrimSpace(err.Error()+"\n"+plugin.StackTrace(err)), http.StatusUnprocessableEntity)
 		return
@@ -53,7 +55,7 @@ func (s *Subject) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer) // who does not hear it has failed
 }
 
-func (s *Subject) answer(ctx context.Context, q testRequest) ([]byte, error) {
+func (s *Subject) answer(ctx context.Context, q testRequest, data *abi.Data) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if q.Config != "" {
@@ -64,29 +66,31 @@ func (s *Subject) answer(ctx context.Context, q testRequest) ([]byte, error) {
 	}
 	switch s.trial.report.Manifest.Kind {
 	case abi.KindCheck:
-		return s.judge(ctx, q.Request)
+		return s.judge(ctx, q.Request, data)
 	case abi.KindAdmission:
-		return s.admit(ctx, q.Request)
+		return s.admit(ctx, q.Request, data)
 	}
-	return s.propose(ctx, q.Request)
+	return s.propose(ctx, q.Request, data)
 }
 
-func (s *Subject) propose(ctx context.Context, request []byte) ([]byte, error) {
+func (s *Subject) propose(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
 	picture, err := abi.OpenPicture(request)
 	if err != nil {
 		return nil, err
 	}
+	picture.Data = data
 	plan, err := s.trial.plugin.Cycle(ctx, picture)
 	if err != nil {
 		return nil, err
 	}
+	data.Commit(plan.State)
 	answer := make([]byte, plan.Size())
 	plan.Encode(answer)
 	return answer, nil
 }
 
-func (s *Subject) judge(ctx context.Context, request []byte) ([]byte, error) {
-	var about abi.CheckRequest
+func (s *Subject) judge(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
+	about := abi.CheckRequest{Data: data}
 	if err := json.Unmarshal(request, &about); err != nil {
 		return nil, err
 	}
@@ -101,8 +105,8 @@ func (s *Subject) judge(ctx context.Context, request []byte) ([]byte, error) {
 	return json.Marshal(answer)
 }
 
-func (s *Subject) admit(ctx context.Context, request []byte) ([]byte, error) {
-	var about abi.AdmissionRequest
+func (s *Subject) admit(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
+	about := abi.AdmissionRequest{Data: data}
 	if err := json.Unmarshal(request, &about); err != nil {
 		return nil, err
 	}

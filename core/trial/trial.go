@@ -14,6 +14,8 @@ import (
 
 // Config is what a plugin is tried with.
 type Config struct {
+	Feeds map[string][]byte // the content of data feeds, by name
+
 	Host   *plugin.Host
 	Limits plugin.Limits   // Strikes do not count: a trial goes on after a fault
 	Config json.RawMessage // the plugin's configuration; empty: {}
@@ -64,6 +66,7 @@ type trial struct {
 	config Config
 	plugin *plugin.Plugin
 	report Report
+	data   *abi.Data // the feeds, and an empty state
 }
 
 // open loads the plugin. An error says in a sentence why the host does not take it.
@@ -77,6 +80,10 @@ func open(ctx context.Context, name string, module []byte, config Config) (*tria
 	t := &trial{config: config, plugin: loaded, report: Report{
 		Manifest: loaded.Manifest(), SHA256: loaded.SHA256(), Bytes: len(module), Load: time.Since(began),
 	}}
+	if t.data, err = newData(config.Feeds, t.report.Manifest.Inputs); err != nil {
+		t.close(ctx)
+		return nil, core.Errorf(core.Invalid, "%w", err)
+	}
 	began = time.Now()
 	if err := t.renew(ctx); err != nil {
 		t.close(ctx)

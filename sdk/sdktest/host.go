@@ -43,7 +43,7 @@ type Reply struct {
 func answer(t testing.TB, p sdk.Plugin, config string, request []byte, data *abi.Data) ([]byte, []abi.Entry) {
 	t.Helper()
 	if host := os.Getenv(HostVariable); host != "" {
-		return answerCompiled(t, host, Question{Config: config, Request: request}), nil
+		return answerCompiledWith(t, host, Question{Config: config, Request: request}, data)
 	}
 	if config != "" {
 		if err := sdk.SetUp(p, []byte(config)); err != nil {
@@ -83,6 +83,22 @@ func before[Request, Answer any](judge func(Request) Answer, prepare func(Reques
 		prepare(r)
 		return judge(r)
 	}
+}
+
+func answerCompiledWith(t testing.TB, host string, q Question, data *abi.Data) (_ []byte, changes []abi.Entry) {
+	t.Helper()
+	q.Data = &QuestionData{Feeds: data.Feeds()}
+	for _, entry := range data.State().Entries() {
+		q.Data.State = append(q.Data.State, [2][]byte{[]byte(entry.Key), entry.Value})
+	}
+	var reply Reply
+	if err := json.Unmarshal(answerCompiled(t, host, q), &reply); err != nil || reply.Answer == nil {
+		t.Fatalf("unexpected reply from rowel plugin test; is it older than this SDK? (%v)", err)
+	}
+	for _, pair := range reply.Changes {
+		changes = append(changes, abi.Entry{Key: string(pair[0]), Value: pair[1]})
+	}
+	return reply.Answer, changes
 }
 
 func answerCompiled(t testing.TB, host string, q Question) []byte {

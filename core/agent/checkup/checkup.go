@@ -32,6 +32,8 @@ type Config struct {
 	Dir     string // keeps modules and their machine code; nobody else may write there
 	Limits  plugin.Limits
 	Trusted plugin.Trust
+	// Feeds supplies data feeds; nil: there are none.
+	Feeds FeedSource
 	// Fetch returns the module of an activation from some controller.
 	Fetch func(ctx context.Context, a *core.Activation) ([]byte, error)
 	// Facts measures the node.

@@ -18,6 +18,7 @@ import (
 // examiner asks one activation of a check, in a goroutine of its own.
 type examiner struct {
 	*Checkup
+	feeds  feedCache  // only the examiner's goroutine
 	order  Order      // as Run last told it; only Run's goroutine
 	orders chan Order // the newest that was told
 	stop   func()     // ends it and waits for that
@@ -156,6 +157,9 @@ func (c *Checkup) leave() { c.turn <- struct{}{} }
 
 // ask asks the check once and notes what it says.
 func (e *examiner) ask(ctx context.Context, guest *plugin.Plugin, order *Order) {
+	if !e.refreshFeeds(ctx, guest.Manifest().Inputs, order) {
+		return
+	}
 	facts := e.config.Facts(ctx)
 	results, undefined, finished := e.runCommands(ctx, order.Grants, &facts)
 	if !finished {
@@ -174,7 +178,7 @@ func (e *examiner) ask(ctx context.Context, guest *plugin.Plugin, order *Order) 
 	}
 	defer e.leave()
 	began := time.Now()
-	found, err := guest.Check(ctx, &abi.CheckRequest{Node: e.config.Node, Now: began.UnixMilli(), Facts: facts, Commands: results})
+	found, err := guest.Check(ctx, &abi.CheckRequest{Node: e.config.Node, Now: began.UnixMilli(), Facts: facts, Commands: results, Data: e.feeds.data})
 	if err != nil {
 		return // it is about to be stopped
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -93,4 +94,16 @@ func (c *Client) ClearPluginState(ctx context.Context, plugin string) error {
 		_, err := e.Data.ClearState(ctx, connect.NewRequest(&wire.ClearStateRequest{Plugin: plugin}))
 		return err
 	})
+}
+
+// attachData gives a recorded cycle the data that was sent ahead of it, if any.
+func attachData(cycle *wire.RecordedCycle, encoded []byte) error {
+	if len(encoded) == 0 {
+		return nil
+	}
+	cycle.Data = &wire.RecordedData{}
+	if err := proto.Unmarshal(encoded, cycle.Data); err != nil {
+		return decodeError(err)
+	}
+	return nil
 }

@@ -133,9 +133,14 @@ func (c *Client) RecordCycles(ctx context.Context, started func() error, each fu
 				return err
 			}
 			defer stream.Close()
+			var data []byte // of the next cycle
 			for stream.Receive() {
-				if cycle := stream.Msg().GetCycle(); cycle != nil {
-					callbackErr = each(cycle)
+				if part := stream.Msg().GetData(); len(part) > 0 {
+					data = append(data, part...)
+				} else if cycle := stream.Msg().GetCycle(); cycle != nil {
+					if callbackErr, data = attachData(cycle, data), nil; callbackErr == nil {
+						callbackErr = each(cycle)
+					}
 				} else {
 					callbackErr = started()
 				}

@@ -110,6 +110,10 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 			Timeout: command.Timeout, MaxOutput: int(command.MaxOutput),
 		})
 	}
+	feeds, err := api.NewClient(shuffled(controllers), feedRetryTimeout, options...) // connects only if a check reads feeds
+	if err != nil {
+		return nil, err
+	}
 	return agent.New(agent.Config{
 		NodeName:    c.Name,
 		Controllers: controllers,
@@ -132,6 +136,7 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 		Limits:      controller.LimitsOf(c.Plugins),
 		Trusted:     trusted,
 		FetchModule: fetchModule(controllers, options),
+		Feeds:       feeds,
 
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
 	}, api.AgentDialer(options...), logger.Named("agent"))
@@ -140,12 +145,20 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 // fetchTimeout bounds the download of a health check module.
 const fetchTimeout = time.Minute
 
+// feedRetryTimeout is how long a health check waits for a controller before it uses its cached data feeds.
+const feedRetryTimeout = 5 * time.Second
+
+// shuffled returns the controllers in random order, to spread the agents' downloads.
+func shuffled(controllers []string) []string {
+	order := slices.Clone(controllers)
+	rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	return order
+}
+
 // fetchModule returns a function that downloads a health check module from a random controller.
 func fetchModule(controllers []string, options []api.Option) func(context.Context, *core.Activation) ([]byte, error) {
 	return func(ctx context.Context, a *core.Activation) ([]byte, error) {
-		order := slices.Clone(controllers)
-		rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
-		client, err := api.NewClient(order, fetchTimeout, options...)
+		client, err := api.NewClient(shuffled(controllers), fetchTimeout, options...)
 		if err != nil {
 			return nil, err
 		}

@@ -41,6 +41,8 @@ func Plugin() *cli.Command {
 			pluginListCommand(),
 			pluginShowCommand(),
 			pluginHistoryCommand(),
+			pluginDataCommand(),
+			pluginStateCommand(),
 			pluginRemoveCommand(),
 		},
 	}

@@ -30,6 +30,9 @@ type pluginReplayOutput struct {
 	Then        timingOutput            `json:"then"`
 	Now         timingOutput            `json:"now"`
 	Differences []cycleDifferenceOutput `json:"differences"`
+	Faults      []faultOutput           `json:"faults"`
+	EqualFaults int                     `json:"equal_faults"` // the calls among equal_plans that failed both times
+	Skipped     int                     `json:"skipped"`
 }
 
 type recordedPolicyOutput struct {
@@ -54,6 +57,7 @@ type cycleDifferenceOutput struct {
 	FaultThen *string               `json:"fault_then"` // null: the call succeeded
 	FaultNow  *string               `json:"fault_now"`
 	Jobs      []jobDifferenceOutput `json:"jobs"`
+	StateKeys []string              `json:"state_keys"` // written differently
 }
 
 type jobDifferenceOutput struct {
@@ -69,7 +73,8 @@ func pluginReplayCommand() *cli.Command {
 		ArgsUsage: "FILE.wasm|NAME RECORDING",
 		Description: command.Manual(`Gives the pictures of a recording to a policy, in the real host, and compares what it answers with what was answered then. If the
 recording has calls of the very same file, only those are repeated, and plans and fuel have to be equal to the bit. With
-another version, or another policy, it tells what would have been decided otherwise. No cluster is asked.
+another version, or another policy, it tells what would have been decided otherwise. Faults are shown with their stack traces.
+No cluster is needed.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin replay strict.wasm cycles.bin
 			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
@@ -117,12 +122,15 @@ func pluginReplay(c *cli.Context) error {
 	if replayed.CutShort != nil {
 		command.Warn(c.App.ErrWriter, replayed.CutShort.Error())
 	}
+	if replayed.Skipped > 0 {
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("%d calls not replayed: the policy repeatedly ran out of time or fuel", replayed.Skipped))
+	}
 	if c.Bool("json") {
 		err = view.WriteJSON(c.App.Writer, toPluginReplayOutput(replayed))
 	} else {
 		err = writeReplay(c.App.Writer, replayed)
 	}
-	if err == nil && len(replayed.Differences) > 0 {
+	if err == nil && len(replayed.Differences)+replayed.Skipped > 0 {
 		return command.ExitWith(core.ExitFailure)
 	}
 	return err
@@ -149,7 +157,7 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 	lines := [][2]string{
 		{"recorded", strings.Join(recorded, "; ")},
 		{"replayed", fmt.Sprintf("%d calls with %s", r.Calls, policy)},
-		{"plans", equalText(r.EqualPlans, r.Calls)},
+		{"plans", plansText(r)},
 		{
 			"fuel",
 			fmt.Sprintf("%s; %s million units then, %s now", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel)),
@@ -161,6 +169,9 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 		if _, err := fmt.Fprintf(w, "%-9s %s\n", line[0], view.Printable(line[1])); err != nil {
 			return err
 		}
+	}
+	if err := writeFaults(w, r.Faults); err != nil {
+		return err
 	}
 	return writeDifferences(w, r.Differences)
 }
@@ -186,6 +197,8 @@ func writeDifferences(w io.Writer, differences []trial.Difference) error {
 		switch {
 		case d.FaultThen != d.FaultNow:
 			add(d, "", faultText(d.FaultThen), faultText(d.FaultNow))
+		case len(d.StateKeys) > 0:
+			add(d, "", "", fmt.Sprintf("writes %d state keys differently, first %q", len(d.StateKeys), d.StateKeys[0]))
 		case len(d.Jobs) == 0:
 			add(d, "", fmt.Sprintf("%d units of fuel", d.FuelThen), fmt.Sprintf("%d units", d.FuelNow))
 		}
@@ -227,6 +240,10 @@ func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
 		CutShort:   r.CutShort != nil,
 		SamePlugin: r.Same, Calls: r.Calls, EqualPlans: r.EqualPlans, EqualFuel: r.EqualFuel,
 		Then: took(r.Then), Now: took(r.Now), Differences: []cycleDifferenceOutput{},
+		Faults: []faultOutput{}, EqualFaults: r.EqualFaults, Skipped: r.Skipped,
+	}
+	for _, fault := range r.Faults {
+		out.Faults = append(out.Faults, faultOutput(fault))
 	}
 	for _, of := range r.Recorded {
 		out.Recorded = append(out.Recorded,
@@ -236,6 +253,7 @@ func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
 		item := cycleDifferenceOutput{
 			Cycle: d.Cycle, At: view.TimeOrNull(d.At), FuelThen: d.FuelThen, FuelNow: d.FuelNow,
 			FaultThen: view.OrNull(d.FaultThen), FaultNow: view.OrNull(d.FaultNow), Jobs: []jobDifferenceOutput{},
+			StateKeys: append([]string{}, d.StateKeys...),
 		}
 		for _, job := range d.Jobs {
 			item.Jobs = append(item.Jobs, jobDifferenceOutput(job))

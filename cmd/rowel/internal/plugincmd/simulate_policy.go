@@ -26,6 +26,11 @@ type policyLoader struct {
 
 // loadAll returns a policy and a fallback for each pair of name and configuration file.
 func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Config, err error) {
+	feeds, err := readFeedFlag(l.c)
+	if err != nil {
+		return nil, err
+	}
+	var inputs []string
 	configs = make([]simulation.Config, len(policies))
 	for i, policy := range policies {
 		if configs[i].Policy, err = l.load(policy[0], policy[1]); err != nil {
@@ -33,6 +38,12 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 		}
 		if configs[i].Fallback, err = l.load(plugin.DefaultPolicy, ""); err != nil {
 			return nil, err
+		}
+		configs[i].Feeds, inputs = feeds, append(inputs, configs[i].Policy.Manifest().Inputs...)
+	}
+	for name := range feeds {
+		if !abi.DeclaresFeed(inputs, name) {
+			return nil, core.Errorf(core.Invalid, "unused feed %s: the policies declare the inputs %q", name, inputs)
 		}
 	}
 	return configs, nil

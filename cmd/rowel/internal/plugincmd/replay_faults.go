@@ -1,0 +1,59 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/trial"
+)
+
+// faultOutput is a trial.Fault in the JSON output of plugin replay.
+type faultOutput struct {
+	Replayed   bool   `json:"replayed"` // false: recorded
+	Policy     string `json:"policy"`
+	Kind       string `json:"kind"`
+	Message    string `json:"message"`
+	Trace      string `json:"trace"`
+	FirstCycle uint64 `json:"first_cycle"`
+	Calls      int    `json:"calls"`
+}
+
+// shownFaults limits the faults that replay prints as text, of the recording and of the replay each.
+const shownFaults = 5
+
+// plansText summarizes the plans without counting a repeated fault as an equal plan.
+func plansText(r *trial.Replay) string {
+	if r.EqualFaults == 0 {
+		return equalText(r.EqualPlans, r.Calls)
+	}
+	return fmt.Sprintf("%d equal, %d differ, %d calls failed again", r.EqualPlans-r.EqualFaults, r.Calls-r.EqualPlans, r.EqualFaults)
+}
+
+func writeFaults(w io.Writer, faults []trial.Fault) error {
+	var text strings.Builder
+	shown, traces := map[string]int{}, map[string]bool{}
+	for _, f := range faults {
+		when := "recorded"
+		if f.Replayed {
+			when = "replayed"
+		}
+		if shown[when]++; shown[when] > shownFaults {
+			if shown[when] == shownFaults+1 {
+				fmt.Fprintf(&text, "\nmore %s faults: --json has all\n", when)
+			}
+			continue
+		}
+		title := fmt.Sprintf("%s fault of %s (calls: %d, first cycle: %d): %s: %s", when, f.Policy, f.Calls, f.FirstCycle, f.Kind, f.Message)
+		fmt.Fprintf(&text, "\n%s\n", view.Printable(title))
+		if !traces[f.Trace] {
+			for line := range strings.Lines(f.Trace) {
+				fmt.Fprintf(&text, "    %s\n", view.Printable(strings.TrimSuffix(line, "\n")))
+			}
+		}
+		traces[f.Trace] = true
+	}
+	_, err := io.WriteString(w, text.String())
+	return err
+}

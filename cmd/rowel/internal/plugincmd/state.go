@@ -1,0 +1,93 @@
+package plugincmd
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// stateOutput is the JSON output of plugin state show.
+type stateOutput struct {
+	Name      string             `json:"name"`
+	Bytes     uint64             `json:"bytes"`
+	UpdatedAt *time.Time         `json:"updated_at"` // null: the state is empty
+	Entries   []stateEntryOutput `json:"entries"`
+}
+
+type stateEntryOutput struct {
+	Key         string `json:"key"` // bytes that are not UTF-8 become U+FFFD
+	Value       string `json:"value"`
+	KeyBase64   []byte `json:"key_base64"`
+	ValueBase64 []byte `json:"value_base64"`
+}
+
+func pluginStateCommand() *cli.Command {
+	exits := []string{command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable}
+	return &cli.Command{
+		Name:  "state",
+		Usage: "show or clear the replicated state of a plugin",
+		Subcommands: []*cli.Command{{
+			Name: "show", Usage: "list the keys and values of a plugin", ArgsUsage: "NAME",
+			Description: command.Manual("Prints the state that all versions of the plugin share. Long values are shortened, except with --json. Requires the admin role.",
+				"rowel plugin state show strict", exits...),
+			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: showState,
+		}, {
+			Name: "clear", Usage: "delete all keys of a plugin", ArgsUsage: "NAME",
+			Description: command.Manual("Deletes the plugin's state permanently. An active plugin continues with an empty state. Requires the admin role.",
+				"rowel plugin state clear strict", exits...),
+			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: clearState,
+		}},
+	}
+}
+
+func showState(c *cli.Context) error {
+	return remote.Do(c, func(client *api.Client) error {
+		info, entries, err := client.PluginState(c.Context, c.Args().First())
+		if err != nil {
+			return err
+		}
+		output := stateOutput{info.Plugin, info.Size, view.TimeOrNull(info.UpdatedAt), []stateEntryOutput{}}
+		table := view.NewTable(view.Left("KEY"), view.Right("BYTES"), view.Left("VALUE"))
+		for _, e := range entries {
+			output.Entries = append(output.Entries, stateEntryOutput{e.Key, string(e.Value), []byte(e.Key), e.Value})
+			table.Add(preview(e.Key, core.MaxStateKeyBytes), strconv.Itoa(len(e.Value)), preview(string(e.Value), 48))
+		}
+		if c.Bool("json") {
+			return view.WriteJSON(c.App.Writer, output)
+		}
+		if err := table.Write(c.App.Writer, true); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(c.App.Writer, "\n%d of %d bytes used\n", info.Size, core.MaxStateBytes)
+		return err
+	})
+}
+
+// preview returns at most limit bytes of a key or value, quoted unless they are plain text.
+func preview(text string, limit int) string {
+	if len(text) > limit {
+		return preview(text[:limit], limit) + "..."
+	}
+	if strconv.CanBackquote(text) {
+		return text
+	}
+	return strconv.Quote(text)
+}
+
+func clearState(c *cli.Context) error {
+	return remote.Do(c, func(client *api.Client) error {
+		name := c.Args().First()
+		if err := client.ClearPluginState(c.Context, name); err != nil {
+			return err
+		}
+		return command.Printf(c, nameOutput{name}, "Cleared the state of %s\n", name)
+	})
+}
