@@ -211,7 +211,7 @@ func (c *specChecker) checkPlugins(at string, list []PluginUse) {
 		if p.Name == "" || p.Version == "" {
 			c.addf(in, "needs a name and a version: rowel plugin list shows those that are installed")
 		}
-		if len(p.Config) > MaxPluginConfigBytes || len(p.Config) > 0 && !json.Valid(p.Config) {
+		if CheckPluginConfigSize(p.Config) != nil || len(p.Config) > 0 && !json.Valid(p.Config) {
 			c.addf(in+".config", "is not JSON of at most %d bytes", MaxPluginConfigBytes)
 		}
 		if err := p.Routine.Validate(); err != nil {

@@ -167,8 +167,8 @@ type PluginEvent struct {
 
 // validateConfig checks the size and the encoding of a plugin's configuration.
 func validateConfig(config string) error {
-	if len(config) > MaxPluginConfigBytes {
-		return Errorf(Exhausted, "the configuration has %d bytes, the limit is %d", len(config), MaxPluginConfigBytes)
+	if err := CheckPluginConfigSize([]byte(config)); err != nil {
+		return err
 	}
 	if !utf8.ValidString(config) {
 		return Errorf(Invalid, "the configuration is not valid UTF-8")

@@ -10,9 +10,11 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
+
+	"github.com/rowelhq/rowel/core"
 )
 
-// MaxConfig is the largest configuration that a plugin takes, in bytes.
+// MaxConfig is the largest configuration that a plugin takes, in bytes, without its member "files".
 const MaxConfig = 64 << 10
 
 const schemaURL = "schema.json" // a name for the only one there is
@@ -69,7 +71,7 @@ func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error)
 	if len(bytes.TrimSpace(config)) == 0 {
 		config = json.RawMessage("{}")
 	}
-	if len(config) > MaxConfig {
+	if core.CheckPluginConfigSize(config) != nil {
 		return nil, fmt.Errorf("the configuration has %d bytes, the most is %d", len(config), MaxConfig)
 	}
 	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(config))

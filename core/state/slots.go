@@ -225,6 +225,9 @@ func (e *entry) tellSlot(action core.PluginAction, a *core.Activation, slot *cor
 	event := core.PluginEvent{
 		Action: action, PluginRef: a.PluginRef, SHA256: a.SHA256, Config: a.Config, Grants: a.Grants, By: by,
 	}
+	if len(a.Config) > core.MaxPluginConfigBytes { // the history is too long to hold large files
+		event.Config = `{"omitted":"too large for the history"}`
+	}
 	if slot.Kind == core.PluginPolicy {
 		event.Partition = slot.Name
 	}

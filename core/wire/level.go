@@ -96,6 +96,8 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 	switch {
 	case name == "rowel.v1.ReplaceSpec.spec":
 		err = known.checkSpec(value.Bytes())
+	case name == "rowel.v1.ActivatePlugin.config":
+		err = checkConfigSize(len(value.String()))
 	case field.IsMap(): // no map of ours holds messages
 	case field.Message() == nil && field.Enum() == nil && known.values[name] == nil:
 	case field.IsList():
@@ -106,6 +108,14 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 		err = one(value)
 	}
 	return err
+}
+
+// checkConfigSize refuses a plugin configuration that is too large for feature levels below 4.
+func checkConfigSize(size int) error {
+	if size > core.MaxPluginConfigBytes {
+		return notKnown("plugin files over 64 KiB")
+	}
+	return nil
 }
 
 func valueNotKnown(name, value string) error { return notKnown(fmt.Sprintf("%s = %.80q", name, value)) }

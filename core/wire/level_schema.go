@@ -55,8 +55,9 @@ func (s *schema) checkSpec(text []byte) error {
 }
 
 func (s *schema) checkSpecValue(path string, value any) error {
-	if s.names[path+".*"] {
-		return nil
+	if s.names[path+".*"] { // a plugin's configuration
+		config, _ := json.Marshal(value) // it was just decoded
+		return checkConfigSize(len(config))
 	}
 	switch value := value.(type) {
 	case map[string]any:

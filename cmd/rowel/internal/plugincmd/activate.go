@@ -38,6 +38,7 @@ A shipped plugin needs no @VERSION unless several are installed. If none is, it 
 			"65 there is no such configuration file, or the plugin does not take it", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "config", Usage: "`FILE` the plugin's configuration, in JSON"},
+			fileFlag(),
 			&cli.StringFlag{
 				Name: "partition", Aliases: []string{"p"},
 				Usage: "`NAME` limit a policy to this partition, or a health check to these (comma-separated); default: the whole cluster",
@@ -84,6 +85,9 @@ func pluginActivate(c *cli.Context) error {
 		if cmd.Config, err = readPluginConfig(path); err != nil {
 			return err
 		}
+	}
+	if cmd.Config, err = addFiles(c, cmd.Config); err != nil {
+		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		if err := resolveRef(c, client, &cmd.Plugin); err != nil {

@@ -84,7 +84,7 @@ func writePluginEvents(w io.Writer, events []*core.PluginEvent, header bool) err
 	)
 	for _, e := range events {
 		t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action),
-			strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, oneLine(e.Config))
+			strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, configLine(e.Config))
 	}
 	return t.Write(w, header)
 }

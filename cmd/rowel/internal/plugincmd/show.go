@@ -253,7 +253,7 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 		if a := s.Active; a != nil && a.PluginRef == p.Ref() {
 			lines = append(lines, fmt.Sprintf("ActiveAs=%s By=%s At=%s", s.Title(), a.By, notation.Time(a.At)))
 			if a.Config != "" {
-				lines = append(lines, "Config="+oneLine(a.Config))
+				lines = append(lines, "Config="+configLine(a.Config))
 			}
 			if len(a.Grants) > 0 {
 				lines = append(lines, "Grants="+strings.Join(a.Grants, ","))
