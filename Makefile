@@ -27,7 +27,7 @@ guests         = $(patsubst plugins/$(1)/%/main.go,bin/plugins/%.wasm,$(wildcard
 KINDS         := policy check admission
 SHIPPED       := $(foreach kind,$(KINDS),$(call guests,$(kind)))
 PACKAGES       = $(filter-out $(MODULE)/test,$(shell go list ./...))
-GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -type f \( -name '*.go' -o -name schema.json \) -not -name '*_test.go' -print)
+GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -type f \( -name '*.go' -o -name prelude.lua -o -name schema.json \) -not -name '*_test.go' -print)
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:

@@ -120,8 +120,8 @@ func violation(file, imported string) string {
 		return "production code imports no test helper"
 	case !ours, testFile && isTestPackage(target), pkg == target:
 		return ""
-	case sandboxed && to.name != "sdk":
-		return "code that is compiled into plugins imports only the SDK"
+	case sandboxed && to.name != "sdk" && !within(target, pkg+"/internal"):
+		return "code that is compiled into plugins imports only the SDK and its own internal packages"
 	case isTestPackage(target), from.name == "", from == to:
 		return ""
 	case testFile && pkg == "core/api/client": // its examples run against the real server

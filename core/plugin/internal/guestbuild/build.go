@@ -1,4 +1,4 @@
-// Package guestbuild compiles Go plugins from in-memory sources to WebAssembly with the user's Go, offline, and caches
+// Package guestbuild compiles Go plugins from in-memory sources to WebAssembly with the user's Go, and caches
 // the modules. Package plugin uses it for shipped plugins that were not built in advance.
 package guestbuild
 
@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // Builder builds the main packages of one Go module. Any number of goroutines and processes can share its cache.
@@ -50,7 +51,14 @@ func (b Builder) Build(ctx context.Context, pkg string) ([]byte, error) {
 		return nil, fmt.Errorf("write the sources: %w", err)
 	}
 	args := slices.Concat([]string{"build"}, buildFlags, []string{"-o", output, "./" + pkg})
-	if _, err := runGo(ctx, tool.path, source, tool.buildEnv(work, cache), args...); err != nil {
+	env := tool.buildEnv(work, cache)
+	_, err = runGo(ctx, tool.path, source, env, args...)
+	if err != nil && strings.Contains(err.Error(), "GOPROXY=off") { // a dependency is not in the module cache
+		if err = tool.download(ctx, source, pkg, env); err == nil {
+			_, err = runGo(ctx, tool.path, source, env, args...)
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	module, err := os.ReadFile(output)

@@ -78,14 +78,18 @@ func inspectToolchain(ctx context.Context, path string) (toolchain, error) {
 	return toolchain{path, goVersion.FindString(values["GOVERSION"]), values["GOCACHE"], values["GOMODCACHE"]}, nil
 }
 
-// cleanEnv returns an environment for offline WebAssembly builds. Of the user's Go settings it has only those in keep.
+// cleanEnv returns an environment for WebAssembly builds, offline by default.
+// Of the user's Go settings it has only those in keep.
 func cleanEnv(keep ...string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		// Names with an underscore belong to other programs, such as version managers (GOENV_ROOT).
 		return strings.HasPrefix(name, "GO") && !strings.Contains(name, "_") && !slices.Contains(keep, name)
 	})
-	return append(env, "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOTOOLCHAIN=local", "GOPROXY=off", "GOWORK=off")
+	if !slices.Contains(keep, "GOPROXY") {
+		env = append(env, "GOPROXY=off")
+	}
+	return append(env, "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOTOOLCHAIN=local", "GOWORK=off")
 }
 
 // buildEnv returns the environment of a build. Go's build cache goes into cache if the user has no writable one.

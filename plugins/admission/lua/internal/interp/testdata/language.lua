@@ -1,0 +1,44 @@
+#!/usr/bin/env lua
+-- Also passes with the reference interpreter: TZ=UTC lua5.3 language.lua
+local function is(want, ...)
+  local got = table.pack(...)
+  for i = 1, got.n do got[i] = tostring(got[i]) end
+  if table.concat(got, " ") ~= want then error("got " .. table.concat(got, " ") .. ", want " .. want, 2) end
+end
+
+local a, b, t = 1, 2, { n = 12, f = function(x) return x // 2 end }
+a, b = b, a + b
+is("2 3", a, b)
+is("3 -4 7 8 true", 7 // 2, -7 // 2, 1 + 3 * 4 // 2, t.n & ~4, t["n"] & 4 ~= 0)
+is("7 6 x3 1 4", 1 | 2 ~ 4 & 12, t.f(3 << 1 + 1), "x" .. 7 // 2, #"abc" >> 1, ({ [1 | 2] = 9 // 2 })[3])
+is("a//b A\195\169 ab 1|2", "a//b", "\x41\u{e9}", "a\z
+   b", [=[1|2]=]) --[[ " ]]
+is("4 7 4294967295 3", bit32.band(12, 5), bit32.bor(1, 2, 4), bit32.bnot(0), bit32.extract(12, 2, 2))
+for i = 1, 3 do
+  if i == 1 then goto continue end
+  a = i; break
+  ::continue::
+end
+
+local function count() a = a + 1 end
+is("false x", pcall(error, "x", 0))
+count()
+is("3 true 1 nil", a, pcall(function(...) return ... end, 1, nil))
+is("false 100%!", xpcall(assert, function(e) return e .. "!" end, false, "100%"))
+is("5", load("return x // 2", "chunk", "t", { x = 10 })())
+
+is("nil 10 16 nil 5", tonumber(("a"):match("%d")), tonumber("010\r"), tonumber("0x10"), tonumber("inf"), tonumber("101", 2))
+is("a-b_c (a(b)) 5 7", ("a-b_c!"):match("[%w-_]+"), ("x(a(b))"):match("%b()"), ("the gpu"):find("%f[%w]gpu"))
+is("gpu a100 2", ("gres/gpu:a100:2"):match("^.-/(%a+):?([^:]*):(%d+)$"))
+is("nil a 2 3 b 4", ("abc"):find("b", 10, true), ("a b"):gmatch("%a")(), ("abb"):find("(.)%1()"))
+is("x,x 2", ("a,b"):gsub("[^,]*", "x"))
+is("1 b A b <a%> b 1", ("a b"):gsub("%a", { a = 1 }), ("a b"):gsub("^.", string.upper), ("a b"):gsub(".", "<%1%%>", 1))
+is("97 x,x bc", ("ab"):byte(), ("x"):rep(2, ","), ("abc"):sub("2"))
+is("4294967294 007 ff 1.50 a  |nil 5% 0.333333", ("%u %03d %x %.2f %-3s|%s %i%% %g"):format(4294967294, "7", 255, 1.5, "a", nil, 5, 1 / 3))
+is("2001-09-09 01:46 Sun 7 252", os.date("!%F %H:%M %a %u", 1000000000), os.date("*t", 1000000000).yday)
+is("43200", os.time { year = 1970, month = "01", day = 1 })
+
+local file = assert(io.open("language.lua"))
+is("#! /usr/bin/env lua", file:read(2, "*l"))
+is("true nil", #file:read("a") > 0, file:read())
+is("nil false", io.open("missing"), (pcall(require, "missing")))

@@ -1,0 +1,127 @@
+// Lua is an admission rule that runs a Slurm job_submit.lua script.
+package main
+
+import (
+	_ "embed"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"github.com/rowelhq/rowel/plugins/admission/lua/internal/interp"
+	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/json"
+)
+
+//go:embed schema.json
+var schema string
+
+// site is the configuration.
+var site struct {
+	json.Value
+	files      *interp.Files
+	script     string
+	gresPrefix string
+}
+
+var rule = sdk.Admission{
+	Info: sdk.Info{
+		Name: "lua", Version: "0.1.0", ConfigSchema: schema, Description: "Runs a Slurm job_submit.lua script.",
+	},
+	Inputs:    []string{abi.InputSubmitted, abi.InputEnvironment, abi.InputGroups, abi.InputAccess},
+	Configure: configure, OnFailure: abi.OnFailureDeny, Judge: judge,
+}
+
+func init() { sdk.Register(rule) }
+
+func main() {}
+
+func configure(v json.Value) (err error) {
+	text := map[string]string{}
+	for _, name := range v.Get("files").Keys() {
+		text[name] = v.Get("files").Get(name).Text("")
+	}
+	site.Value, site.gresPrefix = v, v.Get("gres_prefix").Text(detectGresPrefix(text))
+	if site.files, err = interp.NewFiles(text); err != nil {
+		return err
+	}
+	if site.script, err = findScript(text); err != nil {
+		return err
+	}
+	c := newCall(&abi.AdmissionRequest{})
+	defer c.Close()
+	if _, err := c.Run("dofile", lua.LString(site.script)); err != nil {
+		return err
+	}
+	if c.GetGlobal(submitFunction).Type() != lua.LTFunction {
+		return fmt.Errorf("%s does not define the function %s", site.script, submitFunction)
+	}
+	return nil
+}
+
+func findScript(text map[string]string) (string, error) {
+	if name := site.files.Find(site.Get("script").Text("job_submit.lua")); name != "" {
+		return name, nil
+	}
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(text)), func(name string) bool {
+		return len(text) > 1 && !strings.Contains(text[name], submitFunction)
+	})
+	switch {
+	case site.Get("script").Exists():
+		return "", fmt.Errorf("script %.80q not found: pass it with --file", site.Get("script").Text(""))
+	case len(names) == 0:
+		return "", errors.New("no script: pass it with --file job_submit.lua")
+	case len(names) > 1:
+		return "", fmt.Errorf("several scripts (%s): name the main one in the key script", strings.Join(names, ", "))
+	}
+	return names[0], nil
+}
+
+// detectGresPrefix returns the spelling that the scripts expect: Slurm has used gpu:2, gres:gpu:2 and gres/gpu:2.
+func detectGresPrefix(text map[string]string) (prefix string) {
+	slash := regexp.MustCompile(`gres(%?/|\[[:%]*/|(\.|%p)gpu)`)
+	colon := regexp.MustCompile(`\^gres%?:|gres%?:(gpu|[(\[]|%[aw])`)
+	for _, source := range text {
+		for _, literal := range interp.StringLiterals(source) {
+			switch {
+			case !strings.Contains(literal, "gres") || strings.Contains(literal, " "): // a message, not a pattern
+			case slash.MatchString(literal):
+				return "gres/"
+			case colon.MatchString(literal):
+				prefix = "gres:"
+			}
+		}
+	}
+	return prefix
+}
+
+// judge runs the script. Many scripts compare job_desc.partition with one name, which a list would bypass, so the
+// script must also accept each partition that remains of the user's list.
+func judge(r *abi.AdmissionRequest) abi.AdmissionAnswer {
+	answer := runScript(r)
+	if answer.Verdict == abi.VerdictReject || r.Job.PartitionList == "" || !site.Get("each_partition").Bool(true) ||
+		r.Update != nil && !slices.Contains(r.Update.Fields, "partition") {
+		return answer
+	}
+	listed := strings.Split(r.Job.PartitionList, ",")
+	remaining := listed
+	if answer.Set != nil && answer.Set.Partition != nil {
+		remaining = strings.Split(*answer.Set.Partition, ",")
+	}
+	for _, p := range r.Partitions {
+		if !slices.Contains(listed, p.Name) || !slices.Contains(remaining, p.Name) {
+			continue
+		}
+		alone := *r
+		alone.Job.Partition, alone.Job.PartitionList = p.Name, ""
+		if refusal := runScript(&alone); refusal.Verdict == abi.VerdictReject {
+			return sdk.Reject("in partition " + p.Name + ": " + refusal.Message)
+		}
+	}
+	return answer
+}
