@@ -208,7 +208,8 @@ func lookupUser(name string) (*user.User, *syscall.Credential, error) {
 	return account, &syscall.Credential{Uid: ids[0], Gid: ids[1], Groups: ids[2:]}, nil
 }
 
-// limitedBuffer keeps the first bytes of a stream and calls overflow if there are more.
+// limitedBuffer keeps the first bytes of a stream and calls overflow if there are more. It then keeps only an
+// excerpt, so that a flood does not also make the plugin miss its deadline.
 type limitedBuffer struct {
 	data     []byte
 	limit    int
@@ -217,10 +218,14 @@ type limitedBuffer struct {
 }
 
 func (b *limitedBuffer) Write(p []byte) (int, error) {
+	const excerpt = 4 << 10
+	if b.full {
+		return len(p), nil
+	}
 	kept := min(len(p), b.limit-len(b.data))
 	b.data = append(b.data, p[:kept]...)
 	if kept < len(p) {
-		b.full = true
+		b.data, b.full = b.data[:min(len(b.data), excerpt)], true
 		b.overflow()
 	}
 	return len(p), nil
