@@ -78,6 +78,10 @@ type grantedPath struct {
 func (g *grants) open(p *Plugin, t *tank) (wazero.FSConfig, error) {
 	config := wazero.NewFSConfig()
 	deny := func(reason string) { p.denied.Store(&reason) }
+	if p.manifest.Kind == abi.KindCheck && p.minor >= minorOfExtraGrants {
+		// A path outside every mount would give the guest EBADF, without an explanation.
+		config = config.WithFSMount(publicFiles{dir: "/", grants: g, tank: t, deny: deny}, "/")
+	}
 	for _, grant := range p.settings.Grants {
 		name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
 		if !isRead {
