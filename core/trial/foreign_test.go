@@ -109,6 +109,14 @@ func keepsOrder(t *testing.T, module []byte) {
 			t.Fatalf("picture %d (-Go +other):\n%s", i, diff)
 		}
 	}
+	got, err := p.Cycle(t.Context(), sdktest.New().Nodes(1, 4, 0).Queue(
+		sdktest.Job{ID: 1, Hints: map[string]string{"a": "b", "wait-for": "data"}},
+		sdktest.Job{ID: 2, Hints: map[string]string{"wait-for": strings.Repeat("€", 85)}}, sdktest.Job{ID: 3},
+	).Picture())
+	want := []string{"waiting for data", "waiting for " + strings.Repeat("€", 81)}
+	if err != nil || !slices.Equal(got.Reasons, want) || got.Proposals[1].Text != 2 || got.Proposals[2].Kind != abi.Start {
+		t.Errorf("with hints: %+v, %v", got, err)
+	}
 }
 
 // strict is the policy of sdk/c/strict.c.

@@ -1,4 +1,4 @@
-// What a plugin in AssemblyScript needs, version 1.2 of the ABI; docs/plugins/abi.md says what the records mean.
+// What a plugin in AssemblyScript needs; docs/plugins/abi.md says what the records mean.
 //
 //   asc strict.ts -O3 --runtime stub --use abort=rowel/failed -o strict.wasm
 //
@@ -9,12 +9,32 @@
 @external("rowel", "log")
 declare function hostLog(level: i32, pointer: usize, size: i32): void;
 
+// State and feeds: see docs/plugins/data.md. Names and keys are UTF-8.
+// @ts-ignore: decorator
+@external("rowel", "feed_info") export declare function feedInfo(name: usize, size: u32, info: usize): bool;
+// @ts-ignore: decorator
+@external("rowel", "feed_read") export declare function feedRead(name: usize, size: u32, buffer: usize, capacity: u32): u32;
+// @ts-ignore: decorator
+@external("rowel", "state_get") export declare function stateGet(key: usize, size: u32, buffer: usize, capacity: u32): u32;
+// @ts-ignore: decorator
+@external("rowel", "state_keys") export declare function stateKeys(prefix: usize, size: u32, buffer: usize, capacity: u32): u32;
+// @ts-ignore: decorator
+@external("rowel", "state_set") export declare function stateSet(key: usize, size: u32, value: usize, valueSize: u32): void;
+// @ts-ignore: decorator
+@external("rowel", "state_free") export declare function stateFree(): u32;
+
+// The result of rowel_abi_v1.
+// BEGIN GENERATED version: go test ./sdk/abi -update
+export const MINOR: i32 = 3;
+// END GENERATED
+
 export enum Level { Debug, Info, Warn, Error }
-export enum Because { Resources = 1, Priority = 2, Limit = 3 }
+export enum Because { Resources = 1, Priority = 2, Limit = 3, Policy = 4 }
 export enum Preempt { Never, Cancel, Requeue, Suspend }
 
 export const NO_LIMIT: u32 = u32.MAX_VALUE; // of a job's time limit
 export const NEVER: i64 = (1 << 62) - 1;    // of a running job's end
+export const UNMEASURED: u32 = u32.MAX_VALUE; // of a node's load
 
 /** One line for the host's log. */
 export function log(level: Level, line: string): void {
@@ -99,6 +119,7 @@ export class Picture {
   strings: u32 = load<u32>(input.at, 56);
   setWords: u32 = (load<u32>(input.at, 40) + 63) / 64;
 
+  // BEGIN GENERATED columns: go test ./sdk/abi -update
   nodeCPUs: Words = words(1);
   nodeMemory: Words = words(2);
   nodeCPUsFree: Words = words(3);
@@ -115,23 +136,21 @@ export class Picture {
   jobSet: Words = words(27);
   jobCount: Words = words(28);
   jobUser: Words = words(29);
+  jobDemand: Rows<u32> = new Rows<u32>(30);
+  jobTakes: Rows<u32> = new Rows<u32>(31);
+  jobLevel: Rows<u32> = new Rows<u32>(32);
   runningJob: Longs = longs(40);
   runningNode: Words = words(41);
   runningCPUs: Words = words(42);
   runningMemory: Words = words(43);
   runningEnd: Longs = longs(44);
   runningPriority: Words = words(45);
-  setBits: Longs = longs(60);
-  stringEnds: Words = words(61);
-  stringBytes: usize = column(62);
-
-  // The rest may be left out, and is then a column of length 0: all is 0, or there is nothing.
-  jobDemand: Rows<u32> = new Rows<u32>(30);
-  jobTakes: Rows<u32> = new Rows<u32>(31);
-  jobLevel: Rows<u32> = new Rows<u32>(32);
   runningDemand: Rows<u32> = new Rows<u32>(46);
   runningLevel: Rows<u32> = new Rows<u32>(47);
   runningEnding: Rows<u8> = new Rows<u8>(48);
+  setBits: Longs = longs(60);
+  stringEnds: Words = words(61);
+  stringBytes: usize = column(62);
   gresKind: Rows<u32> = new Rows<u32>(70);
   gresOf: Rows<u32> = new Rows<u32>(71);
   gresTotal: Rows<u32> = new Rows<u32>(72);
@@ -149,6 +168,70 @@ export class Picture {
   promiseAt: Rows<i64> = new Rows<i64>(101);
   promiseEnd: Rows<u32> = new Rows<u32>(102);
   promiseNode: Rows<u32> = new Rows<u32>(103);
+  nodeLabels: Rows<u32> = new Rows<u32>(7); // input "labels", a list of pairs
+  nodeFeatures: Rows<u32> = new Rows<u32>(8); // input "labels", a list of pairs
+  nodeLoad: Rows<u32> = new Rows<u32>(9); // input "load"
+  jobPeers: Rows<u32> = new Rows<u32>(19); // input "peers"
+  jobAccount: Rows<u32> = new Rows<u32>(33); // input "jobs", a string
+  jobQOS: Rows<u32> = new Rows<u32>(34); // input "jobs", a string
+  jobPartition: Rows<u32> = new Rows<u32>(35); // input "jobs", a string
+  jobName: Rows<u32> = new Rows<u32>(36); // input "jobs", a string
+  jobComment: Rows<u32> = new Rows<u32>(37); // input "jobs", a string
+  jobHints: Rows<u32> = new Rows<u32>(38); // input "jobs", a list of pairs
+  jobLicenses: Rows<u32> = new Rows<u32>(39); // input "jobs", a list of pairs
+  runningAccount: Rows<u32> = new Rows<u32>(49); // input "running", a string
+  runningQOS: Rows<u32> = new Rows<u32>(50); // input "running", a string
+  runningPartition: Rows<u32> = new Rows<u32>(51); // input "running", a string
+  runningName: Rows<u32> = new Rows<u32>(52); // input "running", a string
+  runningComment: Rows<u32> = new Rows<u32>(53); // input "running", a string
+  runningHints: Rows<u32> = new Rows<u32>(54); // input "running", a list of pairs
+  runningLicenses: Rows<u32> = new Rows<u32>(55); // input "running", a list of pairs
+  runningUser: Rows<u32> = new Rows<u32>(56); // input "running", a string
+  runningStart: Rows<i64> = new Rows<i64>(57); // input "running"
+  runningPeers: Rows<u32> = new Rows<u32>(58); // input "peers"
+  pairEnd: Rows<u32> = new Rows<u32>(110);
+  pairKey: Rows<u32> = new Rows<u32>(112);
+  pairValue: Rows<u32> = new Rows<u32>(113);
+  usageAccount: Rows<u32> = new Rows<u32>(120); // input "usage", a string
+  usageUser: Rows<u32> = new Rows<u32>(121); // input "usage", a string
+  usageParent: Rows<u32> = new Rows<u32>(122); // input "usage"
+  usageShares: Rows<u32> = new Rows<u32>(123); // input "usage"
+  usageUsed: Rows<u64> = new Rows<u64>(124); // input "usage"
+  quotaScope: Rows<u32> = new Rows<u32>(130); // input "usage", a string
+  quotaName: Rows<u32> = new Rows<u32>(131); // input "usage", a string
+  quotaUser: Rows<u32> = new Rows<u32>(132); // input "usage", a string
+  quotaResource: Rows<u32> = new Rows<u32>(133); // input "usage", a string
+  quotaMax: Rows<u64> = new Rows<u64>(134); // input "usage"
+  quotaUsed: Rows<u64> = new Rows<u64>(135); // input "usage"
+  finishedJob: Rows<u64> = new Rows<u64>(140); // input "finished"
+  finishedSequence: Rows<u64> = new Rows<u64>(141); // input "finished"
+  finishedUser: Rows<u32> = new Rows<u32>(142); // input "finished", a string
+  finishedAccount: Rows<u32> = new Rows<u32>(143); // input "finished", a string
+  finishedName: Rows<u32> = new Rows<u32>(144); // input "finished", a string
+  finishedState: Rows<u32> = new Rows<u32>(145); // input "finished", a string
+  finishedSubmitted: Rows<i64> = new Rows<i64>(146); // input "finished"
+  finishedStart: Rows<i64> = new Rows<i64>(147); // input "finished"
+  finishedEnd: Rows<i64> = new Rows<i64>(148); // input "finished"
+  finishedRunTime: Rows<u32> = new Rows<u32>(149); // input "finished"
+  finishedLimit: Rows<u32> = new Rows<u32>(150); // input "finished"
+  finishedNodes: Rows<u32> = new Rows<u32>(151); // input "finished"
+  finishedCPUs: Rows<u32> = new Rows<u32>(152); // input "finished"
+  // END GENERATED
+
+  /** The text for a value of a string column. */
+  string(index: u32): string {
+    const start: u32 = index ? this.stringEnds[index - 1] : 0;
+    return String.UTF8.decodeUnsafe(this.stringBytes + start, this.stringEnds[index] - start);
+  }
+
+  /** The value of a key in a list of pairs, such as a node's labels, or null. */
+  lookup(list: u32, key: string): string | null {
+    if (list == 0) return null;
+    for (let i = this.pairEnd[list - 1]; i < this.pairEnd[list]; i++) {
+      if (this.string(this.pairKey[i]) == key) return this.string(this.pairValue[i]);
+    }
+    return null;
+  }
 
   /** Whether the job may run on the node. */
   @inline
@@ -209,12 +292,15 @@ export class Plan {
   private proposals: Room = new Room();
   private list: Room = new Room();
   private victims: Room = new Room();
+  private sections: Room = new Room();
+  private sectionsSize: u32 = 0;
+  private reasons: u32 = 0;
   private count: u32 = 0;
   private listed: u32 = 0;
   private going: u32 = 0;
 
   begin(): void {
-    this.count = this.listed = this.going = 0;
+    this.count = this.listed = this.going = this.reasons = this.sectionsSize = 0;
   }
 
   /** Run the job now, on as many different nodes of its set as it asks for. */
@@ -237,6 +323,23 @@ export class Plan {
   /** The job waits, for that reason. */
   skip(job: u32, because: Because): void { this.propose(4, because, job, 0, changetype<Words>(0), 0); }
 
+  /** Keeps the job pending, with a reason for rowel queue and rowel explain. The reason is cut to 256 bytes. */
+  defer(job: u32, reason: string): void {
+    this.skip(job, Because.Policy);
+    let size = <u32>String.UTF8.byteLength(reason);
+    if (size == 0 || this.reasons == 0xffff) return;
+    const at = this.sections.atLeast(this.sectionsSize + 8 + size) + this.sectionsSize;
+    String.UTF8.encodeUnsafe(changetype<usize>(reason), reason.length, at + 8);
+    if (size > 256) {
+      size = 256;
+      while ((load<u8>(at + 8 + size) & 0xc0) == 0x80) size--;
+    }
+    store<u32>(at, 1);
+    store<u32>(at, size, 4);
+    this.sectionsSize += 8 + size;
+    store<u16>(this.proposals.at + 32 * (<usize>this.count - 1), <u16>++this.reasons, 2);
+  }
+
   private propose(kind: u8, reason: i32, job: u32, time: i64, nodes: Words, count: u32): void {
     const at = this.proposals.atLeast(32 * (<usize>this.count + 1)) + 32 * <usize>this.count;
     store<u8>(at, kind);
@@ -256,10 +359,10 @@ export class Plan {
 
   /** The answer of rowel_policy_cycle. */
   end(p: Picture): u64 {
-    const records = 32 * this.count, lists = 4 * this.listed, size = 32 + records + lists + 4 * this.going;
+    const records = 32 * this.count, lists = 4 * this.listed, size = 32 + records + lists + 4 * this.going + this.sectionsSize;
     const at = answer.atLeast(size);
     store<u32>(at, 0x524c5752);
-    store<u32>(at, 1, 4);
+    store<u32>(at, 1 | MINOR << 16, 4);
     store<u32>(at, size, 8);
     store<u32>(at, this.count, 12);
     store<u32>(at, this.listed, 16);
@@ -268,6 +371,7 @@ export class Plan {
     memory.copy(at + 32, this.proposals.at, records);
     memory.copy(at + 32 + records, this.list.at, lists);
     memory.copy(at + 32 + records + lists, this.victims.at, 4 * this.going);
+    memory.copy(at + size - this.sectionsSize, this.sections.at, this.sectionsSize);
     return result(at, size);
   }
 }

@@ -1,10 +1,11 @@
 // Strict is a policy in AssemblyScript: jobs start in the order of their priority, and nobody overtakes one that waits.
-import { alloc, text, open, Because, Picture, Plan, Room, Words } from "./rowel";
+// A job with the hint wait-for is deferred.
+import { alloc, text, open, Because, MINOR, Picture, Plan, Room, Words } from "./rowel";
 
-export function rowel_abi_v1(): i32 { return 0; }
+export function rowel_abi_v1(): i32 { return MINOR; }
 export function rowel_alloc(size: u32): usize { return alloc(size); }
 export function rowel_describe(): u64 {
-  return text('{"abi":1,"kind":"policy","name":"strict-as","version":"1.0.0","description":"Strict order: nobody overtakes."}');
+  return text('{"abi":1,"kind":"policy","name":"strict-as","version":"1.0.0","inputs":["jobs"],"description":"Strict order: nobody overtakes."}');
 }
 
 const plan = new Plan();
@@ -21,6 +22,11 @@ export function rowel_policy_cycle(size: u32): u64 {
   plan.begin();
   for (let i = 0; i < order.length; i++) {
     const job = order[i];
+    const awaited = p.lookup(p.jobHints[job], "wait-for");
+    if (awaited !== null) {
+      plan.defer(job, "waiting for " + awaited);
+      continue;
+    }
     let left = p.jobCount[job];
     while (!stopped && left > 0 && start(p, job, cpus, memory, chosen)) left--;
     if (left == 0) continue;

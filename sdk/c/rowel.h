@@ -1,4 +1,4 @@
-/* rowel.h: a Rowel plugin in C, version 1.2 of the ABI. docs/plugins/abi.md says what the records mean; this file reads and
+/* rowel.h: a Rowel plugin in C. docs/plugins/abi.md says what the records mean; this file reads and
  * writes them. Include it in one file only, and write ROWEL_PLUGIN(manifest) there once.
  *
  *   clang --target=wasm32-wasi -O2 -mexec-model=reactor -Wl,--strip-all -I path/to/sdk/c -o mine.wasm mine.c
@@ -12,17 +12,35 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* BEGIN GENERATED version: go test ./sdk/abi -update */
+#define ROWEL_MINOR 3
+/* END GENERATED */
+
+#define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))
 #define ROWEL_EXPORT(name) __attribute__((export_name(#name)))
 
 #define ROWEL_NO_LIMIT UINT32_MAX                 /* of a job's time limit */
 #define ROWEL_NEVER ((INT64_C(1) << 62) - 1)      /* of a running job's end */
+#define ROWEL_UNMEASURED UINT32_MAX               /* of a node's load */
 
 enum { ROWEL_DEBUG, ROWEL_INFO, ROWEL_WARN, ROWEL_ERROR };
-enum { ROWEL_BECAUSE_RESOURCES = 1, ROWEL_BECAUSE_PRIORITY = 2, ROWEL_BECAUSE_LIMIT = 3 };
+enum { ROWEL_BECAUSE_RESOURCES = 1, ROWEL_BECAUSE_PRIORITY = 2, ROWEL_BECAUSE_LIMIT = 3, ROWEL_BECAUSE_POLICY = 4 };
 enum { ROWEL_PREEMPT_NEVER, ROWEL_PREEMPT_CANCEL, ROWEL_PREEMPT_REQUEUE, ROWEL_PREEMPT_SUSPEND };
 
 /* One line for the host's log. */
-__attribute__((import_module("rowel"), import_name("log"))) void rowel_log(int32_t level, const char *line, uint32_t size);
+ROWEL_IMPORT(log) void rowel_log(int32_t level, const char *line, uint32_t size);
+
+/* State and feeds: see docs/plugins/data.md. */
+typedef struct {
+	uint64_t version;
+	int64_t updated, size;
+} rowel_feed;
+ROWEL_IMPORT(feed_info) int32_t rowel_feed_info(const char *name, uint32_t size, rowel_feed *info);
+ROWEL_IMPORT(feed_read) uint32_t rowel_feed_read(const char *name, uint32_t size, void *buffer, uint32_t capacity);
+ROWEL_IMPORT(state_get) uint32_t rowel_state_get(const char *key, uint32_t size, void *buffer, uint32_t capacity);
+ROWEL_IMPORT(state_keys) uint32_t rowel_state_keys(const char *prefix, uint32_t size, void *buffer, uint32_t capacity);
+ROWEL_IMPORT(state_set) void rowel_state_set(const char *key, uint32_t size, const void *value, uint32_t value_size);
+ROWEL_IMPORT(state_free) uint32_t rowel_state_free(void);
 
 /* ---- what every plugin exports ---- */
 
@@ -42,7 +60,7 @@ static inline void *rowel_grow(void *old, size_t size) {
 }
 
 #define ROWEL_PLUGIN(manifest)                                                   \
-	ROWEL_EXPORT(rowel_abi_v1) int32_t rowel_exported_version(void) { return 2; } \
+	ROWEL_EXPORT(rowel_abi_v1) int32_t rowel_exported_version(void) { return ROWEL_MINOR; } \
 	ROWEL_EXPORT(rowel_alloc) void *rowel_exported_alloc(uint32_t size) {         \
 		if (size > rowel_input_size || !rowel_input) {                            \
 			rowel_input = rowel_grow(rowel_input, size + 8);                      \
@@ -60,31 +78,113 @@ typedef struct {
 	uint32_t nodes, jobs, running, sets, strings; /* rows */
 	uint32_t set_words;                           /* of one node set */
 
-	const uint32_t *node_cpus, *node_memory, *node_cpus_free, *node_memory_free, *node_weight, *node_name;
+	/* A column that is optional or belongs to an input can be NULL: it is then all 0, or empty. See rowel_at. */
+	/* BEGIN GENERATED columns: go test ./sdk/abi -update */
+	const uint32_t *node_cpus;
+	const uint32_t *node_memory;
+	const uint32_t *node_cpus_free;
+	const uint32_t *node_memory_free;
+	const uint32_t *node_weight;
+	const uint32_t *node_name;
 	const uint64_t *job_id;
-	const uint32_t *job_priority, *job_nodes, *job_cpus, *job_memory, *job_limit, *job_set, *job_count, *job_user;
+	const uint32_t *job_priority;
 	const int64_t *job_submitted;
+	const uint32_t *job_nodes;
+	const uint32_t *job_cpus;
+	const uint32_t *job_memory;
+	const uint32_t *job_limit;
+	const uint32_t *job_set;
+	const uint32_t *job_count;
+	const uint32_t *job_user;
+	const uint32_t *job_demand; /* optional */
+	const uint32_t *job_takes; /* optional */
+	const uint32_t *job_level; /* optional */
 	const uint64_t *running_job;
-	const uint32_t *running_node, *running_cpus, *running_memory, *running_priority;
+	const uint32_t *running_node;
+	const uint32_t *running_cpus;
+	const uint32_t *running_memory;
 	const int64_t *running_end;
+	const uint32_t *running_priority;
+	const uint32_t *running_demand; /* optional */
+	const uint32_t *running_level; /* optional */
+	const uint8_t *running_ending; /* optional */
 	const uint64_t *set_bits;
 	const uint32_t *string_ends;
 	const char *string_bytes;
-
-	/* The rest may be left out, and is NULL then: all is 0, or there is nothing. rowel_at reads a row of the first six. */
-	const uint32_t *job_demand, *job_takes, *job_level, *running_demand, *running_level;
-	const uint8_t *running_ending;
-	uint32_t kinds, demands, limits, levels; /* rows */
-	const uint32_t *gres_kind, *gres_of, *gres_total, *gres_free, *demand_gres;
-	const uint8_t *demand_whole;
-	const uint64_t *limit_left, *takes_amount;
-	const uint32_t *takes_end, *takes_limit;
-	const uint32_t *level_tier;
-	const uint8_t *level_preempt;
-	const uint64_t *level_over;
+	uint32_t kinds; /* rows */
+	const uint32_t *gres_kind; /* optional */
+	const uint32_t *gres_of; /* optional */
+	const uint32_t *gres_total; /* optional */
+	const uint32_t *gres_free; /* optional */
+	uint32_t demands; /* rows */
+	const uint8_t *demand_whole; /* optional */
+	const uint32_t *demand_gres; /* optional */
+	uint32_t limits; /* rows */
+	const uint64_t *limit_left; /* optional */
+	const uint32_t *takes_end; /* optional */
+	const uint32_t *takes_limit; /* optional */
+	const uint64_t *takes_amount; /* optional */
+	uint32_t levels; /* rows */
+	const uint32_t *level_tier; /* optional */
+	const uint8_t *level_preempt; /* optional */
+	const uint64_t *level_over; /* optional */
 	uint32_t promises; /* rows */
-	const uint32_t *promise_job, *promise_end, *promise_node;
-	const int64_t *promise_at;
+	const uint32_t *promise_job; /* optional */
+	const int64_t *promise_at; /* optional */
+	const uint32_t *promise_end; /* optional */
+	const uint32_t *promise_node; /* optional */
+	const uint32_t *node_labels; /* input "labels", a list of pairs */
+	const uint32_t *node_features; /* input "labels", a list of pairs */
+	const uint32_t *node_load; /* input "load" */
+	const uint32_t *job_peers; /* input "peers" */
+	const uint32_t *job_account; /* input "jobs", a string */
+	const uint32_t *job_qos; /* input "jobs", a string */
+	const uint32_t *job_partition; /* input "jobs", a string */
+	const uint32_t *job_name; /* input "jobs", a string */
+	const uint32_t *job_comment; /* input "jobs", a string */
+	const uint32_t *job_hints; /* input "jobs", a list of pairs */
+	const uint32_t *job_licenses; /* input "jobs", a list of pairs */
+	const uint32_t *running_account; /* input "running", a string */
+	const uint32_t *running_qos; /* input "running", a string */
+	const uint32_t *running_partition; /* input "running", a string */
+	const uint32_t *running_name; /* input "running", a string */
+	const uint32_t *running_comment; /* input "running", a string */
+	const uint32_t *running_hints; /* input "running", a list of pairs */
+	const uint32_t *running_licenses; /* input "running", a list of pairs */
+	const uint32_t *running_user; /* input "running", a string */
+	const int64_t *running_start; /* input "running" */
+	const uint32_t *running_peers; /* input "peers" */
+	const uint32_t *pair_end; /* optional */
+	const uint32_t *pair_key; /* optional */
+	const uint32_t *pair_value; /* optional */
+	uint32_t usages; /* rows */
+	const uint32_t *usage_account; /* input "usage", a string */
+	const uint32_t *usage_user; /* input "usage", a string */
+	const uint32_t *usage_parent; /* input "usage" */
+	const uint32_t *usage_shares; /* input "usage" */
+	const uint64_t *usage_used; /* input "usage" */
+	uint32_t quotas; /* rows */
+	const uint32_t *quota_scope; /* input "usage", a string */
+	const uint32_t *quota_name; /* input "usage", a string */
+	const uint32_t *quota_user; /* input "usage", a string */
+	const uint32_t *quota_resource; /* input "usage", a string */
+	const uint64_t *quota_max; /* input "usage" */
+	const uint64_t *quota_used; /* input "usage" */
+	uint32_t finished; /* rows */
+	const uint64_t *finished_job; /* input "finished" */
+	const uint64_t *finished_sequence; /* input "finished" */
+	const uint32_t *finished_user; /* input "finished", a string */
+	const uint32_t *finished_account; /* input "finished", a string */
+	const uint32_t *finished_name; /* input "finished", a string */
+	const uint32_t *finished_state; /* input "finished", a string */
+	const int64_t *finished_submitted; /* input "finished" */
+	const int64_t *finished_start; /* input "finished" */
+	const int64_t *finished_end; /* input "finished" */
+	const uint32_t *finished_run_time; /* input "finished" */
+	const uint32_t *finished_limit; /* input "finished" */
+	const uint32_t *finished_nodes; /* input "finished" */
+	const uint32_t *finished_cpus; /* input "finished" */
+	/* END GENERATED */
 } rowel_picture;
 
 /* Opens what was written for a call of that size. The columns lie in the input: nothing is copied. */
@@ -109,6 +209,7 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		memcpy(&length, entry + 8, 4);
 		const void *at = base + offset;
 		switch (column) {
+		/* BEGIN GENERATED cases: go test ./sdk/abi -update */
 		case 1: p->node_cpus = at; break;
 		case 2: p->node_memory = at; break;
 		case 3: p->node_cpus_free = at; break;
@@ -157,6 +258,55 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 101: p->promise_at = at; break;
 		case 102: p->promise_end = at; break;
 		case 103: p->promise_node = at; break;
+		case 7: p->node_labels = at; break;
+		case 8: p->node_features = at; break;
+		case 9: p->node_load = at; break;
+		case 19: p->job_peers = at; break;
+		case 33: p->job_account = at; break;
+		case 34: p->job_qos = at; break;
+		case 35: p->job_partition = at; break;
+		case 36: p->job_name = at; break;
+		case 37: p->job_comment = at; break;
+		case 38: p->job_hints = at; break;
+		case 39: p->job_licenses = at; break;
+		case 49: p->running_account = at; break;
+		case 50: p->running_qos = at; break;
+		case 51: p->running_partition = at; break;
+		case 52: p->running_name = at; break;
+		case 53: p->running_comment = at; break;
+		case 54: p->running_hints = at; break;
+		case 55: p->running_licenses = at; break;
+		case 56: p->running_user = at; break;
+		case 57: p->running_start = at; break;
+		case 58: p->running_peers = at; break;
+		case 110: p->pair_end = at; break;
+		case 112: p->pair_key = at; break;
+		case 113: p->pair_value = at; break;
+		case 120: p->usage_account = at, p->usages = length; break;
+		case 121: p->usage_user = at; break;
+		case 122: p->usage_parent = at; break;
+		case 123: p->usage_shares = at; break;
+		case 124: p->usage_used = at; break;
+		case 130: p->quota_scope = at, p->quotas = length; break;
+		case 131: p->quota_name = at; break;
+		case 132: p->quota_user = at; break;
+		case 133: p->quota_resource = at; break;
+		case 134: p->quota_max = at; break;
+		case 135: p->quota_used = at; break;
+		case 140: p->finished_job = at, p->finished = length; break;
+		case 141: p->finished_sequence = at; break;
+		case 142: p->finished_user = at; break;
+		case 143: p->finished_account = at; break;
+		case 144: p->finished_name = at; break;
+		case 145: p->finished_state = at; break;
+		case 146: p->finished_submitted = at; break;
+		case 147: p->finished_start = at; break;
+		case 148: p->finished_end = at; break;
+		case 149: p->finished_run_time = at; break;
+		case 150: p->finished_limit = at; break;
+		case 151: p->finished_nodes = at; break;
+		case 152: p->finished_cpus = at; break;
+		/* END GENERATED */
 		}
 	}
 }
@@ -169,11 +319,34 @@ static inline int rowel_may(const rowel_picture *p, uint32_t job, uint32_t node)
 	return p->set_bits[(size_t)p->job_set[job] * p->set_words + node / 64] >> (node % 64) & 1;
 }
 
+/* Text in the picture, without a terminating NUL. */
+typedef struct {
+	const char *at;
+	uint32_t size;
+} rowel_str;
+
+/* The text for a value of a string column. */
+static inline rowel_str rowel_string(const rowel_picture *p, uint32_t number) {
+	uint32_t start = number ? p->string_ends[number - 1] : 0;
+	return (rowel_str){p->string_bytes + start, p->string_ends[number] - start};
+}
+
+static inline int rowel_equal(rowel_str s, const char *text) { return s.size == strlen(text) && (!s.size || !memcmp(s.at, text, s.size)); }
+
+/* The value of a key in a list of pairs, such as a node's labels. Its pointer is NULL if the key is missing. */
+static inline rowel_str rowel_lookup(const rowel_picture *p, uint32_t list, const char *key) {
+	if (list)
+		for (uint32_t i = p->pair_end[list - 1]; i < p->pair_end[list]; i++)
+			if (rowel_equal(rowel_string(p, p->pair_key[i]), key))
+				return rowel_string(p, p->pair_value[i]);
+	return (rowel_str){NULL, 0};
+}
+
 /* ---- the plan: proposals in the order in which they are to be admitted ---- */
 
 typedef struct {
 	uint8_t kind, reason;
-	uint16_t zero;
+	uint16_t zero; /* with ROWEL_BECAUSE_POLICY: the number of the reason */
 	uint32_t job, first, count;
 	int64_t at;
 	uint32_t first_victim, victims;
@@ -184,11 +357,13 @@ _Static_assert(sizeof(rowel_proposal) == 32, "a proposal has 32 bytes");
 static struct {
 	rowel_proposal *proposals;
 	uint32_t *nodes, *victims;
-	char *answer;
-	uint32_t count, room, listed, list_room, going, going_room;
+	char *answer, *sections;
+	uint32_t count, room, listed, list_room, going, going_room, reasons, sections_size;
 } rowel_plan;
 
-static inline void rowel_plan_begin(void) { rowel_plan.count = rowel_plan.listed = rowel_plan.going = 0; }
+static inline void rowel_plan_begin(void) {
+	rowel_plan.count = rowel_plan.listed = rowel_plan.going = rowel_plan.reasons = rowel_plan.sections_size = 0;
+}
 
 static inline void rowel_propose(uint8_t kind, uint8_t reason, uint32_t job, int64_t at, const uint32_t *nodes, uint32_t count) {
 	if (rowel_plan.count == rowel_plan.room) {
@@ -229,10 +404,27 @@ static inline void rowel_preempt(uint32_t job, const uint32_t *nodes, uint32_t c
 /* The job waits, for that reason. */
 static inline void rowel_skip(uint32_t job, uint8_t reason) { rowel_propose(4, reason, job, 0, NULL, 0); }
 
+/* Keeps the job pending, with a reason for rowel queue and rowel explain. The reason is cut to 256 bytes. */
+static inline void rowel_defer(uint32_t job, const char *reason) {
+	uint32_t size = (uint32_t)strlen(reason);
+	while (size > 256 || (size && (reason[size] & 0xc0) == 0x80))
+		size--;
+	rowel_skip(job, ROWEL_BECAUSE_POLICY);
+	if (!size || rowel_plan.reasons == UINT16_MAX)
+		return;
+	uint32_t header[2] = {1, size};
+	rowel_plan.sections = rowel_grow(rowel_plan.sections, rowel_plan.sections_size + 8 + size);
+	memcpy(rowel_plan.sections + rowel_plan.sections_size, header, 8);
+	memcpy(rowel_plan.sections + rowel_plan.sections_size + 8, reason, size);
+	rowel_plan.sections_size += 8 + size;
+	rowel_plan.proposals[rowel_plan.count - 1].zero = (uint16_t)++rowel_plan.reasons;
+}
+
 /* The answer of rowel_policy_cycle. */
 static inline uint64_t rowel_plan_end(const rowel_picture *p) {
-	uint32_t records = 32 * rowel_plan.count, lists = 4 * rowel_plan.listed, size = 32 + records + lists + 4 * rowel_plan.going;
-	uint32_t header[8] = {0x524c5752, 1, size, rowel_plan.count, rowel_plan.listed, rowel_plan.going};
+	uint32_t records = 32 * rowel_plan.count, lists = 4 * rowel_plan.listed;
+	uint32_t size = 32 + records + lists + 4 * rowel_plan.going + rowel_plan.sections_size;
+	uint32_t header[8] = {0x524c5752, 1 | ROWEL_MINOR << 16, size, rowel_plan.count, rowel_plan.listed, rowel_plan.going};
 	memcpy(header + 6, &p->cycle, 8);
 	rowel_plan.answer = rowel_grow(rowel_plan.answer, size);
 	memcpy(rowel_plan.answer, header, 32);
@@ -242,6 +434,8 @@ static inline uint64_t rowel_plan_end(const rowel_picture *p) {
 		memcpy(rowel_plan.answer + 32 + records, rowel_plan.nodes, lists);
 	if (rowel_plan.going)
 		memcpy(rowel_plan.answer + 32 + records + lists, rowel_plan.victims, 4 * rowel_plan.going);
+	if (rowel_plan.reasons)
+		memcpy(rowel_plan.answer + size - rowel_plan.sections_size, rowel_plan.sections, rowel_plan.sections_size);
 	return rowel_result(rowel_plan.answer, size);
 }
 

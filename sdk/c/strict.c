@@ -1,8 +1,9 @@
-/* Strict is a policy in C: jobs start in the order of their priority, and nobody overtakes one that waits. */
+/* Strict is a policy in C: jobs start in the order of their priority, and nobody overtakes one that waits.
+ * A job with the hint wait-for is deferred. */
 #include "rowel.h"
 
 ROWEL_PLUGIN("{\"abi\":1,\"kind\":\"policy\",\"name\":\"strict-c\",\"version\":\"1.0.0\","
-             "\"description\":\"Strict order: nobody overtakes.\"}")
+             "\"inputs\":[\"jobs\"],\"description\":\"Strict order: nobody overtakes.\"}")
 
 static rowel_picture p;
 static uint32_t *order, *cpus, *memory, *chosen;
@@ -73,6 +74,12 @@ ROWEL_EXPORT(rowel_policy_cycle) uint64_t cycle(uint32_t size) {
 	int stopped = 0;
 	for (uint32_t i = 0; i < p.jobs; i++) {
 		uint32_t job = order[i], left = p.job_count[job];
+		rowel_str awaited = rowel_lookup(&p, p.job_hints[job], "wait-for");
+		if (awaited.at) {
+			char reason[320] = "waiting for ";
+			rowel_defer(job, strncat(reason, awaited.at, awaited.size < 300 ? awaited.size : 300));
+			continue;
+		}
 		while (!stopped && left > 0 && start(job))
 			left--;
 		if (left == 0)
