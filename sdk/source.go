@@ -10,3 +10,8 @@ import "embed"
 //go:embed *.go abi/*.go backfill/*.go cycle/*.go json/*.go plancheck/*.go sdktest/*.go synthetic/*.go
 //go:embed parts/*.go parts/*/*.go
 var Source embed.FS
+
+// RustSource is the Rust SDK, in the directory rust.
+//
+//go:embed rust/*.toml rust/src rust/examples
+var RustSource embed.FS

@@ -20,13 +20,16 @@ type Built struct {
 	File   string
 	Bytes  int64
 	SHA256 string // hex
-	Go     string // the toolchain, such as "go1.26.8"
+	Go     string // the toolchain, such as "go1.26.8" or "rustc 1.90.0"
 }
 
-// Build builds the Go module in a directory to a plugin's file, with function names for stack traces, and without
-// paths, so that equal sources give equal bytes. What the compiler says goes to output. An error is
-// Invalid if the module does not build, and Unavailable if there is no Go.
+// Build builds the Go or Rust code in a directory to a plugin's file, with function names for stack traces, and without
+// paths, so that equal Go sources give equal bytes. What the compiler says goes to output. An error is
+// Invalid if the module does not build, and Unavailable if there is no toolchain.
 func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error) {
+	if isRust(dir) {
+		return buildRust(ctx, dir, to, output)
+	}
 	tool, err := findGo()
 	if err != nil {
 		return Built{}, err
@@ -57,9 +60,12 @@ func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error)
 	return Built{File: to, Bytes: int64(len(module)), SHA256: hex.EncodeToString(sum[:]), Go: strings.TrimSpace(string(said))}, nil
 }
 
-// Test runs the tests of the Go module in a directory, with more in their environment, and what they say going to
-// output. An error is Invalid if one fails, and Unavailable if there is no Go.
+// Test runs the tests of the Go or Rust code in a directory, with more in their environment, and what they say going to
+// output. An error is Invalid if one fails, and Unavailable if there is no toolchain.
 func Test(ctx context.Context, dir string, environment []string, output io.Writer) error {
+	if isRust(dir) {
+		return testRust(ctx, dir, environment, output)
+	}
 	tool, err := findGo()
 	if err != nil {
 		return err

@@ -29,6 +29,8 @@ type Module struct {
 	Kind core.PluginKind
 	Name string // of the plugin, and the last part of the module's path
 	SDK  string // a checkout of Rowel to build on; empty: a copy of the SDK in the module
+
+	Language string // "go" or "rust"; empty: Go
 }
 
 //go:embed all:template
@@ -38,7 +40,7 @@ var templates embed.FS
 var pluginName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
 // New writes the module into a directory that it makes, or that is empty. What it writes
-// builds with the Go toolchain alone, and its test passes.
+// builds with its language's toolchain alone, and its test passes.
 func New(dir string, m Module) error {
 	if !m.Kind.Known() {
 		return core.Errorf(core.Invalid, "there is no kind of plugin %.80q: write policy, check or admission", m.Kind)
@@ -49,12 +51,20 @@ func New(dir string, m Module) error {
 	if err := m.findSDK(); err != nil {
 		return err
 	}
-	files, err := m.render()
+	render, copySDK := m.render, goSDK
+	switch m.Language {
+	case "", "go":
+	case "rust":
+		render, copySDK = m.renderRust, rustSDK
+	default:
+		return core.Errorf(core.Invalid, "unknown language %.80q: choose go or rust", m.Language)
+	}
+	files, err := render()
 	if err != nil {
 		return err
 	}
 	if m.SDK == "" {
-		copied, err := goSDK()
+		copied, err := copySDK()
 		if err != nil {
 			return err
 		}
@@ -122,8 +132,13 @@ func (m *Module) render() (map[string][]byte, error) {
 		Module
 		Path, SDKModule, SDKVersion, SDKPath, Go string
 	}{*m, "example.org/" + m.Name, sdkModule, sdkVersion, modfile.AutoQuote(cmp.Or(m.SDK, "./"+sdkDir)), goVersion}
+	return renderTemplates(values, "template/*.tmpl", "template/"+string(m.Kind)+"/*.tmpl")
+}
+
+// renderTemplates returns the output of the matching templates by base name.
+func renderTemplates(values any, patterns ...string) (map[string][]byte, error) {
 	files := map[string][]byte{}
-	for _, pattern := range []string{"template/*.tmpl", "template/" + string(m.Kind) + "/*.tmpl"} {
+	for _, pattern := range patterns {
 		names, err := fs.Glob(templates, pattern)
 		if err != nil {
 			return nil, err

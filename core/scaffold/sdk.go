@@ -36,6 +36,9 @@ func goSDK() (map[string][]byte, error) {
 // UpdateSDK replaces the copy of the SDK in a plugin's directory with the one in this binary. It also converts the
 // layout of release 0.1.0, which kept the copy in vendor. It returns a command that the author still has to run, or "".
 func UpdateSDK(dir string) (next string, err error) {
+	if isRust(dir) {
+		return "", updateRustSDK(dir)
+	}
 	path := filepath.Join(dir, "go.mod")
 	goMod, err := pointAtCopy(path)
 	if err != nil {

@@ -2,6 +2,7 @@ package plugincmd
 
 import (
 	"path/filepath"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -22,13 +23,14 @@ func pluginNewCommand() *cli.Command {
 		Name:      "new",
 		Usage:     "write the module of a new plugin",
 		ArgsUsage: "policy|check|admission NAME",
-		Description: command.Manual(`Writes a small plugin in Go with its configuration's schema and a test, to a new directory. It builds and its test
-passes with the Go toolchain alone: the SDK is copied to the directory rowel-sdk, and nothing is fetched. With
+		Description: command.Manual(`Writes a small plugin in Go or Rust with its configuration's schema and a test, to a new directory. It builds and its test
+passes with the toolchain alone: the SDK is copied to the directory rowel-sdk, and nothing is fetched. With
 --sdk the module builds on a checkout of Rowel instead.`,
 			`rowel plugin new policy patience
 			cd patience && go test . && rowel plugin build`,
-			command.ExitDone, "1 the directory is not empty", command.ExitUsage, "65 there is no such kind, name or checkout"),
+			command.ExitDone, "1 the directory is not empty", command.ExitUsage, "65 there is no such kind, name, language or checkout"),
 		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "lang", Usage: "`LANGUAGE` go or rust; default: go"},
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` to write to, instead of NAME"},
 			&cli.StringFlag{Name: "sdk", Usage: "`DIR` a checkout of Rowel to build on"},
 			command.JSONFlag(),
@@ -40,6 +42,11 @@ passes with the Go toolchain alone: the SDK is copied to the directory rowel-sdk
 
 func pluginNew(c *cli.Context) error {
 	m := scaffold.Module{Kind: core.PluginKind(c.Args().Get(0)), Name: c.Args().Get(1), SDK: c.String("sdk")}
+	m.Language = strings.ToLower(c.String("lang"))
+	test := "go test ."
+	if m.Language == "rust" {
+		test = "cargo test"
+	}
 	dir := c.String("dir")
 	if dir == "" {
 		dir = m.Name
@@ -48,7 +55,7 @@ func pluginNew(c *cli.Context) error {
 		return err
 	}
 	return command.Printf(c, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir},
-		"Wrote %s %s to %s: go test . there, then rowel plugin build\n", m.Kind, m.Name, dir)
+		"Wrote %s %s to %s: %s there, then rowel plugin build\n", m.Kind, m.Name, dir, test)
 }
 
 // pluginBuildOutput is the JSON output of plugin build.
@@ -65,11 +72,11 @@ func pluginBuildCommand() *cli.Command {
 		Usage:     "build a plugin's module to its file",
 		ArgsUsage: "[DIR|NAME]",
 		Description: command.Manual(`Builds the Go module in DIR, by default here, to WebAssembly with the Go toolchain on PATH or in /usr/local/go:
-without file paths in it, so that equal sources give equal bytes.
+without file paths in it, so that equal sources give equal bytes. A Rust crate is built with cargo.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin build
 			rowel plugin build patience -o /tmp/patience.wasm`,
-			command.ExitDone, command.ExitUsage, "65 the module does not build", "69 there is no Go"),
+			command.ExitDone, command.ExitUsage, "65 the module does not build", "69 there is no toolchain"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FILE` to write, instead of the directory's name and .wasm"},
 			command.JSONFlag(),

@@ -22,10 +22,11 @@ func pluginTestCommand() *cli.Command {
 		Usage:     "run a plugin's tests on its compiled file",
 		ArgsUsage: "[DIR]",
 		Description: command.Manual(`Builds the Go module in DIR, by default here, loads the file in the host that a controller has, and runs the
-module's tests. Whatever they ask through package sdktest, the compiled plugin answers. go test runs the same tests natively.`,
+module's tests. Whatever they ask through package sdktest, the compiled plugin answers. go test runs the same tests natively.
+For a Rust crate, the same applies to rowel::testing and cargo test.`,
 			`rowel plugin test
 			rowel plugin test patience`,
-			"0 they pass", command.ExitUsage, "65 the module does not build, or a test fails", "69 there is no Go"),
+			"0 they pass", command.ExitUsage, "65 the module does not build, or a test fails", "69 there is no toolchain"),
 		Before: command.Args(0, 1),
 		Action: pluginTest,
 	}
