@@ -148,6 +148,9 @@ func (e *entry) notActive(name, partition string) error {
 	}
 	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
 		if slot.Active != nil && slot.Active.Name == name && slot.Name != core.ShadowSlot {
+			if slot.Kind == core.PluginCheck {
+				return core.Errorf(core.NotFound, "check %s has one activation for all its partitions: omit --partition, or activate it with another scope", name)
+			}
 			return core.Errorf(core.NotFound, "plugin %.80q is not active%s, but as %s: --partition says which is meant", name, cmp.Or(where, " for the whole cluster"), slot.Title())
 		}
 	}
