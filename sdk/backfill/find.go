@@ -8,13 +8,6 @@ type cursor struct {
 	at    pair
 }
 
-// rewind makes the next search include an entry that has moved.
-func (c *cursor) rewind(moved pair) {
-	if moved.less(c.at) {
-		c.at = moved
-	}
-}
-
 // find puts the nodes for the request into s.picked. With spare set, it leaves alone what
 // the reservation needs; bookings it always does.
 func (s *scheduler) find(job uint32, r request, spare bool) bool {

@@ -1,10 +1,6 @@
 package backfill
 
-import (
-	"slices"
-
-	"github.com/rowelhq/rowel/sdk/cycle"
-)
+import "github.com/rowelhq/rowel/sdk/cycle"
 
 // index keeps the nodes sorted by what they have free, so that the first one that fits
 // is the one to use. Best fit: least CPUs, then least memory, then lowest weight, then lowest
@@ -14,9 +10,6 @@ type index struct {
 	weights []uint32
 	flip    uint64 // all ones for worst fit
 	near    int    // where the entry was or went that was last used: it is often the next one that is sought
-
-	vacated []int  // reused by shrinkAll
-	moved   []pair // likewise
 }
 
 func newIndex(c *cycle.Cycle, placement Placement) index {
@@ -81,7 +74,14 @@ func search(entries []pair, p pair) int {
 // returns its new entry.
 func (x *index) shrink(row uint32, before, after room) pair {
 	moved := x.pair(row, after)
-	was, now := x.from(x.pair(row, before)), x.from(moved)
+	was, ahead := x.from(x.pair(row, before)), x.entries
+	if x.flip == 0 { // in best-fit order it moves toward the front, and often not at all
+		if ahead = ahead[:was]; was == 0 || ahead[was-1].less(moved) {
+			x.entries[was], x.near = moved, was
+			return moved
+		}
+	}
+	now := search(ahead, moved)
 	if now > was {
 		now-- // its own old place is among those before
 		copy(x.entries[was:now], x.entries[was+1:now+1])
@@ -90,43 +90,4 @@ func (x *index) shrink(row uint32, before, after room) pair {
 	}
 	x.entries[now], x.near = moved, now
 	return moved
-}
-
-// batches reports whether shrinkAll can move so many nodes, and is faster than shrink for each.
-func (x *index) batches(nodes int) bool { return nodes > 1 && x.flip == 0 }
-
-// shrinkAll is shrink for several nodes, and returns the least new entry. In best-fit order they all move toward the
-// front, so one pass from the back shifts every other entry at most once.
-func (x *index) shrinkAll(rows []uint32, before []room, free *cycle.Free) pair {
-	entries, vacated, moved, sorted := x.entries, x.vacated[:0], x.moved[:0], true
-	for i, n := range rows {
-		was := x.from(x.pair(n, before[i]))
-		vacated, moved, x.near = append(vacated, was), append(moved, x.pair(n, roomOf(free.CPUs[n], free.Memory[n]))), was+1
-		sorted = sorted && (i == 0 || vacated[i-1] < was && moved[i-1].less(moved[i]))
-	}
-	if x.vacated, x.moved = vacated, moved; !sorted {
-		slices.Sort(vacated)
-		slices.SortFunc(moved, pair.compare)
-	}
-	end, gap := len(entries), 0 // the entries before end are untouched, and gap places after them are empty
-	for i := len(moved) - 1; i >= 0; i-- {
-		at := end
-		if end > 0 && !entries[end-1].less(moved[i]) {
-			at = search(entries[:end], moved[i])
-		}
-		for ; len(vacated) > 0 && vacated[len(vacated)-1] >= at; vacated = vacated[:len(vacated)-1] {
-			was := vacated[len(vacated)-1]
-			if gap > 0 && was+1 < end {
-				copy(entries[was+1+gap:], entries[was+1:end])
-			}
-			end, gap = was, gap+1
-		}
-		if at < end {
-			copy(entries[at+gap:], entries[at:end])
-		}
-		end, gap = at, gap-1
-		entries[end+gap] = moved[i]
-	}
-	x.near = end
-	return moved[0]
 }

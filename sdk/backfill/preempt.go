@@ -50,9 +50,9 @@ func (s *scheduler) evict(job uint32, r request, nodes, victims []uint32) bool {
 	if !s.c.Preempt(job, nodes, victims) {
 		return false
 	}
-	s.shrink(nodes)
 	for i, n := range nodes {
 		free := roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n])
+		s.shrink(n, s.before[i], free)
 		if s.booked != nil {
 			s.giveBack(len(s.promises))
 			s.booked.take(n, request{need: s.before[i] - free}, s.c.Now, lasting(s.c.Jobs.Limit[job]))

@@ -40,7 +40,9 @@ func Schedule(c *cycle.Cycle, o Options) {
 			SortBy(order[1:], func(job uint32) int64 { return o.BackfillPriority(c, job) })
 			byTier(c.Picture, order[1:])
 		}
-		order = s.passOver(order[1:])
+		if order = order[1:]; s.place.made && o.PeerVictims == nil {
+			order = s.passOver(order)
+		}
 	}
 }
 
@@ -170,7 +172,7 @@ func (s *scheduler) consider(job, left uint32) {
 // passOver skips the next jobs as long as they are known not to fit, and returns the others. On a full cluster that
 // is nearly all of them.
 func (s *scheduler) passOver(order []uint32) []uint32 {
-	if !s.place.made || len(order) == 0 || s.o.PeerVictims != nil {
+	if len(order) == 0 {
 		return order
 	}
 	if r := requestOf(s.c, order[0]); !s.unmet.cover(r, 0) && !s.unmetSpare.cover(r, 0) {
@@ -178,10 +180,10 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 	}
 	sets, nodes, cpus, memory := s.c.Jobs.Set, s.c.Jobs.Nodes, s.c.Jobs.CPUs, s.c.Jobs.Memory
 	limits, more := s.runTimes, s.c.Jobs.Demand
-	known := 0
+	known, above := 0, s.above
 	for _, job := range order {
 		r := request{sets[job], nodes[job], roomOf(cpus[job], memory[job]), more[job]}
-		if s.above != nil && s.above[s.c.Jobs.Level[job]] {
+		if above != nil && above[s.c.Jobs.Level[job]] {
 			break
 		}
 		if r.nodes == 0 || !s.unmet.cover(r, 0) && !(s.place.outlasts(s.c.Now, limits[job]) && s.unmetSpare.cover(r, 0)) {
@@ -202,11 +204,11 @@ func (s *scheduler) start(job uint32, r request, spare bool) bool {
 	if !s.c.Start(job, s.picked...) {
 		return false
 	}
-	s.shrink(s.picked)
 	limit := s.c.Jobs.Limit[job]
 	end := endOf(s.c.Now, limit)
 	for i, n := range s.picked {
 		free := roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n])
+		s.shrink(n, s.before[i], free)
 		if spare {
 			s.place.take(n, r)
 		}
@@ -220,21 +222,15 @@ func (s *scheduler) start(job uint32, r request, spare bool) bool {
 	return true
 }
 
-// shrink updates the indexes for nodes that have less free than s.before says.
-func (s *scheduler) shrink(nodes []uint32) {
-	free := &s.c.Free
+// shrink notes that a node has less free.
+func (s *scheduler) shrink(n uint32, before, free room) {
+	if s.o.NodeScore == nil { // else s.nodes is not searched
+		if moved := s.nodes.shrink(n, before, free); moved.less(s.last.at) {
+			s.last.at = moved
+		}
+	}
 	if s.selector != nil {
-		s.selector.shrink(nodes)
-	}
-	if s.o.NodeScore != nil { // s.nodes is not searched
-		return
-	}
-	if s.nodes.batches(len(nodes)) {
-		s.last.rewind(s.nodes.shrinkAll(nodes, s.before, free))
-		return
-	}
-	for i, n := range nodes {
-		s.last.rewind(s.nodes.shrink(n, s.before[i], roomOf(free.CPUs[n], free.Memory[n])))
+		s.selector.shrink(n)
 	}
 }
 

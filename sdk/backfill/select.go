@@ -84,15 +84,13 @@ func newSelector(c *cycle.Cycle, o Options) *selector {
 	return x
 }
 
-func (x *selector) shrink(nodes []uint32) {
-	for _, n := range nodes {
-		x.cpus.set(n, x.c.Free.CPUs[n])
-		x.memory.set(n, x.c.Free.Memory[n])
-		if x.scores != nil {
-			x.scores.update(n)
-		}
+func (x *selector) shrink(n uint32) {
+	x.cpus.set(n, x.c.Free.CPUs[n])
+	x.memory.set(n, x.c.Free.Memory[n])
+	if x.scores != nil {
+		x.scores.update(n)
 	}
-	x.changed = append(x.changed, nodes...)
+	x.changed = append(x.changed, n)
 }
 
 // withRoom returns the eligible nodes that have room for a request now. The set is valid until the next call.

@@ -1,19 +1,10 @@
 package backfill
 
-import "cmp"
-
 // pair is a sort key of two words, compared first then second.
 type pair struct{ first, second uint64 }
 
 func (p pair) less(q pair) bool {
 	return p.first < q.first || p.first == q.first && p.second < q.second
-}
-
-func (p pair) compare(q pair) int {
-	if p.first != q.first {
-		return cmp.Compare(p.first, q.first)
-	}
-	return cmp.Compare(p.second, q.second)
 }
 
 // sortPairs sorts by radix: comparing is what a guest does slowly. Bytes that all pairs

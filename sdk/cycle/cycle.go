@@ -119,8 +119,9 @@ func (c *Cycle) propose(kind abi.ProposalKind, job uint32) *abi.Proposal {
 func (c *Cycle) SkipAll(jobs []uint32, reason abi.SkipReason) {
 	before := len(c.plan.Proposals)
 	c.plan.Proposals = slices.Grow(c.plan.Proposals, len(jobs))[:before+len(jobs)]
+	added := c.plan.Proposals[before:][:len(jobs)]
 	for i, job := range jobs {
-		p := &c.plan.Proposals[before+i]
+		p := &added[i]
 		p.Kind, p.Reason, p.Job = abi.Skip, reason, job
 	}
 }
