@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -69,6 +70,20 @@ func (t *trial) submission(name string, job abi.Submission) question {
 		Partitions: []abi.Partition{{Name: "default", Nodes: uint32(t.config.Nodes), InService: uint32(t.config.Nodes), CPUs: 64, Memory: 256_000}},
 	}
 	return t.admission(name, request)
+}
+
+// complete removes the inputs that the rule does not declare, and adds the job's partition if none is listed.
+func (t *trial) complete(r abi.AdmissionRequest) *abi.AdmissionRequest {
+	if !slices.Contains(t.report.Manifest.Inputs, abi.InputEnvironment) {
+		r.Job.Environment = nil
+	}
+	if !slices.Contains(t.report.Manifest.Inputs, abi.InputGroups) {
+		r.Groups = nil
+	}
+	if nodes := uint32(t.config.Nodes); r.Partitions == nil {
+		r.Partitions = []abi.Partition{{Name: r.Job.Partition, Default: true, Nodes: nodes, InService: nodes, CPUs: 64, Memory: 256_000}}
+	}
+	return &r
 }
 
 func (t *trial) admission(name string, request *abi.AdmissionRequest) question {

@@ -187,7 +187,7 @@ func (t *trial) problem(question, format string, args ...any) {
 
 func (t *trial) questions() []question {
 	if request := t.config.Submission; request != nil {
-		return []question{t.admission("your submission", request)}
+		return []question{t.admission("your submission", t.complete(*request))}
 	}
 	if request := t.config.Node; request != nil {
 		return []question{t.healthCheck("your facts", request)}

@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -66,7 +68,25 @@ func readSubmission(path string) (*abi.AdmissionRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	return request, decodeRequest(text, request, &request.Job, "job", "user")
+	request.Job.Given = nil
+	if err := decodeRequest(text, request, &request.Job, "job", "user"); err != nil {
+		return nil, err
+	}
+	if request.Job.Given == nil {
+		request.Job.Given = jobKeys(text)
+	}
+	request.Job.EffectiveGres = cmp.Or(request.Job.EffectiveGres, request.Job.Gres)
+	return request, nil
+}
+
+// jobKeys returns the job fields that a valid JSON request or job names.
+func jobKeys(text []byte) []string {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(inputfile.TrimBOM(text), &fields)
+	if job := fields["job"]; job != nil {
+		return jobKeys(job)
+	}
+	return slices.Sorted(maps.Keys(fields))
 }
 
 // scriptRequest returns the request that `rowel submit` of a script would cause on an unconfigured cluster.
@@ -87,8 +107,7 @@ func scriptRequest(name string, script []byte) (*abi.AdmissionRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	job.Spec.Partition = cmp.Or(job.Spec.Partition, core.DefaultPartition)
-	return &abi.AdmissionRequest{Now: time.Now().UnixMilli(), User: by.User, UID: by.UID, GID: by.GID, Job: plugin.Submission(job)}, nil
+	return plugin.AdmissionRequest(job, abi.AdmissionInputs(), time.Now()), nil
 }
 
 // decodeRequest decodes a JSON object into whole if it has one of wholeKeys, and otherwise into part.
