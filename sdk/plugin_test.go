@@ -65,7 +65,9 @@ func fill(v reflect.Value, next *uint64) {
 		v.SetBool(true)
 	case reflect.Float64:
 		v.SetFloat(float64(*next) + 0.25)
-	case reflect.Int32, reflect.Int64:
+	case reflect.Map:
+		v.Set(reflect.ValueOf(map[string]string{"key": "value", "empty": ""}))
+	case reflect.Int, reflect.Int32, reflect.Int64:
 		v.SetInt(-int64(*next))
 	default:
 		v.SetUint(*next)
