@@ -50,6 +50,14 @@ end
 
 function print(...) host.print(join("\t", ...)) end
 
+-- Scripts find their own directory in debug.getinfo(1).source.
+local getinfo = debug.getinfo
+function debug.getinfo(of, what)
+  local info = getinfo(type(of) == "number" and of + 1 or of, what)
+  if info then info.short_src, info.source = info.source, "@./" .. info.source end
+  return info
+end
+
 -- Modules.
 package.path, package.cpath, package.searchers = "./?.lua", "", package.loaders
 

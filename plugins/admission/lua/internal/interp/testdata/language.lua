@@ -42,3 +42,9 @@ local file = assert(io.open("language.lua"))
 is("#! /usr/bin/env lua", file:read(2, "*l"))
 is("true nil", #file:read("a") > 0, file:read())
 is("nil false", io.open("missing"), (pcall(require, "missing")))
+
+local function fail(level) error("x", level) end
+local line = debug.getinfo(1, "l").currentline
+is("false language.lua:" .. line - 1 .. ": x", pcall(function() fail(1) end))
+is("false language.lua:" .. line + 2 .. ": x", pcall(function() fail(2) end))
+is("language.lua", debug.getinfo(1, "S").source:match("^@.-([^/]*)$"))
