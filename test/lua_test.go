@@ -45,7 +45,7 @@ func TestLuaScriptJudgesSubmissionsAndUpdates(t *testing.T) {
 		{"submit --wrap true", false, "no node count\nrowel: add -N1"},
 		{"submit --wrap true -N1 -J buffer", false, "job_submit.lua:10: unsupported field: cannot set job_desc.burst_buffer"},
 		{"submit --wrap true -N1 -H --gres=gpu --policy-hint a=1,2 --policy-hint b=3", true, "no effect in partition long"},
-		{"update 1 -p main", true, ""},
+		{"update 1 -p main", true, "no effect in partition main"},
 		{"job show 1", true, "PolicyHints=a=1,2,b=3"},
 		{"job show 1", true, "from long"},
 		{"job show 1", true, "Features=fast"},
