@@ -213,16 +213,15 @@ func (p *Plugin) ensure(ctx context.Context) error {
 // blame says whose fault an error is: the caller's, if it gave up, or the guest's.
 func (p *Plugin) blame(ctx context.Context, err error) error {
 	var fault *Fault
-	if err == nil {
-		return nil
-	}
-	if errors.As(err, &fault) {
-		return fault // without the text that wazero adds to the panic of a host function
+	if err == nil || errors.As(err, &fault) && err == error(fault) {
+		return err
 	}
 	if errors.Is(err, errCallerGone) {
 		return fmt.Errorf("call the guest: %w", context.Cause(ctx))
 	}
-	fault = classify(err, p.current.memory.denied, p.limits, p.output.words())
+	if fault == nil { // otherwise a host function raised it, and wazero has added the stack
+		fault = classify(err, p.current.memory.denied, p.limits, p.output.words())
+	}
 	if trace := p.traceOf(err); trace != "" {
 		fault.Cause = &tracedError{fault.Cause, trace}
 		p.log.Warn("plugin stack trace", "kind", fault.Kind, "trace", trace)

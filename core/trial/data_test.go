@@ -74,7 +74,8 @@ func TestRecordingHoldsStateFeedsAndFaults(t *testing.T) {
 	}
 
 	r := replay(t, module, "", bytes.NewReader(file.Bytes()))
-	if len(r.Differences) > 0 || r.EqualFuel != len(calls) || r.EqualFaults != 4 || len(r.Faults) != 8 || !strings.Contains(r.Faults[0].Trace, "main.schedule") {
+	if len(r.Differences) > 0 || r.EqualFuel != len(calls) || r.EqualFaults != 4 || len(r.Faults) != 8 ||
+		slices.ContainsFunc(r.Faults, func(f Fault) bool { return !strings.Contains(f.Trace, "main.schedule") }) {
 		t.Errorf("the replay is %+v", r)
 	}
 	path := filepath.Join(t.TempDir(), "cycles.bin")
