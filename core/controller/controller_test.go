@@ -2,6 +2,8 @@ package controller
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -103,6 +105,8 @@ func TestMetricsAreThoseOfTheManual(t *testing.T) {
 		core.UploadPiece{Upload: "u", Data: []byte("x")},
 		core.InstallPlugin{Upload: "u", Plugin: check},
 		core.ActivatePlugin{Plugin: check.Ref()},
+		core.PutFeed{Name: "empty", SHA256: fmt.Sprintf("%x", sha256.Sum256(nil))},
+		core.ApplyPlan{Plan: core.Plan{State: []core.StateChange{{Plugin: "site", Entries: []core.StateEntry{{Key: "k", Value: []byte("v")}}}}}},
 	} {
 		if _, err := replica.member.Propose(t.Context(), command); err != nil {
 			t.Fatal(err)

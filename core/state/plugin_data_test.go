@@ -38,6 +38,13 @@ func (r *replica) pluginData() (text string) {
 	return strings.TrimSpace(text)
 }
 
+func (r *random) dataCommand(v *View) core.Command {
+	name, value := pick(r, []string{"strict", "strict2"}), pick(r, []string{"", "a", "bb"})
+	entries := []core.StateEntry{{Key: pick(r, []string{"k", "kk"}), Value: []byte(value)}}
+	write := core.ApplyPlan{Plan: core.Plan{State: []core.StateChange{{Plugin: name, Base: v.PluginState(name).Version, Entries: entries}}}}
+	return pick(r, []core.Command{write, write, write, core.ClearPluginState{Plugin: name}, putFeed(name, value), core.RemoveFeed{Name: name}})
+}
+
 func busyWithPluginData(t testing.TB) *replica {
 	r := busyWithPromises(t)
 	r.writeState("a", "1", "ab", "2", "b", "3", "\xff\x00", "4")

@@ -55,6 +55,9 @@ func (r *random) command(t testing.TB, v *View) core.Command {
 	if r.plugins && r.IntN(5) == 0 {
 		return r.pluginCommand()
 	}
+	if r.plugins && r.IntN(20) == 0 {
+		return r.dataCommand(v)
+	}
 	switch n := r.IntN(100); {
 	case n < 14:
 		return r.submitJobs(t, v)
