@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -117,7 +118,11 @@ func decodeRequest(text []byte, whole, part any, wholeKeys ...string) error {
 		return err
 	}
 	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(text, &fields); err != nil || fields == nil {
+	err := json.Unmarshal(text, &fields)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return inputfile.ErrorAt(text, max(int(syntax.Offset)-1, 0), "%v", syntax)
+	}
+	if fields == nil {
 		return fmt.Errorf("%.20q is not a JSON object", text)
 	}
 	for _, key := range wholeKeys {
