@@ -377,7 +377,7 @@ func compareStateWithModel(t *testing.T, entries int, prepare func(*replica, *mo
 	r := newReplica(t)
 	m := newModel()
 	prepare(r, m, source)
-	for range entries {
+	for n := 0; n < entries || int(m.next) < entries/4 && n < 4*entries; n++ { // some seeds need longer for enough jobs
 		commands := source.entry(t, r.View())
 		results := r.apply(commands...)
 		m.index, m.at = r.index, r.now
