@@ -165,7 +165,7 @@ plugins: $(SHIPPED) $(EMBEDDED) $(CHECKSUMS) ## build the shipped plugins to Web
 $(foreach kind,$(KINDS),$(eval $(call guests,$(kind)): KIND = $(kind)))
 $(SHIPPED): bin/plugins/%.wasm: $(GUEST_SOURCES)
 	@mkdir -p $(@D)
-	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w' -o $@ ./plugins/$(KIND)/$*
+	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags=-w -o $@ ./plugins/$(KIND)/$*
 	@touch $@
 
 $(EMBEDDED): bin/plugins/backfill.wasm

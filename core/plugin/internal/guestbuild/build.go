@@ -22,7 +22,7 @@ type Builder struct {
 }
 
 // buildFlags are those of `make plugins`, so that equal sources and Go versions give equal bytes.
-var buildFlags = []string{"-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-s -w"}
+var buildFlags = []string{"-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-w"}
 
 // Cached returns the module that Build would take from the cache, or nil.
 func (b Builder) Cached(ctx context.Context, pkg string) []byte {
