@@ -122,7 +122,7 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	if module, err = findModule(c, c.Args().First()); err != nil {
 		return nil, setup, err
 	}
-	setup.Host, err = openHost(c.Context, "")
+	setup.Host, err = openHost(c.Context, "", authorLog(c.App.ErrWriter))
 	return module, setup, err
 }
 

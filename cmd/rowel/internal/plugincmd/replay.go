@@ -106,7 +106,7 @@ func pluginReplay(c *cli.Context) error {
 		return core.Errorf(core.Invalid, "read the recording: %w", command.TrimPathError(err))
 	}
 	defer from.Close()
-	host, err := openHost(c.Context, "")
+	host, err := openHost(c.Context, "", nil)
 	if err != nil {
 		return err
 	}

@@ -245,7 +245,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
 	defer os.RemoveAll(cache)
-	host, err := openHost(c.Context, cache)
+	host, err := openHost(c.Context, cache, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func pluginTest(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	host, err := openHost(c.Context, "")
+	host, err := openHost(c.Context, "", nil)
 	if err != nil {
 		return err
 	}
