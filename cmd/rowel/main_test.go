@@ -66,12 +66,13 @@ func TestScripts(t *testing.T) {
 func TestScriptsThatCompilePlugins(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	cache, err := exec.Command("go", "env", "GOCACHE").Output() // scripts have no home directory
+	cache, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE").Output() // scripts have no home directory
 	if err != nil {
 		t.Fatal(err)
 	}
+	builds, modules, _ := strings.Cut(strings.TrimSpace(string(cache)), "\n")
 	runScripts(t, "testdata/script/slow",
-		"GOCACHE="+strings.TrimSpace(string(cache)), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+		"GOCACHE="+builds, "GOMODCACHE="+modules, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 }
 
 // runScripts runs the testscript files in dir. "exits CODE COMMAND..." checks an exit code, and $REFUSING and

@@ -78,6 +78,7 @@ func trialFlags() []cli.Flag {
 		&cli.IntFlag{Name: "jobs", Value: 1000, Usage: "`N` jobs that wait there"},
 		&cli.StringFlag{Name: "config", Usage: "`FILE.json` the plugin's configuration; default: {}"},
 		&cli.BoolFlag{Name: "grant", Usage: "give it what it asks for"},
+		fileFlag(),
 		feedFlag(),
 		&cli.StringFlag{Name: "memory", Value: "256MiB", Usage: "`SIZE` as plugins.memory of a controller"},
 		&cli.Int64Flag{Name: "fuel", Value: 20_000, Usage: "`N` millions of units, as plugins.fuel"},
@@ -116,6 +117,11 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 			return nil, setup, core.Errorf(core.Invalid, "read the configuration: %w", err)
 		}
 	}
+	withFiles, err := addFiles(c, string(setup.Config))
+	if err != nil {
+		return nil, setup, err
+	}
+	setup.Config = []byte(withFiles)
 	if setup.Feeds, err = readFeedFlag(c); err != nil {
 		return nil, setup, err
 	}
