@@ -82,3 +82,20 @@ func DeclaresFeed(inputs []string, name string) bool {
 
 // Delete removes a key from the state.
 func (d *Data) Delete(key string) { d.Set(key, nil) }
+
+// Feed is a data feed with its content. It is immutable.
+type Feed struct {
+	FeedInfo
+	Name    string
+	Content []byte
+}
+
+// Commit applies the changes of a call that worked on a copy of d.
+func (d *Data) Commit(changes []Entry) {
+	for _, change := range changes { // first, so that no intermediate state exceeds the limit
+		d.Delete(change.Key)
+	}
+	for _, change := range changes {
+		d.Set(change.Key, change.Value)
+	}
+}

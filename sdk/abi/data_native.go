@@ -31,13 +31,6 @@ type DataError string
 
 func (e DataError) Error() string { return string(e) }
 
-// Feed is a data feed with its content. It is immutable.
-type Feed struct {
-	FeedInfo
-	Name    string
-	Content []byte
-}
-
 // NewFeed returns a feed that was updated at a time in Unix milliseconds. It keeps content.
 func NewFeed(name string, content []byte, updated int64) *Feed {
 	sum := sha256.Sum256(content)
@@ -169,16 +162,6 @@ func (d *Data) Changes() (changes []Entry) {
 		changes = append(changes, Entry{key, d.changes[key]})
 	}
 	return changes
-}
-
-// Commit applies the changes of a call that worked on a copy of d.
-func (d *Data) Commit(changes []Entry) {
-	for _, change := range changes { // first, so that no intermediate state exceeds the limit
-		d.Delete(change.Key)
-	}
-	for _, change := range changes {
-		d.Set(change.Key, change.Value)
-	}
 }
 
 // Clone returns an independent copy, whose list of changes starts empty.

@@ -83,3 +83,9 @@ func (*Data) Clone() *Data { return nil }
 
 // Changes returns nil: the host collects the changes.
 func (*Data) Changes() []Entry { return nil }
+
+// Feeds returns nil: the host holds the feeds.
+func (*Data) Feeds() []*Feed { return nil }
+
+// State returns an empty state: the host holds the real one.
+func (*Data) State() State { return State{} }
