@@ -80,6 +80,9 @@ func runDev(c *cli.Context) error {
 		if err = os.Chmod(loaded.DataDir, 0o711); err != nil { // jobs of other users must reach their scripts
 			return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 		}
+		if err := linkCodeCache(loaded.DataDir); err != nil {
+			return command.UsageErrorf("ROWEL_CODE_CACHE: %w; name a writable directory or unset it", err)
+		}
 	}
 	if len(argv) > 0 && !c.IsSet("config") {
 		loaded.Log.Level = "error" // keep logs out of the job's output
@@ -91,6 +94,19 @@ func runDev(c *cli.Context) error {
 		}
 	}
 	return devCluster(c, loaded, argv)
+}
+
+// linkCodeCache lets a temporary cluster reuse the machine code in ROWEL_CODE_CACHE.
+func linkCodeCache(dataDir string) error {
+	dir := os.Getenv("ROWEL_CODE_CACHE")
+	if dir == "" {
+		return nil
+	}
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.MkdirAll(dir, 0o700), os.Symlink(dir, filepath.Join(dataDir, "cache")))
 }
 
 // bindLoopback moves all listeners to the loopback interface and removes the peers.
