@@ -79,9 +79,7 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 			text += fmt.Sprintf("raft {\n  listen = %q\n%s}\n", r.raft, raft)
 		}
 		r.config = writeFile(t, c.dir, r.name+".hcl", text+extra, 0o644)
-		if c.binary == "" { // an older release would replace the cached code with its own
-			lendMachineCode(t, r.data)
-		}
+		lendMachineCode(t, r.data)
 		r.process = startVersion(t, cmp.Or(c.binary, rowel), r.name, "controller", "-config", r.config)
 		c.replicas = append(c.replicas, r)
 	}

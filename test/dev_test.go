@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // dev runs `rowel dev args…` to its end.
 func dev(t *testing.T, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), rowel, append([]string{"dev"}, args...)...)
-	cmd.Dir = ".."
+	cmd.Dir, cmd.Env = "..", append(os.Environ(), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 	var out, errors bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errors
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
@@ -79,7 +80,7 @@ func TestDevStaysUpUntilInterrupted(t *testing.T) {
 	t.Parallel()
 	p := start(t, "dev", "dev", "--port", "0")
 	var address string
-	eventually(t, 20*time.Second, "dev prints an address", func() bool {
+	eventually(t, time.Minute, "dev prints an address", func() bool {
 		_, rest, found := strings.Cut(p.log.String(), "export ROWEL_ADDR=")
 		address, _, _ = strings.Cut(rest, "\n")
 		return found

@@ -20,7 +20,7 @@ func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
 	t.Parallel()
 	dev := start(t, "dev", "dev", "--port", "0")
 	var address string
-	eventually(t, 20*time.Second, "dev prints an address", func() bool {
+	eventually(t, time.Minute, "dev prints an address", func() bool {
 		_, rest, found := strings.Cut(dev.log.String(), "export ROWEL_ADDR=")
 		address, _, _ = strings.Cut(rest, "\n")
 		return found

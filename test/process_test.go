@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // process is one rowel daemon.
@@ -52,7 +54,7 @@ func (p *process) start() {
 	p.cmd = exec.Command(p.binary, p.args...)
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
 	p.cmd.WaitDelay = 100 * time.Millisecond // a child that its disk holds back keeps the pipe
-	p.cmd.Env = append(os.Environ(), "ROWEL_ADDR=")
+	p.cmd.Env = append(os.Environ(), "ROWEL_ADDR=", "ROWEL_CODE_CACHE="+testguest.CodeCache(p.t))
 	if err := p.cmd.Start(); err != nil {
 		p.t.Fatalf("start rowel %s: %v", strings.Join(p.args, " "), err)
 	}

@@ -56,6 +56,7 @@ func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
 	if err := os.RemoveAll(back.data); err != nil {
 		t.Fatal(err)
 	}
+	lendMachineCode(t, back.data)
 	back.process.start()
 	eventually(t, 20*time.Second, back.name+" joins with an empty directory", back.ready)
 	c.checkJobs(&held)

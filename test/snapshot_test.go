@@ -52,9 +52,9 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 	killed := make(chan struct{})
 	go func() {
 		defer close(killed)
-		first.kill() // at some moment of the restore, whichever it hits
+		first.kill() // at some moment of the restore, whichever it hits; the request must not pass through it
 	}()
-	if _, stderr, code := cli(t, c, "", "snapshot", "restore", file); code != 0 {
+	if _, stderr, code := cli(t, c, "", "snapshot", "restore", "--address", c.replicas[leader].api, file); code != 0 {
 		t.Fatalf("restore: exit code %d: %s", code, stderr)
 	}
 	<-killed
@@ -162,6 +162,7 @@ func TestSavedStateOutlivesAllControllers(t *testing.T) {
 	if err := os.RemoveAll(only.data); err != nil {
 		t.Fatal(err)
 	}
+	lendMachineCode(t, only.data)
 	only.start()
 	eventually(t, 20*time.Second, "the new cluster is ready", only.ready)
 	if _, stderr, code := cli(t, c, "", "snapshot", "restore", file); code != core.ExitFailure || !strings.Contains(stderr, "of another cluster") {
