@@ -128,20 +128,12 @@ func TestProposeIsBoundedWhenTheMachineHangs(t *testing.T) {
 	n := open(t, config(t, "solo"))
 	n.awaitReady(ReadyOK)
 	release := make(chan struct{})
-	entered := make(chan struct{})
+	ctx, cancel := context.WithCancel(t.Context())
 	n.journal.setTrap(func(string) error {
-		select {
-		case entered <- struct{}{}:
-		default:
-		}
+		cancel()
 		<-release
 		return nil
 	})
-	ctx, cancel := context.WithCancel(t.Context())
-	go func() {
-		<-entered
-		cancel()
-	}()
 	_, err := n.Propose(ctx, say("slow"))
 	close(release)
 	if core.KindOf(err) != core.Unknown || !errors.Is(err, context.Canceled) {
