@@ -1032,12 +1032,15 @@ func (x *LeaderTime) GetTime() *timestamppb.Timestamp {
 }
 
 type Launch struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Payload       *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
-	Addresses     []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"` // of the job's nodes, in their order
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Job            *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Payload        *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
+	Addresses      []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                                           // of the job's nodes, in their order
+	ManagedSteps   bool                   `protobuf:"varint,4,opt,name=managed_steps,json=managedSteps,proto3" json:"managed_steps,omitempty"`                // the agents of all the job's nodes support steps with a manager
+	ThreadsPerCore []uint32               `protobuf:"varint,5,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // of the job's nodes, in their order; none: 1 on each
+	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Launch) Reset() {
@@ -1091,6 +1094,88 @@ func (x *Launch) GetAddresses() []string {
 	return nil
 }
 
+func (x *Launch) GetManagedSteps() bool {
+	if x != nil {
+		return x.ManagedSteps
+	}
+	return false
+}
+
+func (x *Launch) GetThreadsPerCore() []uint32 {
+	if x != nil {
+		return x.ThreadsPerCore
+	}
+	return nil
+}
+
+func (x *Launch) GetSlurm() *SlurmSettings {
+	if x != nil {
+		return x.Slurm
+	}
+	return nil
+}
+
+// The specification's slurm block, as it was when a job was launched.
+type SlurmSettings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Strict        bool                   `protobuf:"varint,1,opt,name=strict,proto3" json:"strict,omitempty"`
+	MpiDefault    string                 `protobuf:"bytes,2,opt,name=mpi_default,json=mpiDefault,proto3" json:"mpi_default,omitempty"` // empty: "auto"
+	ClusterName   string                 `protobuf:"bytes,3,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SlurmSettings) Reset() {
+	*x = SlurmSettings{}
+	mi := &file_core_wire_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SlurmSettings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SlurmSettings) ProtoMessage() {}
+
+func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
+func (*SlurmSettings) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SlurmSettings) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
+func (x *SlurmSettings) GetMpiDefault() string {
+	if x != nil {
+		return x.MpiDefault
+	}
+	return ""
+}
+
+func (x *SlurmSettings) GetClusterName() string {
+	if x != nil {
+		return x.ClusterName
+	}
+	return ""
+}
+
 // End a job: SIGTERM, the agent's grace, SIGKILL, each to the whole group. An agent
 // that does not know the job reports nothing.
 type Terminate struct {
@@ -1104,7 +1189,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1201,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1214,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1165,7 +1250,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1262,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1275,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1227,7 +1312,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1324,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1337,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1293,7 +1378,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1305,7 +1390,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1318,7 +1403,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -1342,7 +1427,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1354,7 +1439,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1367,7 +1452,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -1414,7 +1499,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1426,7 +1511,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1524,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -1462,7 +1547,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1559,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1572,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -1599,11 +1684,19 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"t\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xf2\x01\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
-	"\taddresses\x18\x03 \x03(\tR\taddresses\"I\n" +
+	"\taddresses\x18\x03 \x03(\tR\taddresses\x12#\n" +
+	"\rmanaged_steps\x18\x04 \x01(\bR\fmanagedSteps\x12(\n" +
+	"\x10threads_per_core\x18\x05 \x03(\rR\x0ethreadsPerCore\x12-\n" +
+	"\x05slurm\x18\x06 \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\"k\n" +
+	"\rSlurmSettings\x12\x16\n" +
+	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
+	"\vmpi_default\x18\x02 \x01(\tR\n" +
+	"mpiDefault\x12!\n" +
+	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\"I\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
@@ -1662,7 +1755,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 19)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 20)
 	file_core_wire_agent_proto_goTypes   = []any{
 		SignalScope(0),                // 0: rowel.v1.SignalScope
 		OutputStream(0),               // 1: rowel.v1.OutputStream
@@ -1678,21 +1771,22 @@ var (
 		(*ActiveCheck)(nil),           // 11: rowel.v1.ActiveCheck
 		(*LeaderTime)(nil),            // 12: rowel.v1.LeaderTime
 		(*Launch)(nil),                // 13: rowel.v1.Launch
-		(*Terminate)(nil),             // 14: rowel.v1.Terminate
-		(*SuspendJob)(nil),            // 15: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 16: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 17: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 18: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 19: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 20: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 21: rowel.v1.StepTransit
-		(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 23: rowel.v1.RegisterNode
-		(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 25: rowel.v1.JobReport
-		(*Activation)(nil),            // 26: rowel.v1.Activation
-		(*Job)(nil),                   // 27: rowel.v1.Job
-		(*Payload)(nil),               // 28: rowel.v1.Payload
+		(*SlurmSettings)(nil),         // 14: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 15: rowel.v1.Terminate
+		(*SuspendJob)(nil),            // 16: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 17: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 18: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 19: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 20: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 21: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 22: rowel.v1.StepTransit
+		(*timestamppb.Timestamp)(nil), // 23: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 24: rowel.v1.RegisterNode
+		(*CheckReport)(nil),           // 25: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 26: rowel.v1.JobReport
+		(*Activation)(nil),            // 27: rowel.v1.Activation
+		(*Job)(nil),                   // 28: rowel.v1.Job
+		(*Payload)(nil),               // 29: rowel.v1.Payload
 	}
 )
 
@@ -1700,45 +1794,46 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	3,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	6,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	7,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	20, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	21, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	22, // 5: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	23, // 6: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	21, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	22, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	23, // 5: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	24, // 6: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	5,  // 7: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	4,  // 8: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	22, // 9: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	24, // 10: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	25, // 11: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	23, // 9: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	25, // 10: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	26, // 11: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
 	9,  // 12: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
 	13, // 13: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	14, // 14: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	17, // 15: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	18, // 16: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	19, // 17: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	15, // 18: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	16, // 19: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	21, // 20: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	15, // 14: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	18, // 15: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	19, // 16: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	20, // 17: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	16, // 18: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	17, // 19: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	22, // 20: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
 	10, // 21: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
 	12, // 22: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
 	4,  // 23: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
 	10, // 24: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
 	11, // 25: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	26, // 26: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	22, // 27: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	22, // 28: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	27, // 29: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	28, // 30: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	0,  // 31: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	5,  // 32: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	27, // 33: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	1,  // 34: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	2,  // 35: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	8,  // 36: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	36, // [36:37] is the sub-list for method output_type
-	35, // [35:36] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	27, // 26: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	23, // 27: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	23, // 28: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	28, // 29: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	29, // 30: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	14, // 31: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 32: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	5,  // 33: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	28, // 34: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	1,  // 35: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	2,  // 36: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	8,  // 37: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	37, // [37:38] is the sub-list for method output_type
+	36, // [36:37] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -1776,7 +1871,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -35,6 +35,9 @@ type ShimRequest struct {
 	//	*ShimRequest_End
 	//	*ShimRequest_Suspend
 	//	*ShimRequest_Signal
+	//	*ShimRequest_Step
+	//	*ShimRequest_StepQuery
+	//	*ShimRequest_StartHost
 	Kind          isShimRequest_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -113,6 +116,33 @@ func (x *ShimRequest) GetSignal() *SignalJob {
 	return nil
 }
 
+func (x *ShimRequest) GetStep() *StepMessage {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimRequest_Step); ok {
+			return x.Step
+		}
+	}
+	return nil
+}
+
+func (x *ShimRequest) GetStepQuery() *StepQuery {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimRequest_StepQuery); ok {
+			return x.StepQuery
+		}
+	}
+	return nil
+}
+
+func (x *ShimRequest) GetStartHost() *RunningJob {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimRequest_StartHost); ok {
+			return x.StartHost
+		}
+	}
+	return nil
+}
+
 type isShimRequest_Kind interface {
 	isShimRequest_Kind()
 }
@@ -133,6 +163,18 @@ type ShimRequest_Signal struct {
 	Signal *SignalJob `protobuf:"bytes,4,opt,name=signal,proto3,oneof"`
 }
 
+type ShimRequest_Step struct {
+	Step *StepMessage `protobuf:"bytes,5,opt,name=step,proto3,oneof"` // for the job's step manager
+}
+
+type ShimRequest_StepQuery struct {
+	StepQuery *StepQuery `protobuf:"bytes,6,opt,name=step_query,json=stepQuery,proto3,oneof"`
+}
+
+type ShimRequest_StartHost struct {
+	StartHost *RunningJob `protobuf:"bytes,7,opt,name=start_host,json=startHost,proto3,oneof"` // start a host beside the job's script, unless one runs
+}
+
 func (*ShimRequest_Run) isShimRequest_Kind() {}
 
 func (*ShimRequest_End) isShimRequest_Kind() {}
@@ -140,6 +182,12 @@ func (*ShimRequest_End) isShimRequest_Kind() {}
 func (*ShimRequest_Suspend) isShimRequest_Kind() {}
 
 func (*ShimRequest_Signal) isShimRequest_Kind() {}
+
+func (*ShimRequest_Step) isShimRequest_Kind() {}
+
+func (*ShimRequest_StepQuery) isShimRequest_Kind() {}
+
+func (*ShimRequest_StartHost) isShimRequest_Kind() {}
 
 type RunJob struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -155,6 +203,7 @@ type RunJob struct {
 	Container         []string               `protobuf:"bytes,10,rep,name=container,proto3" json:"container,omitempty"`                                          // what runs a program in the image that the job asks for
 	Host              bool                   `protobuf:"varint,11,opt,name=host,proto3" json:"host,omitempty"`                                                   // it runs tasks for callers: task prolog and epilog are for those
 	UnkillableTimeout *durationpb.Duration   `protobuf:"bytes,12,opt,name=unkillable_timeout,json=unkillableTimeout,proto3" json:"unkillable_timeout,omitempty"` // from SIGKILL to draining the node; 0: a minute
+	HostCommand       []string               `protobuf:"bytes,13,rep,name=host_command,json=hostCommand,proto3" json:"host_command,omitempty"`                   // what start_host runs
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -269,6 +318,13 @@ func (x *RunJob) GetHost() bool {
 func (x *RunJob) GetUnkillableTimeout() *durationpb.Duration {
 	if x != nil {
 		return x.UnkillableTimeout
+	}
+	return nil
+}
+
+func (x *RunJob) GetHostCommand() []string {
+	if x != nil {
+		return x.HostCommand
 	}
 	return nil
 }
@@ -524,6 +580,8 @@ type ShimNews struct {
 	//
 	//	*ShimNews_Hello
 	//	*ShimNews_Ended
+	//	*ShimNews_Step
+	//	*ShimNews_StepAnswer
 	Kind          isShimNews_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -584,6 +642,24 @@ func (x *ShimNews) GetEnded() *JobReport {
 	return nil
 }
 
+func (x *ShimNews) GetStep() *StepMessage {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimNews_Step); ok {
+			return x.Step
+		}
+	}
+	return nil
+}
+
+func (x *ShimNews) GetStepAnswer() *StepAnswer {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimNews_StepAnswer); ok {
+			return x.StepAnswer
+		}
+	}
+	return nil
+}
+
 type isShimNews_Kind interface {
 	isShimNews_Kind()
 }
@@ -596,14 +672,27 @@ type ShimNews_Ended struct {
 	Ended *JobReport `protobuf:"bytes,2,opt,name=ended,proto3,oneof"` // is in the spool too
 }
 
+type ShimNews_Step struct {
+	Step *StepMessage `protobuf:"bytes,3,opt,name=step,proto3,oneof"` // from the job's step manager
+}
+
+type ShimNews_StepAnswer struct {
+	StepAnswer *StepAnswer `protobuf:"bytes,4,opt,name=step_answer,json=stepAnswer,proto3,oneof"`
+}
+
 func (*ShimNews_Hello) isShimNews_Kind() {}
 
 func (*ShimNews_Ended) isShimNews_Kind() {}
 
+func (*ShimNews_Step) isShimNews_Kind() {}
+
+func (*ShimNews_StepAnswer) isShimNews_Kind() {}
+
 type ShimHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Running       *RunningJob            `protobuf:"bytes,1,opt,name=running,proto3" json:"running,omitempty"` // unset: it owns no job
-	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`     // what that has of the node
+	Running       *RunningJob            `protobuf:"bytes,1,opt,name=running,proto3" json:"running,omitempty"`                                // unset: it owns no job
+	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`                                    // what that has of the node
+	ManagesSteps  bool                   `protobuf:"varint,3,opt,name=manages_steps,json=managesSteps,proto3" json:"manages_steps,omitempty"` // that job has a step manager in this shim
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -652,17 +741,29 @@ func (x *ShimHello) GetShare() *Share {
 	return nil
 }
 
+func (x *ShimHello) GetManagesSteps() bool {
+	if x != nil {
+		return x.ManagesSteps
+	}
+	return false
+}
+
 var File_core_wire_shim_proto protoreflect.FileDescriptor
 
 const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\"\xc2\x01\n" +
+	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\"\xdc\x02\n" +
 	"\vShimRequest\x12$\n" +
 	"\x03run\x18\x01 \x01(\v2\x10.rowel.v1.RunJobH\x00R\x03run\x12$\n" +
 	"\x03end\x18\x02 \x01(\v2\x10.rowel.v1.EndJobH\x00R\x03end\x120\n" +
 	"\asuspend\x18\x03 \x01(\v2\x14.rowel.v1.SuspendJobH\x00R\asuspend\x12-\n" +
-	"\x06signal\x18\x04 \x01(\v2\x13.rowel.v1.SignalJobH\x00R\x06signalB\x06\n" +
-	"\x04kind\"\xcc\x03\n" +
+	"\x06signal\x18\x04 \x01(\v2\x13.rowel.v1.SignalJobH\x00R\x06signal\x12+\n" +
+	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x124\n" +
+	"\n" +
+	"step_query\x18\x06 \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x125\n" +
+	"\n" +
+	"start_host\x18\a \x01(\v2\x14.rowel.v1.RunningJobH\x00R\tstartHostB\x06\n" +
+	"\x04kind\"\xef\x03\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x126\n" +
@@ -677,7 +778,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\tcontainer\x18\n" +
 	" \x03(\tR\tcontainer\x12\x12\n" +
 	"\x04host\x18\v \x01(\bR\x04host\x12H\n" +
-	"\x12unkillable_timeout\x18\f \x01(\v2\x19.google.protobuf.DurationR\x11unkillableTimeout\"\xae\x01\n" +
+	"\x12unkillable_timeout\x18\f \x01(\v2\x19.google.protobuf.DurationR\x11unkillableTimeout\x12!\n" +
+	"\fhost_command\x18\r \x03(\tR\vhostCommand\"\xae\x01\n" +
 	"\x05Hooks\x12\x16\n" +
 	"\x06prolog\x18\x01 \x01(\tR\x06prolog\x12\x16\n" +
 	"\x06epilog\x18\x02 \x01(\tR\x06epilog\x12\x1f\n" +
@@ -696,14 +798,18 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\rR\x05index\"5\n" +
 	"\x06EndJob\x12+\n" +
-	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\"l\n" +
+	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\"\xd2\x01\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
-	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05endedB\x06\n" +
-	"\x04kind\"b\n" +
+	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
+	"\x04step\x18\x03 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x127\n" +
+	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
+	"stepAnswerB\x06\n" +
+	"\x04kind\"\x87\x01\n" +
 	"\tShimHello\x12.\n" +
 	"\arunning\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\arunning\x12%\n" +
-	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05shareB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\x12#\n" +
+	"\rmanages_steps\x18\x03 \x01(\bR\fmanagesStepsB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_shim_proto_rawDescOnce sync.Once
@@ -730,10 +836,13 @@ var (
 		(*ShimHello)(nil),           // 7: rowel.v1.ShimHello
 		(*SuspendJob)(nil),          // 8: rowel.v1.SuspendJob
 		(*SignalJob)(nil),           // 9: rowel.v1.SignalJob
-		(*Launch)(nil),              // 10: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 11: google.protobuf.Duration
-		(*JobReport)(nil),           // 12: rowel.v1.JobReport
-		(*RunningJob)(nil),          // 13: rowel.v1.RunningJob
+		(*StepMessage)(nil),         // 10: rowel.v1.StepMessage
+		(*StepQuery)(nil),           // 11: rowel.v1.StepQuery
+		(*RunningJob)(nil),          // 12: rowel.v1.RunningJob
+		(*Launch)(nil),              // 13: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 14: google.protobuf.Duration
+		(*JobReport)(nil),           // 15: rowel.v1.JobReport
+		(*StepAnswer)(nil),          // 16: rowel.v1.StepAnswer
 	}
 )
 
@@ -742,23 +851,28 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	5,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
 	8,  // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
 	9,  // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
-	10, // 4: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
-	11, // 5: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
-	3,  // 6: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
-	2,  // 7: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	11, // 8: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	11, // 9: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	4,  // 10: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	12, // 11: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	7,  // 12: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	12, // 13: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	13, // 14: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 15: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	10, // 4: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
+	11, // 5: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
+	12, // 6: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
+	13, // 7: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
+	14, // 8: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
+	3,  // 9: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
+	2,  // 10: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
+	14, // 11: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	14, // 12: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	4,  // 13: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	15, // 14: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	7,  // 15: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	15, // 16: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	10, // 17: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	16, // 18: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	12, // 19: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 20: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -768,15 +882,22 @@ func file_core_wire_shim_proto_init() {
 	}
 	file_core_wire_agent_proto_init()
 	file_core_wire_log_proto_init()
+	file_core_wire_step_proto_init()
+	file_core_wire_step_record_proto_init()
 	file_core_wire_shim_proto_msgTypes[0].OneofWrappers = []any{
 		(*ShimRequest_Run)(nil),
 		(*ShimRequest_End)(nil),
 		(*ShimRequest_Suspend)(nil),
 		(*ShimRequest_Signal)(nil),
+		(*ShimRequest_Step)(nil),
+		(*ShimRequest_StepQuery)(nil),
+		(*ShimRequest_StartHost)(nil),
 	}
 	file_core_wire_shim_proto_msgTypes[6].OneofWrappers = []any{
 		(*ShimNews_Hello)(nil),
 		(*ShimNews_Ended)(nil),
+		(*ShimNews_Step)(nil),
+		(*ShimNews_StepAnswer)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

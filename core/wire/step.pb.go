@@ -38,6 +38,9 @@ type StepMessage struct {
 	Confirmed     uint64                 `protobuf:"varint,8,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                    // all up to this number has come from the other end
 	Undelivered   string                 `protobuf:"bytes,9,opt,name=undelivered,proto3" json:"undelivered,omitempty"`                 // a sentence from somebody on the way: why there is no other end
 	Body          *StepBody              `protobuf:"bytes,10,opt,name=body,proto3" json:"body,omitempty"`                              // not set: the sender lives
+	Manager       bool                   `protobuf:"varint,11,opt,name=manager,proto3" json:"manager,omitempty"`                       // the other end is the job's step manager, on its first node, instead of a host
+	Received      uint64                 `protobuf:"varint,12,opt,name=received,proto3" json:"received,omitempty"`                     // all up to this number has come and need not be repeated, even if it is not confirmed
+	Final         bool                   `protobuf:"varint,13,opt,name=final,proto3" json:"final,omitempty"`                           // with undelivered: the caller has exited
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -140,6 +143,27 @@ func (x *StepMessage) GetBody() *StepBody {
 		return x.Body
 	}
 	return nil
+}
+
+func (x *StepMessage) GetManager() bool {
+	if x != nil {
+		return x.Manager
+	}
+	return false
+}
+
+func (x *StepMessage) GetReceived() uint64 {
+	if x != nil {
+		return x.Received
+	}
+	return 0
+}
+
+func (x *StepMessage) GetFinal() bool {
+	if x != nil {
+		return x.Final
+	}
+	return false
 }
 
 type StepBody struct {
@@ -798,7 +822,7 @@ var File_core_wire_step_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/step.proto\x12\browel.v1\x1a\x15core/wire/types.proto\"\xa3\x02\n" +
+	"\x14core/wire/step.proto\x12\browel.v1\x1a\x15core/wire/types.proto\"\xef\x02\n" +
 	"\vStepMessage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -811,7 +835,10 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\tconfirmed\x18\b \x01(\x04R\tconfirmed\x12 \n" +
 	"\vundelivered\x18\t \x01(\tR\vundelivered\x12&\n" +
 	"\x04body\x18\n" +
-	" \x01(\v2\x12.rowel.v1.StepBodyR\x04body\"\xa2\x02\n" +
+	" \x01(\v2\x12.rowel.v1.StepBodyR\x04body\x12\x18\n" +
+	"\amanager\x18\v \x01(\bR\amanager\x12\x1a\n" +
+	"\breceived\x18\f \x01(\x04R\breceived\x12\x14\n" +
+	"\x05final\x18\r \x01(\bR\x05final\"\xa2\x02\n" +
 	"\bStepBody\x12,\n" +
 	"\x05start\x18\x01 \x01(\v2\x14.rowel.v1.StartTasksH\x00R\x05start\x12+\n" +
 	"\x05input\x18\x02 \x01(\v2\x13.rowel.v1.TaskInputH\x00R\x05input\x12.\n" +
