@@ -3,13 +3,13 @@
 package main
 
 import (
-	"slices"
 	"errors"
+	"slices"
 
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // version is set by the linker where a test needs several.
@@ -22,7 +22,7 @@ const schema = `{"type": "object", "additionalProperties": false, "properties": 
 var (
 	trap   bool
 	poison string
-	idle string
+	idle   string
 )
 
 func main() {}
@@ -30,7 +30,7 @@ func main() {}
 func init() {
 	sdk.Register(sdk.Policy{
 		Info: sdk.Info{Name: "mode", Version: version, ConfigSchema: schema}, Configure: configure, Schedule: schedule,
-Inputs: []string{abi.InputJobs, abi.InputLoad},
+		Inputs: []string{abi.InputJobs, abi.InputLoad},
 	})
 }
 
