@@ -18,7 +18,7 @@ func runOptions() []Option {
 			set: func(r *Request, v string) error { return setText(&r.chdir, v) },
 		},
 		{
-			Name: "output", Short: "o", Value: "PATTERN", Variable: "SBATCH_OUTPUT", Usage: "file for standard output; %j, %A, %a, %x, %u and %N are filled in",
+			Name: "output", Short: "o", Value: "PATTERN", Variable: "SBATCH_OUTPUT", Usage: "file for standard output; symbols such as %j, %A, %a and %x are filled in",
 			set: func(r *Request, v string) error { return setText(&r.spec.Output, v) },
 		},
 		{

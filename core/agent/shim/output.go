@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/pattern"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -37,8 +38,11 @@ func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr out
 }
 
 // pathOf returns the file that a job's pattern names.
-func pathOf(pattern string, job *core.Job, node string) string {
-	path := expandPattern(pattern, job, node)
+func pathOf(name string, job *core.Job, node string) string {
+	path := pattern.Expand(name, pattern.Values{
+		Job: uint64(job.ID), ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex, InArray: job.ArrayID != 0,
+		Name: job.Spec.Name, User: job.Spec.User, Node: node, Step: pattern.BatchStep,
+	})
 	if !filepath.IsAbs(path) {
 		path = directoryOf(job.Spec) + "/" + path // not cleaned: a/../b may cross a link
 	}

@@ -2,55 +2,10 @@ package shim
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
 )
-
-func TestExpandPatternAsSbatch(t *testing.T) {
-	plain := &core.Job{ID: 42, Spec: &core.JobSpec{Name: "my job", User: "alice"}}
-	element := &core.Job{ID: 45, ArrayID: 42, ArrayIndex: 3, Spec: plain.Spec}
-	tests := []struct {
-		pattern       string
-		plain, onElem string
-	}{
-		{"slurm-%j.out", "slurm-42.out", "slurm-45.out"},
-		{"%A_%a", "42_4294967294", "42_3"},
-		{"%6j %4A %2a", "000042 0042 4294967294", "000045 0042 03"},
-		{"%x-%u@%N", "my job-alice@n1", "my job-alice@n1"},
-		{"100%%", "100%", "100%"},
-		{"%%j", "%j", "%j"},
-		{"%99999999999999999999j", "0000000042", "0000000045"},
-		{"%q %", "%q %", "%q %"},
-		{"%12", "%12", "%12"},
-		{"", "", ""},
-	}
-	for _, test := range tests {
-		if got := expandPattern(test.pattern, plain, "n1"); got != test.plain {
-			t.Errorf("%q of a plain job is %q, want %q", test.pattern, got, test.plain)
-		}
-		if got := expandPattern(test.pattern, element, "n1"); got != test.onElem {
-			t.Errorf("%q of an element is %q, want %q", test.pattern, got, test.onElem)
-		}
-	}
-}
-
-func FuzzExpandPattern(f *testing.F) {
-	for _, seed := range []string{"slurm-%j.out", "%A_%4a", "%%%", "%", "%9999999999j", "%é", "\xff%\xff"} {
-		f.Add(seed)
-	}
-	job := &core.Job{ID: 42, Spec: &core.JobSpec{Name: "x", User: "u"}}
-	f.Fuzz(func(t *testing.T, pattern string) {
-		got := expandPattern(pattern, job, "n1")
-		if !strings.Contains(pattern, "%") && got != pattern {
-			t.Errorf("%q without patterns became %q", pattern, got)
-		}
-		if len(got) > (len(pattern)+1)*maxPatternWidth {
-			t.Errorf("%q grew to %d bytes", pattern, len(got))
-		}
-	})
-}
 
 func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	indices, err := core.NewIndexSet([]core.IndexRange{{First: 1, Last: 9, Step: 2}})
