@@ -54,6 +54,7 @@ var rights = map[string]right{
 
 	wireconnect.JobServicePostStepsProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.JobServiceFollowStepsProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
+	wireconnect.StepLinkServiceOpenProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
 
 	wireconnect.NodeServiceListProcedure:   {does: "list nodes", takes: core.RoleViewer},
 	wireconnect.NodeServiceGetProcedure:    {does: "show a node", takes: core.RoleViewer},

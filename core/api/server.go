@@ -86,6 +86,8 @@ type Config struct {
 	Snapshots Snapshots
 	Cycles    Cycles
 	Forecast  Forecast
+	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
+	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Shadow says how the policy does that is tried beside the one that decides.
 	Shadow func() shadow.Report
 	// History has the jobs that the state has forgotten, Archive those of a database
@@ -159,6 +161,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
 	mux.Handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
 	mux.Handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))
+	mux.Handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
 	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
 	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)

@@ -42,3 +42,23 @@ func (s jobService) FollowSteps(ctx context.Context, request *connect.Request[wi
 	}
 	return s.config.Agents.FollowSteps(ctx, request.Msg.GetCaller(), id.UID, stream.Send)
 }
+
+// stepLinkService answers rowel.v1.StepLinkService; see core/wire/step_link.proto for the contract.
+type stepLinkService struct{ *Server }
+
+// Open gives a job's owner access to the agents of its nodes.
+func (s stepLinkService) Open(
+	ctx context.Context, request *connect.Request[wire.OpenStepLinksRequest],
+) (*connect.Response[wire.OpenStepLinksResponse], error) {
+	type response = connect.Response[wire.OpenStepLinksResponse]
+	return onLeader(ctx, s.Server, request,
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*response, error) {
+			return l.StepLinks.Open
+		},
+		func(ctx context.Context, id identity, q *wire.OpenStepLinksRequest) (*wire.OpenStepLinksResponse, error) {
+			if s.config.OpenStepLinks == nil {
+				return &wire.OpenStepLinksResponse{}, nil
+			}
+			return s.config.OpenStepLinks(ctx, q, id.UID)
+		})
+}

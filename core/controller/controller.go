@@ -221,6 +221,7 @@ func (c *Controller) openRooms(context.Context) error {
 		View:           view,
 		Leader:         c.leader,
 		Agents:         c.dispatch,
+		OpenStepLinks:  c.dispatch.OpenStepLinks,
 		Plugins:        c.room,
 		Members:        members{c},
 		Snapshots:      snapshots{c},

@@ -63,6 +63,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	if _, err := s.tenure.proposer.Propose(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "register node %s: %w", s.node, err)
 	}
+	s.tenure.steps.nodes.announce(registration, hello.GetSteps())
 	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
 	s.checks = checksFor(s.tenure.view(), s.node)
 	s.push(welcome(s.tenure.config, s.tenure.binding(), s.checks))

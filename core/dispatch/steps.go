@@ -16,6 +16,7 @@ const bufferedSteps = 256
 // repeat what was lost. What it knows of hosts is for ending them with their job.
 type steps struct {
 	tenure *tenure
+	nodes  stepNodes
 
 	mu      sync.Mutex
 	callers map[string]*caller               // guarded by mu; those that follow this controller, by name
@@ -103,7 +104,7 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 	}
 	answer := &wire.StepMessage{
 		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(),
-		ToCaller: !m.GetToCaller(), Undelivered: why,
+		ToCaller: !m.GetToCaller(), Manager: m.GetManager(), Undelivered: why,
 	}
 	if node == "" {
 		s.tell(answer, uid)
@@ -130,6 +131,11 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	case m.GetToCaller():
 		s.offer(m.GetCallerNode(), transit(m, uid, nil))
 		return ""
+	case m.GetManager() && !s.nodes.supportsManaged(firstNode(job)):
+		return "no step manager"
+	case m.GetManager():
+		s.offer(firstNode(job), transit(m, uid, nil))
+		return ""
 	case !holdsNode(job, m.GetNode()):
 		return "node " + m.GetNode() + " is none of job " + job.DisplayID() + "'s"
 	case m.GetBody().GetStart() == nil:
@@ -141,7 +147,9 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		return "" // it is said again until the job runs on
 	}
 	if m.GetNode() == firstNode(job) {
-		if payload := view.Payload(job.ID); payload == nil || !slices.Equal(payload.Argv, []string{core.HoldCommand}) {
+		payload := view.Payload(job.ID)
+		holds := payload != nil && slices.Equal(payload.Argv, []string{core.HoldCommand})
+		if !holds && !s.nodes.supportsManaged(m.GetNode()) {
 			return "job " + job.DisplayID() + " runs its script on node " + m.GetNode() + ": tasks are started there by the script"
 		}
 	} else if host := s.tenure.session(m.GetNode()); host != nil {

@@ -267,6 +267,7 @@ type AgentHello struct {
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"` // everything whose end is not acknowledged
 	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // not set: the node has never registered, or its agent is older than this field
+	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`    // not set: neither managed steps nor direct links
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -318,6 +319,13 @@ func (x *AgentHello) GetRunning() []*RunningJob {
 func (x *AgentHello) GetCluster() *ClusterBinding {
 	if x != nil {
 		return x.Cluster
+	}
+	return nil
+}
+
+func (x *AgentHello) GetSteps() *StepSupport {
+	if x != nil {
+		return x.Steps
 	}
 	return nil
 }
@@ -576,6 +584,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_Suspend
 	//	*ControllerMessage_Signal
 	//	*ControllerMessage_Step
+	//	*ControllerMessage_StepJob
 	//	*ControllerMessage_Checks
 	//	*ControllerMessage_LeaderTime
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
@@ -701,6 +710,15 @@ func (x *ControllerMessage) GetStep() *StepTransit {
 	return nil
 }
 
+func (x *ControllerMessage) GetStepJob() *StepJob {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_StepJob); ok {
+			return x.StepJob
+		}
+	}
+	return nil
+}
+
 func (x *ControllerMessage) GetChecks() *Checks {
 	if x != nil {
 		if x, ok := x.Kind.(*ControllerMessage_Checks); ok {
@@ -759,6 +777,10 @@ type ControllerMessage_Step struct {
 	Step *StepTransit `protobuf:"bytes,12,opt,name=step,proto3,oneof"`
 }
 
+type ControllerMessage_StepJob struct {
+	StepJob *StepJob `protobuf:"bytes,20,opt,name=step_job,json=stepJob,proto3,oneof"` // before the job's launch, and when it changes
+}
+
 type ControllerMessage_Checks struct {
 	Checks *Checks `protobuf:"bytes,10,opt,name=checks,proto3,oneof"` // whenever they change after the welcome
 }
@@ -785,6 +807,8 @@ func (*ControllerMessage_Signal) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Step) isControllerMessage_Kind() {}
 
+func (*ControllerMessage_StepJob) isControllerMessage_Kind() {}
+
 func (*ControllerMessage_Checks) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_LeaderTime) isControllerMessage_Kind() {}
@@ -793,8 +817,9 @@ type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Leader           string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
 	HeartbeatSeconds uint32                 `protobuf:"varint,2,opt,name=heartbeat_seconds,json=heartbeatSeconds,proto3" json:"heartbeat_seconds,omitempty"`
-	Cluster          *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // not set: the controller is older than this field and has not checked the hello's
-	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`  // not set: none is active
+	Cluster          *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                    // not set: the controller is older than this field and has not checked the hello's
+	StepJobs         bool                   `protobuf:"varint,4,opt,name=step_jobs,json=stepJobs,proto3" json:"step_jobs,omitempty"` // the controller sends StepJob messages
+	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`                     // not set: none is active
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -848,6 +873,13 @@ func (x *Welcome) GetCluster() *ClusterBinding {
 		return x.Cluster
 	}
 	return nil
+}
+
+func (x *Welcome) GetStepJobs() bool {
+	if x != nil {
+		return x.StepJobs
+	}
+	return false
 }
 
 func (x *Welcome) GetChecks() *Checks {
@@ -1614,7 +1646,7 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xbe\x02\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xbe\x02\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -1622,12 +1654,14 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06output\x18\x04 \x01(\v2\x15.rowel.v1.OutputChunkH\x00R\x06output\x12+\n" +
 	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\x9c\x01\n" +
+	"\x04kind\"\xc9\x01\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
 	"\arunning\x18\x02 \x03(\v2\x14.rowel.v1.RunningJobR\arunning\x122\n" +
-	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\"a\n" +
+	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12+\n" +
+	"\x05steps\x18\n" +
+	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -1646,7 +1680,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\bask_time\x18\f \x01(\bR\aaskTime\";\n" +
 	"\n" +
 	"JobReports\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xba\x04\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xea\x04\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -1658,16 +1692,18 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"stopOutput\x120\n" +
 	"\asuspend\x18\a \x01(\v2\x14.rowel.v1.SuspendJobH\x00R\asuspend\x12-\n" +
 	"\x06signal\x18\b \x01(\v2\x13.rowel.v1.SignalJobH\x00R\x06signal\x12+\n" +
-	"\x04step\x18\f \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x12*\n" +
+	"\x04step\x18\f \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x12.\n" +
+	"\bstep_job\x18\x14 \x01(\v2\x11.rowel.v1.StepJobH\x00R\astepJob\x12*\n" +
 	"\x06checks\x18\n" +
 	" \x01(\v2\x10.rowel.v1.ChecksH\x00R\x06checks\x127\n" +
 	"\vleader_time\x18\v \x01(\v2\x14.rowel.v1.LeaderTimeH\x00R\n" +
 	"leaderTimeB\x06\n" +
-	"\x04kind\"\xac\x01\n" +
+	"\x04kind\"\xc9\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
 	"\x11heartbeat_seconds\x18\x02 \x01(\rR\x10heartbeatSeconds\x122\n" +
-	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12(\n" +
+	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12\x1b\n" +
+	"\tstep_jobs\x18\x04 \x01(\bR\bstepJobs\x12(\n" +
 	"\x06checks\x18\n" +
 	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"X\n" +
 	"\x06Checks\x12)\n" +
@@ -1782,11 +1818,13 @@ var (
 		(*StepTransit)(nil),           // 22: rowel.v1.StepTransit
 		(*timestamppb.Timestamp)(nil), // 23: google.protobuf.Timestamp
 		(*RegisterNode)(nil),          // 24: rowel.v1.RegisterNode
-		(*CheckReport)(nil),           // 25: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 26: rowel.v1.JobReport
-		(*Activation)(nil),            // 27: rowel.v1.Activation
-		(*Job)(nil),                   // 28: rowel.v1.Job
-		(*Payload)(nil),               // 29: rowel.v1.Payload
+		(*StepSupport)(nil),           // 25: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 26: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 27: rowel.v1.JobReport
+		(*StepJob)(nil),               // 28: rowel.v1.StepJob
+		(*Activation)(nil),            // 29: rowel.v1.Activation
+		(*Job)(nil),                   // 30: rowel.v1.Job
+		(*Payload)(nil),               // 31: rowel.v1.Payload
 	}
 )
 
@@ -1800,40 +1838,42 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	24, // 6: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	5,  // 7: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	4,  // 8: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	23, // 9: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	25, // 10: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	26, // 11: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	9,  // 12: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	13, // 13: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	15, // 14: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	18, // 15: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	19, // 16: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	20, // 17: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	16, // 18: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	17, // 19: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	22, // 20: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	10, // 21: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	12, // 22: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	4,  // 23: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	10, // 24: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	11, // 25: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	27, // 26: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	23, // 27: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	23, // 28: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	28, // 29: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	29, // 30: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	14, // 31: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 32: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	5,  // 33: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	28, // 34: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	1,  // 35: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	2,  // 36: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	8,  // 37: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	37, // [37:38] is the sub-list for method output_type
-	36, // [36:37] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	25, // 9: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	23, // 10: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	26, // 11: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	27, // 12: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	9,  // 13: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	13, // 14: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	15, // 15: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	18, // 16: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	19, // 17: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	20, // 18: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	16, // 19: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	17, // 20: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	22, // 21: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	28, // 22: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	10, // 23: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	12, // 24: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	4,  // 25: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	10, // 26: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	11, // 27: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	29, // 28: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	23, // 29: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	23, // 30: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	30, // 31: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	31, // 32: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	14, // 33: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 34: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	5,  // 35: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	30, // 36: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	1,  // 37: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	2,  // 38: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	8,  // 39: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	39, // [39:40] is the sub-list for method output_type
+	38, // [38:39] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -1844,6 +1884,7 @@ func file_core_wire_agent_proto_init() {
 	file_core_wire_log_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_step_proto_init()
+	file_core_wire_step_link_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*AgentMessage_Hello)(nil),
@@ -1862,6 +1903,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_Suspend)(nil),
 		(*ControllerMessage_Signal)(nil),
 		(*ControllerMessage_Step)(nil),
+		(*ControllerMessage_StepJob)(nil),
 		(*ControllerMessage_Checks)(nil),
 		(*ControllerMessage_LeaderTime)(nil),
 	}

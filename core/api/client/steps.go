@@ -18,6 +18,19 @@ const (
 	postQueueSize  = 1024
 )
 
+// OpenStepLinks returns the direct link endpoints of a running job's nodes, whose agents then admit the given Ed25519
+// public key. Only the job's owner may call it. A controller without direct links returns an Invalid error.
+func (c *Client) OpenStepLinks(
+	ctx context.Context, job core.JobID, attempt uint32, key []byte,
+) (links *wire.OpenStepLinksResponse, err error) {
+	request := &wire.OpenStepLinksRequest{Job: uint64(job), Attempt: attempt, Key: key}
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
+		links, err = message(e.StepLinks.Open(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return links, err
+}
+
 // StepWay relays job step messages through the controllers, for a caller that is not on one of the job's nodes. It
 // may drop messages, so both ends must retransmit.
 type StepWay struct {

@@ -152,7 +152,7 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 	name := step.NewName()
 	held := make(chan *step.Hold, 1)
 	var hold *step.Hold
-	transport, err := openStepRelay(ctx, cancel, c, name, func(m *wire.StepMessage) {
+	transport, _, err := openStepTransport(ctx, cancel, c, job.ID, job.Attempt, name, func(m *wire.StepMessage) {
 		if hold == nil {
 			hold = <-held
 		}

@@ -12,10 +12,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 // allocation describes the nodes and CPUs of a running job.
@@ -144,42 +142,9 @@ func (a *allocation) connect(ctx context.Context, cancel context.CancelCauseFunc
 		}()
 		return await(ctx, connected)
 	}
-	transport, err := openStepRelay(ctx, cancel, c, call.Name, call.Take)
+	transport, _, err := openStepTransport(ctx, cancel, c, call.Job, call.Attempt, call.Name, call.Take)
 	if err == nil {
 		call.Way = transport
 	}
 	return err
-}
-
-// openStepRelay opens a step transport through the controllers. A later failure is passed to cancel.
-func openStepRelay(ctx context.Context, cancel context.CancelCauseFunc, c *cli.Context, name string, each func(*wire.StepMessage)) (step.Way, error) {
-	client, err := remote.NewClient(c)
-	if err != nil {
-		return nil, err
-	}
-	context.AfterFunc(ctx, client.Close)
-	connected := make(chan struct{}, 1)
-	transport := client.NewStepWay()
-	go func() {
-		if err := transport.Follow(ctx, name, func() { notify(connected) }, each); err != nil {
-			cancel(err)
-		}
-	}()
-	return transport, await(ctx, connected)
-}
-
-func notify(signal chan struct{}) {
-	select {
-	case signal <- struct{}{}:
-	default:
-	}
-}
-
-func await(ctx context.Context, signal <-chan struct{}) error {
-	select {
-	case <-signal:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

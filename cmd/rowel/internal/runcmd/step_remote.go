@@ -30,7 +30,7 @@ func runRemoteStep(ctx context.Context, c *cli.Context, r *batch.Request, input 
 	call.Stdin, call.Reader, call.Stdout, call.Stderr = stdin, input.Reader, c.App.Writer, c.App.ErrWriter
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	transport, err := openStepRelay(ctx, cancel, c, call.Name, call.Take)
+	transport, _, err := openStepTransport(ctx, cancel, c, call.Job, call.Attempt, call.Name, call.Take)
 	if err != nil {
 		return core.ExitFailure, err
 	}

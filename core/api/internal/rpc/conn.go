@@ -20,6 +20,7 @@ type Conn struct {
 	Snapshots wireconnect.SnapshotServiceClient
 	Cycles    wireconnect.CycleServiceClient
 	Data      wireconnect.DataServiceClient
+	StepLinks wireconnect.StepLinkServiceClient
 	Spec      wireconnect.SpecServiceClient
 	Access    wireconnect.AccessServiceClient
 }
@@ -49,6 +50,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 		Snapshots: wireconnect.NewSnapshotServiceClient(e.client, e.baseURL, options),
 		Data:      wireconnect.NewDataServiceClient(e.client, e.baseURL, options, uncompressed),
 		Cycles:    wireconnect.NewCycleServiceClient(e.client, e.baseURL, options, uncompressed),
+		StepLinks: wireconnect.NewStepLinkServiceClient(e.client, e.baseURL, options),
 		Spec:      wireconnect.NewSpecServiceClient(e.client, e.baseURL, options),
 		Access:    wireconnect.NewAccessServiceClient(e.client, e.baseURL, options),
 	}, nil

@@ -1,0 +1,35 @@
+package dispatch
+
+import (
+	"context"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// OpenStepLinks tells the owner of a running job how to reach its nodes. uid is the caller's.
+func (d *Dispatch) OpenStepLinks(
+	ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32,
+) (*wire.OpenStepLinksResponse, error) {
+	t := d.current()
+	if t == nil {
+		return nil, errNotLeading()
+	}
+	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
+		return nil, err
+	}
+	view := t.view()
+	job := view.Job(core.JobID(q.GetJob()))
+	switch {
+	case job == nil || !job.State.Allocated() || job.Attempt != q.GetAttempt():
+		return nil, core.Errorf(core.Conflict, "job %d does not run any more", q.GetJob())
+	case job.Spec.UID != uid:
+		return nil, core.Errorf(core.Denied, "job %s belongs to somebody else: its tasks are for its owner to start",
+			job.DisplayID())
+	}
+	if _, known := t.steps.nodes.find(firstNode(job)); !known {
+		return nil, core.Errorf(core.Unavailable, "the agent of node %s, where job %s runs, is not connected: try again",
+			firstNode(job), job.DisplayID())
+	}
+	return &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job)}, nil
+}
