@@ -54,6 +54,8 @@ type Terms struct {
 	Priority   uint32 `json:"priority,omitempty"`   // instead of what the cluster's rules give; only operators ask for one
 
 	Hints Hints `json:"hints,omitempty"` // for plugins; feature level 4
+
+	Layout CPULayout `json:"layout,omitzero"` // feature level 4
 }
 
 // noTerms is what On returns of a job without any. It is never changed.
@@ -138,6 +140,9 @@ func (t *Terms) Validate() error {
 		}
 	}
 	if err := t.Hints.Validate(); err != nil {
+		return err
+	}
+	if err := t.Layout.validate(); err != nil {
 		return err
 	}
 	return t.validateTimes()

@@ -171,7 +171,8 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	r.note(s, job, launched)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: &wire.Launch{
 		Job: wire.FromJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
-		ManagedSteps: r.tenure.steps.nodes.managed(view, job),
+		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
+		ThreadsPerCore: threadsPerCore(view, job),
 	}}})
 }
 

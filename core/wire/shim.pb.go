@@ -412,7 +412,15 @@ type Share struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cpus          []uint32               `protobuf:"varint,1,rep,packed,name=cpus,proto3" json:"cpus,omitempty"` // none: any
 	Devices       []*Device              `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
-	HidesGpus     bool                   `protobuf:"varint,3,opt,name=hides_gpus,json=hidesGpus,proto3" json:"hides_gpus,omitempty"` // the node has GPUs, and those not listed are not for this job
+	HidesGpus     bool                   `protobuf:"varint,3,opt,name=hides_gpus,json=hidesGpus,proto3" json:"hides_gpus,omitempty"`        // the node has GPUs, and those not listed are not for this job
+	Cores         []uint32               `protobuf:"varint,4,rep,packed,name=cores,proto3" json:"cores,omitempty"`                          // of each CPU, numbered across the node; the threads of a core are adjacent in cpus
+	Sockets       []uint32               `protobuf:"varint,5,rep,packed,name=sockets,proto3" json:"sockets,omitempty"`                      // of each CPU
+	NumaNodes     []uint32               `protobuf:"varint,6,rep,packed,name=numa_nodes,json=numaNodes,proto3" json:"numa_nodes,omitempty"` // of each CPU
+	Confined      bool                   `protobuf:"varint,7,opt,name=confined,proto3" json:"confined,omitempty"`                           // a cpuset restricts the job to cpus
+	Simulated     bool                   `protobuf:"varint,8,opt,name=simulated,proto3" json:"simulated,omitempty"`                         // cpus come from a sysfs tree that is not this machine's: nothing is bound
+	GpuVendors    []string               `protobuf:"bytes,9,rep,name=gpu_vendors,json=gpuVendors,proto3" json:"gpu_vendors,omitempty"`      // of the node's GPUs; none: unknown
+	DeniedFiles   []string               `protobuf:"bytes,10,rep,name=denied_files,json=deniedFiles,proto3" json:"denied_files,omitempty"`  // device files that the job's cgroup must block
+	Strict        bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                              // the specification's slurm.strict
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -468,11 +476,70 @@ func (x *Share) GetHidesGpus() bool {
 	return false
 }
 
+func (x *Share) GetCores() []uint32 {
+	if x != nil {
+		return x.Cores
+	}
+	return nil
+}
+
+func (x *Share) GetSockets() []uint32 {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
+}
+
+func (x *Share) GetNumaNodes() []uint32 {
+	if x != nil {
+		return x.NumaNodes
+	}
+	return nil
+}
+
+func (x *Share) GetConfined() bool {
+	if x != nil {
+		return x.Confined
+	}
+	return false
+}
+
+func (x *Share) GetSimulated() bool {
+	if x != nil {
+		return x.Simulated
+	}
+	return false
+}
+
+func (x *Share) GetGpuVendors() []string {
+	if x != nil {
+		return x.GpuVendors
+	}
+	return nil
+}
+
+func (x *Share) GetDeniedFiles() []string {
+	if x != nil {
+		return x.DeniedFiles
+	}
+	return nil
+}
+
+func (x *Share) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
 type Device struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`    // "gpu"
-	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`    // "a100", or empty
-	Index         uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"` // among the node's of that name
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                    // "gpu"
+	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`                                    // "a100", or empty
+	Index         uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`                                 // among the node's of that name
+	Vendor        string                 `protobuf:"bytes,4,opt,name=vendor,proto3" json:"vendor,omitempty"`                                // of a GPU; empty: unknown
+	VisibleId     string                 `protobuf:"bytes,5,opt,name=visible_id,json=visibleId,proto3" json:"visible_id,omitempty"`         // its entry in the vendor's variable; empty: the index
+	NumaNodes     []uint32               `protobuf:"varint,6,rep,packed,name=numa_nodes,json=numaNodes,proto3" json:"numa_nodes,omitempty"` // that it is attached to; none: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -526,6 +593,27 @@ func (x *Device) GetIndex() uint32 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *Device) GetVendor() string {
+	if x != nil {
+		return x.Vendor
+	}
+	return ""
+}
+
+func (x *Device) GetVisibleId() string {
+	if x != nil {
+		return x.VisibleId
+	}
+	return ""
+}
+
+func (x *Device) GetNumaNodes() []uint32 {
+	if x != nil {
+		return x.NumaNodes
+	}
+	return nil
 }
 
 // SIGTERM, the kill wait, SIGKILL. The job's report will be this one with its exit
@@ -787,16 +875,32 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"taskProlog\x12\x1f\n" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"f\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xcb\x02\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
 	"\n" +
-	"hides_gpus\x18\x03 \x01(\bR\thidesGpus\"F\n" +
+	"hides_gpus\x18\x03 \x01(\bR\thidesGpus\x12\x14\n" +
+	"\x05cores\x18\x04 \x03(\rR\x05cores\x12\x18\n" +
+	"\asockets\x18\x05 \x03(\rR\asockets\x12\x1d\n" +
+	"\n" +
+	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\x12\x1a\n" +
+	"\bconfined\x18\a \x01(\bR\bconfined\x12\x1c\n" +
+	"\tsimulated\x18\b \x01(\bR\tsimulated\x12\x1f\n" +
+	"\vgpu_vendors\x18\t \x03(\tR\n" +
+	"gpuVendors\x12!\n" +
+	"\fdenied_files\x18\n" +
+	" \x03(\tR\vdeniedFiles\x12\x16\n" +
+	"\x06strict\x18\v \x01(\bR\x06strict\"\x9c\x01\n" +
 	"\x06Device\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
-	"\x05index\x18\x03 \x01(\rR\x05index\"5\n" +
+	"\x05index\x18\x03 \x01(\rR\x05index\x12\x16\n" +
+	"\x06vendor\x18\x04 \x01(\tR\x06vendor\x12\x1d\n" +
+	"\n" +
+	"visible_id\x18\x05 \x01(\tR\tvisibleId\x12\x1d\n" +
+	"\n" +
+	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"5\n" +
 	"\x06EndJob\x12+\n" +
 	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\"\xd2\x01\n" +
 	"\bShimNews\x12+\n" +

@@ -38,6 +38,7 @@ type TaskBinding struct {
 	GpusPerTask    uint32                 `protobuf:"varint,9,opt,name=gpus_per_task,json=gpusPerTask,proto3" json:"gpus_per_task,omitempty"`
 	TasksPerGpu    uint32                 `protobuf:"varint,10,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`
 	Hint           string                 `protobuf:"bytes,11,opt,name=hint,proto3" json:"hint,omitempty"`
+	VisibleGpus    []string               `protobuf:"bytes,12,rep,name=visible_gpus,json=visibleGpus,proto3" json:"visible_gpus,omitempty"` // NAME=value: vendor variables that the caller changed from what it was given
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -149,6 +150,13 @@ func (x *TaskBinding) GetHint() string {
 	return ""
 }
 
+func (x *TaskBinding) GetVisibleGpus() []string {
+	if x != nil {
+		return x.VisibleGpus
+	}
+	return nil
+}
+
 // What a step has of its job's share of one node. The step manager knows only counts, so CPUs and GPUs are positions
 // in the job's lists on that node, from 0. In the list of CPUs, the threads of a core are adjacent.
 type StepShare struct {
@@ -215,7 +223,7 @@ var File_core_wire_task_binding_proto protoreflect.FileDescriptor
 
 const file_core_wire_task_binding_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccore/wire/task_binding.proto\x12\browel.v1\"\xfc\x02\n" +
+	"\x1ccore/wire/task_binding.proto\x12\browel.v1\"\x9f\x03\n" +
 	"\vTaskBinding\x12\x19\n" +
 	"\bcpu_bind\x18\x01 \x01(\tR\acpuBind\x12\x19\n" +
 	"\bmem_bind\x18\x02 \x01(\tR\amemBind\x12\x19\n" +
@@ -228,7 +236,8 @@ const file_core_wire_task_binding_proto_rawDesc = "" +
 	"\rgpus_per_task\x18\t \x01(\rR\vgpusPerTask\x12\"\n" +
 	"\rtasks_per_gpu\x18\n" +
 	" \x01(\rR\vtasksPerGpu\x12\x12\n" +
-	"\x04hint\x18\v \x01(\tR\x04hint\"R\n" +
+	"\x04hint\x18\v \x01(\tR\x04hint\x12!\n" +
+	"\fvisible_gpus\x18\f \x03(\tR\vvisibleGpus\"R\n" +
 	"\tStepShare\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12\x12\n" +
 	"\x04gpus\x18\x02 \x03(\rR\x04gpus\x12\x1d\n" +

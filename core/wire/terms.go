@@ -45,6 +45,12 @@ func fromTerms(t *core.Terms) *Terms {
 		NoKill:         t.NoKill,
 		Hints:          t.Hints,
 	}
+	if l := t.Layout; l != (core.CPULayout{}) {
+		m.Layout = &CPULayout{
+			ThreadsPerCore: l.ThreadsPerCore, Sockets: l.Sockets, CoresPerSocket: l.CoresPerSocket,
+			TasksPerSocket: l.TasksPerSocket, IgnoreGpus: l.IgnoreGPUs,
+		}
+	}
 	for _, d := range t.Dependencies {
 		m.Dependencies = append(m.Dependencies, fromDependency(d))
 	}
@@ -85,6 +91,12 @@ func toTerms(m *Terms) (*core.Terms, error) {
 		Spread:       m.Spread,
 		NoKill:       m.NoKill,
 		Hints:        m.Hints,
+	}
+	if l := m.Layout; l != nil {
+		t.Layout = core.CPULayout{
+			ThreadsPerCore: l.ThreadsPerCore, Sockets: l.Sockets, CoresPerSocket: l.CoresPerSocket,
+			TasksPerSocket: l.TasksPerSocket, IgnoreGPUs: l.IgnoreGpus,
+		}
 	}
 	for _, d := range m.Dependencies {
 		dependency, err := toDependency(d)

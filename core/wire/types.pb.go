@@ -574,6 +574,7 @@ type Terms struct {
 	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                // over as many nodes as have room
 	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                  // it goes on without nodes that fail, but for the first
 	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                   // KEY=VALUE, for plugins
+	Layout         *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                 // not set: any CPUs
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -846,6 +847,90 @@ func (x *Terms) GetHints() []string {
 	return nil
 }
 
+func (x *Terms) GetLayout() *CPULayout {
+	if x != nil {
+		return x.Layout
+	}
+	return nil
+}
+
+// How a job's CPUs are arranged on each node. Fields are those of core.CPULayout.
+type CPULayout struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	ThreadsPerCore uint32                 `protobuf:"varint,1,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // that the job uses, of whole cores; 0: CPUs are single threads
+	Sockets        uint32                 `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`                                       // that a node has at least
+	CoresPerSocket uint32                 `protobuf:"varint,3,opt,name=cores_per_socket,json=coresPerSocket,proto3" json:"cores_per_socket,omitempty"` // that a node has at least
+	TasksPerSocket uint32                 `protobuf:"varint,4,opt,name=tasks_per_socket,json=tasksPerSocket,proto3" json:"tasks_per_socket,omitempty"`
+	IgnoreGpus     bool                   `protobuf:"varint,5,opt,name=ignore_gpus,json=ignoreGpus,proto3" json:"ignore_gpus,omitempty"` // CPUs are chosen without regard to the job's GPUs
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CPULayout) Reset() {
+	*x = CPULayout{}
+	mi := &file_core_wire_types_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CPULayout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CPULayout) ProtoMessage() {}
+
+func (x *CPULayout) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CPULayout.ProtoReflect.Descriptor instead.
+func (*CPULayout) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *CPULayout) GetThreadsPerCore() uint32 {
+	if x != nil {
+		return x.ThreadsPerCore
+	}
+	return 0
+}
+
+func (x *CPULayout) GetSockets() uint32 {
+	if x != nil {
+		return x.Sockets
+	}
+	return 0
+}
+
+func (x *CPULayout) GetCoresPerSocket() uint32 {
+	if x != nil {
+		return x.CoresPerSocket
+	}
+	return 0
+}
+
+func (x *CPULayout) GetTasksPerSocket() uint32 {
+	if x != nil {
+		return x.TasksPerSocket
+	}
+	return 0
+}
+
+func (x *CPULayout) GetIgnoreGpus() bool {
+	if x != nil {
+		return x.IgnoreGpus
+	}
+	return false
+}
+
 type Dependency struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // as --dependency has it
@@ -857,7 +942,7 @@ type Dependency struct {
 
 func (x *Dependency) Reset() {
 	*x = Dependency{}
-	mi := &file_core_wire_types_proto_msgTypes[5]
+	mi := &file_core_wire_types_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +954,7 @@ func (x *Dependency) String() string {
 func (*Dependency) ProtoMessage() {}
 
 func (x *Dependency) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[5]
+	mi := &file_core_wire_types_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +967,7 @@ func (x *Dependency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependency.ProtoReflect.Descriptor instead.
 func (*Dependency) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Dependency) GetKind() string {
@@ -917,7 +1002,7 @@ type Awaits struct {
 
 func (x *Awaits) Reset() {
 	*x = Awaits{}
-	mi := &file_core_wire_types_proto_msgTypes[6]
+	mi := &file_core_wire_types_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1014,7 @@ func (x *Awaits) String() string {
 func (*Awaits) ProtoMessage() {}
 
 func (x *Awaits) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[6]
+	mi := &file_core_wire_types_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1027,7 @@ func (x *Awaits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaits.ProtoReflect.Descriptor instead.
 func (*Awaits) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Awaits) GetList() []*Awaited {
@@ -969,7 +1054,7 @@ type Awaited struct {
 
 func (x *Awaited) Reset() {
 	*x = Awaited{}
-	mi := &file_core_wire_types_proto_msgTypes[7]
+	mi := &file_core_wire_types_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1066,7 @@ func (x *Awaited) String() string {
 func (*Awaited) ProtoMessage() {}
 
 func (x *Awaited) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[7]
+	mi := &file_core_wire_types_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1079,7 @@ func (x *Awaited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaited.ProtoReflect.Descriptor instead.
 func (*Awaited) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Awaited) GetDependency() *Dependency {
@@ -1022,7 +1107,7 @@ type Payload struct {
 
 func (x *Payload) Reset() {
 	*x = Payload{}
-	mi := &file_core_wire_types_proto_msgTypes[8]
+	mi := &file_core_wire_types_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1119,7 @@ func (x *Payload) String() string {
 func (*Payload) ProtoMessage() {}
 
 func (x *Payload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[8]
+	mi := &file_core_wire_types_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1132,7 @@ func (x *Payload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payload.ProtoReflect.Descriptor instead.
 func (*Payload) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Payload) GetScript() []byte {
@@ -1082,7 +1167,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_core_wire_types_proto_msgTypes[9]
+	mi := &file_core_wire_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1179,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[9]
+	mi := &file_core_wire_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1192,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Placement) GetNode() string {
@@ -1167,7 +1252,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_core_wire_types_proto_msgTypes[10]
+	mi := &file_core_wire_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1264,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[10]
+	mi := &file_core_wire_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1277,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Job) GetId() uint64 {
@@ -1402,7 +1487,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_core_wire_types_proto_msgTypes[11]
+	mi := &file_core_wire_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1414,7 +1499,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[11]
+	mi := &file_core_wire_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1427,7 +1512,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Usage) GetCpuMilliseconds() uint64 {
@@ -1472,7 +1557,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_core_wire_types_proto_msgTypes[12]
+	mi := &file_core_wire_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1569,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[12]
+	mi := &file_core_wire_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1582,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Node) GetName() string {
@@ -1652,7 +1737,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1749,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1762,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Objection) GetCheck() string {
@@ -1712,7 +1797,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1809,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1822,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Claim) GetCheck() string {
@@ -1779,7 +1864,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1876,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1889,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -1882,7 +1967,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1894,7 +1979,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1907,7 +1992,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Member) GetServerId() string {
@@ -1949,7 +2034,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2046,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2059,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -2008,7 +2093,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2105,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2118,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -2105,7 +2190,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2202,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2215,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -2164,7 +2249,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2176,7 +2261,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2189,7 +2274,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -2231,7 +2316,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2328,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2341,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobChanges) GetName() string {
@@ -2419,7 +2504,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tmax_nodes\x18\x17 \x01(\rR\bmaxNodes\x12\x12\n" +
 	"\x04gres\x18\x18 \x01(\tR\x04gres\x12\x1c\n" +
 	"\texclusive\x18\x19 \x01(\bR\texclusive\x12%\n" +
-	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\"\xbc\b\n" +
+	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\"\xe9\b\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2465,7 +2550,15 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"contiguous\x12\x16\n" +
 	"\x06spread\x18  \x01(\bR\x06spread\x12\x17\n" +
 	"\ano_kill\x18! \x01(\bR\x06noKill\x12\x14\n" +
-	"\x05hints\x18\" \x03(\tR\x05hints\"g\n" +
+	"\x05hints\x18\" \x03(\tR\x05hints\x12+\n" +
+	"\x06layout\x18# \x01(\v2\x13.rowel.v1.CPULayoutR\x06layout\"\xc4\x01\n" +
+	"\tCPULayout\x12(\n" +
+	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
+	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
+	"\x10cores_per_socket\x18\x03 \x01(\rR\x0ecoresPerSocket\x12(\n" +
+	"\x10tasks_per_socket\x18\x04 \x01(\rR\x0etasksPerSocket\x12\x1f\n" +
+	"\vignore_gpus\x18\x05 \x01(\bR\n" +
+	"ignoreGpus\"g\n" +
 	"\n" +
 	"Dependency\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +
@@ -2676,7 +2769,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 23)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -2684,26 +2777,27 @@ var (
 		(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
 		(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
 		(*Terms)(nil),                 // 5: rowel.v1.Terms
-		(*Dependency)(nil),            // 6: rowel.v1.Dependency
-		(*Awaits)(nil),                // 7: rowel.v1.Awaits
-		(*Awaited)(nil),               // 8: rowel.v1.Awaited
-		(*Payload)(nil),               // 9: rowel.v1.Payload
-		(*Placement)(nil),             // 10: rowel.v1.Placement
-		(*Job)(nil),                   // 11: rowel.v1.Job
-		(*Usage)(nil),                 // 12: rowel.v1.Usage
-		(*Node)(nil),                  // 13: rowel.v1.Node
-		(*Objection)(nil),             // 14: rowel.v1.Objection
-		(*Claim)(nil),                 // 15: rowel.v1.Claim
-		(*CheckReport)(nil),           // 16: rowel.v1.CheckReport
-		(*Member)(nil),                // 17: rowel.v1.Member
-		(*JobRef)(nil),                // 18: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 19: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 20: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 21: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 22: rowel.v1.JobChanges
-		nil,                           // 23: rowel.v1.Node.LabelsEntry
-		(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 25: google.protobuf.Duration
+		(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
+		(*Dependency)(nil),            // 7: rowel.v1.Dependency
+		(*Awaits)(nil),                // 8: rowel.v1.Awaits
+		(*Awaited)(nil),               // 9: rowel.v1.Awaited
+		(*Payload)(nil),               // 10: rowel.v1.Payload
+		(*Placement)(nil),             // 11: rowel.v1.Placement
+		(*Job)(nil),                   // 12: rowel.v1.Job
+		(*Usage)(nil),                 // 13: rowel.v1.Usage
+		(*Node)(nil),                  // 14: rowel.v1.Node
+		(*Objection)(nil),             // 15: rowel.v1.Objection
+		(*Claim)(nil),                 // 16: rowel.v1.Claim
+		(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
+		(*Member)(nil),                // 18: rowel.v1.Member
+		(*JobRef)(nil),                // 19: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
+		nil,                           // 24: rowel.v1.Node.LabelsEntry
+		(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
 	}
 )
 
@@ -2711,46 +2805,47 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	24, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	24, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
-	6,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
-	18, // 6: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
-	8,  // 7: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
-	6,  // 8: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	24, // 9: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
-	1,  // 10: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
-	12, // 11: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
-	4,  // 12: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
-	0,  // 13: rowel.v1.Job.state:type_name -> rowel.v1.JobState
-	2,  // 14: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
-	10, // 15: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	24, // 16: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	24, // 17: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	24, // 18: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
-	7,  // 19: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
-	12, // 20: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	24, // 21: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
-	23, // 22: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 23: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 24: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	24, // 25: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	24, // 26: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	14, // 27: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	15, // 28: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	24, // 29: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	24, // 30: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	25, // 31: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	25, // 32: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	0,  // 33: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	18, // 34: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	19, // 35: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	6,  // 36: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	21, // 37: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	25, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	25, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	7,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
+	6,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
+	19, // 7: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	9,  // 8: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
+	7,  // 9: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
+	25, // 10: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	1,  // 11: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
+	13, // 12: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
+	4,  // 13: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
+	0,  // 14: rowel.v1.Job.state:type_name -> rowel.v1.JobState
+	2,  // 15: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
+	11, // 16: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
+	25, // 17: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	25, // 18: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	25, // 19: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	8,  // 20: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
+	13, // 21: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
+	25, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	24, // 23: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 24: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 25: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	25, // 26: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	25, // 27: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	15, // 28: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	16, // 29: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	25, // 30: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	25, // 31: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	26, // 32: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	26, // 33: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	0,  // 34: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	19, // 35: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	20, // 36: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	7,  // 37: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	22, // 38: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -2758,16 +2853,16 @@ func file_core_wire_types_proto_init() {
 	if File_core_wire_types_proto != nil {
 		return
 	}
-	file_core_wire_types_proto_msgTypes[17].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[19].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[21].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[18].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[20].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

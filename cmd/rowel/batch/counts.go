@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -24,7 +25,7 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 	}
 	switch {
 	case tasks == 0:
-		tasks = nodes * max(1, r.tasksPerNode)
+		tasks = uint32(min(uint64(nodes)*uint64(cmp.Or(r.tasksPerNode, r.tasksOfLayout())), core.MaxTasksPerJob+1))
 	case tasks < nodes:
 		notes = append(notes, fmt.Sprintf("%d nodes are too many for %d tasks: the job asks for %[2]d", nodes, tasks))
 		nodes, most = tasks, tasks
@@ -60,7 +61,7 @@ func over(n, size uint32) uint32 {
 func (r *Request) tasksOfGPUs() uint32 {
 	gpus := r.gpus.Count("gpu")
 	if gpus == 0 {
-		gpus = r.nodes * (r.gpusPerNode.Count("gpu") + r.spec.Gres.Count("gpu"))
+		gpus = r.nodes * cmp.Or(r.spec.Gres.Count("gpu"), r.gpusPerNode.Count("gpu"))
 	}
 	if r.tasksPerGPU > 0 {
 		return gpus * r.tasksPerGPU
@@ -71,11 +72,11 @@ func (r *Request) tasksOfGPUs() uint32 {
 // countGPUs keeps the one way to ask for GPUs that says the most. Of those for each node,
 // for each task and for the job, guides teach to give several that agree.
 func (r *Request) countGPUs(spec *core.JobSpec, terms *core.Terms) error {
-	if r.gpusPerNode != "" {
-		if spec.Gres.Count("gpu") > 0 {
-			return fmt.Errorf("--gres and --gpus-per-node both say how many GPUs a node needs: give one of them")
-		}
-		spec.Gres = spec.Gres.Plus(r.gpusPerNode)
+	if r.binding.gpusPerSocket != "" && terms.Layout.Sockets == 0 {
+		return fmt.Errorf("--gpus-per-socket requires --sockets-per-node")
+	}
+	if spec.Gres.Count("gpu") == 0 { // --gres takes precedence, as in Slurm
+		spec.Gres = spec.Gres.Plus(cmp.Or(r.gpusPerNode, r.binding.gpusPerSocket.Times(terms.Layout.Sockets)))
 	}
 	perNode, tasksThere := spec.Gres.Count("gpu"), over(spec.Tasks, spec.Nodes)
 	switch {

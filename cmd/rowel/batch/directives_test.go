@@ -51,20 +51,20 @@ echo hello
 
 func TestDirectivesRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	for line, want := range map[string]string{
-		"#SBATCH --sockets-per-node=2": "line 2: --sockets-per-node is not supported: sockets, cores and threads are not told apart",
-		"#SBATCH -B 1":                 "line 2: --extra-node-info is not supported",
-		"#SBATCH --ex=1":               `line 2: "--ex" may mean --exclusive or --exclude: write it out`,
-		"#SBATCH -é":                   `line 2: no option "-é" is known`,
-		"#SBATCH -":                    `line 2: no option "-" is known`,
-		"#SBATCH job.out":              `line 2: "job.out" is not an option`,
-		"#SBATCHnospace":               `line 2: "nospace" is not an option`,
-		"#SBATCH --time":               "line 2: --time needs a value",
-		"#SBATCH --wait=yes":           "line 2: --wait takes no value",
-		"#SBATCH --wrap=ls":            "line 2: --wrap can only be given on the command line",
-		"#SBATCH --comment=\"open":     `line 2: a " is not closed`,
-		"#SBATCH --comment=x\\":        "line 2: the line ends in a backslash",
-		"#SBATCH --time=5\r":           "line 2 ends in a carriage return",
-		"# fine\n#SBATCH -t 1 --nope":  `line 3: no option "--nope" is known`,
+		"#SBATCH --thread-spec=2":     "line 2: --thread-spec is not supported: jobs cannot reserve cores",
+		"#SBATCH -S 1":                "line 2: --core-spec is not supported",
+		"#SBATCH --exc=1":             `line 2: "--exc" may mean --exclusive or --exclude: write it out`,
+		"#SBATCH -é":                  `line 2: no option "-é" is known`,
+		"#SBATCH -":                   `line 2: no option "-" is known`,
+		"#SBATCH job.out":             `line 2: "job.out" is not an option`,
+		"#SBATCHnospace":              `line 2: "nospace" is not an option`,
+		"#SBATCH --time":              "line 2: --time needs a value",
+		"#SBATCH --wait=yes":          "line 2: --wait takes no value",
+		"#SBATCH --wrap=ls":           "line 2: --wrap can only be given on the command line",
+		"#SBATCH --comment=\"open":    `line 2: a " is not closed`,
+		"#SBATCH --comment=x\\":       "line 2: the line ends in a backslash",
+		"#SBATCH --time=5\r":          "line 2 ends in a carriage return",
+		"# fine\n#SBATCH -t 1 --nope": `line 3: no option "--nope" is known`,
 	} {
 		_, err := Directives([]byte("#!/bin/sh\n" + line + "\n"))
 		if err == nil || !strings.Contains(err.Error(), want) || core.KindOf(err) != core.Invalid {

@@ -57,6 +57,7 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	}
 	if !r.step {
 		chosen["SLURM_SUBMIT_DIR"], chosen["SLURM_SUBMIT_HOST"] = by.Directory, by.Host
+		maps.Copy(chosen, r.binding.variables(r.terms.Layout))
 	}
 	maps.Copy(chosen, r.passedOn(by.Limits))
 	maps.Copy(chosen, r.contained)

@@ -4,7 +4,7 @@ import "strings"
 
 // Why options of Slurm are refused that the cluster does nothing about.
 const (
-	noTopology   = "sockets, cores and threads are not told apart: nodes have CPUs; remove it"
+	noTopology   = "jobs cannot reserve cores for the system; remove it, or set agent.reserved_cpus"
 	noBinding    = "Rowel does not choose the CPUs, memory or GPUs that a task is bound to; remove it"
 	noNetwork    = "the network between nodes is not known; name nodes or features instead"
 	noFrequency  = "clocks and power are left to the nodes; remove it"
@@ -31,28 +31,18 @@ func foreignOptions() []Option {
 		{"container-name", "", "containers end with their program; unpack the image once, and name the directory"},
 		{"container-save", "", "containers end with their program; write to what --container-mounts names"},
 		{"core-spec", "S", noTopology},
-		{"cores-per-socket", "", noTopology},
-		{"cpu-bind", "", noBinding},
 		{"cpu-freq", "", noFrequency},
 		{"delay-boot", "", noReboot},
 		{"distribution", "m", noBinding},
 		{"extra", "", "it is for Slurm's own node records; use --comment"},
-		{"extra-node-info", "B", noTopology},
-		{"gpu-bind", "", noBinding},
 		{"gpu-freq", "", noFrequency},
-		{"gpus-per-socket", "", noTopology},
-		{"gres-flags", "", noBinding},
 		{"mcs-label", "", "there are no such labels; remove it"},
-		{"mem-bind", "", noBinding},
 		{"mpi", "", "srun does not speak PMI; start MPI programs with mpirun"},
 		{"network", "", noNetwork},
-		{"ntasks-per-socket", "", noTopology},
 		{"power", "", noFrequency},
 		{"profile", "", noProfiling},
 		{"reboot", "", noReboot},
-		{"sockets-per-node", "", noTopology},
 		{"thread-spec", "", noTopology},
-		{"tres-bind", "", noBinding},
 	} {
 		variable := "SBATCH_" + strings.ReplaceAll(strings.ToUpper(o.name), "-", "_")
 		options = append(options, Option{Name: o.name, Short: o.short, Variable: variable, Lacks: o.lacks})

@@ -33,7 +33,8 @@ type Request struct {
 	chdir, export, exportFile string
 	owner, group              string   // instead of who submits it
 	propagate                 []string // soft limits; nil: those that a job needs as they are
-	wholeCores                bool     // only on nodes whose CPUs are that
+
+	binding binding
 
 	contained map[string]string // variables that ask for a container
 
@@ -50,6 +51,7 @@ func New(now time.Time) *Request {
 func NewStep(now time.Time, environment []string) *Request {
 	r := New(now)
 	r.step = true
+	r.binding.environment = environment
 	_ = setCount(&r.tasks, variableMap(environment)["SLURM_NTASKS"], core.MaxTasksPerJob) // without: one
 	r.nodes, r.mostNodes = 1, 1
 	return r
@@ -108,9 +110,7 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "%w", err)
 	}
-	if r.wholeCores {
-		terms.Constraint = core.JoinConstraints(terms.Constraint, core.LabelThreads+"=1")
-	}
+	terms.Layout.ThreadsPerCore = r.binding.threadsPerCore()
 	if !reflect.ValueOf(terms).IsZero() {
 		spec.Terms = &terms
 	}

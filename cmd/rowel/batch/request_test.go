@@ -87,7 +87,6 @@ func TestGPUsAreCountedOnce(t *testing.T) {
 		}
 	}
 	for options, want := range map[string]string{
-		"--gres=gpu:1 --gpus-per-node=1":              "give one of them",
 		"-N2 --gpus-per-node=4 -G7":                   "2 nodes with 4 GPUs each do not have 7 together",
 		"-N1 -n4 --gpus-per-node=2 --gpus-per-task=1": "4 tasks on a node with 1 GPUs each need more than its 2 GPUs",
 	} {
@@ -111,8 +110,8 @@ func TestEveryOptionReachesTheJob(t *testing.T) {
 		"-F " + hosts:                           `"node_list":"n1,n2,n3,n4"`,
 		"-w " + hosts:                           `"node_list":"n1,n2,n3,n4"`,
 		"--reservation=r1 -L ansys:2":           `"reservation":"r1" "licenses":"ansys:2"`,
-		"--hint=nomultithread -C a|b":           `"constraint":"(a|b)&(threads_per_core=1)"`,
-		"--threads-per-core=1":                  `"constraint":"threads_per_core=1"`,
+		"--hint=nomultithread -C a|b":           `"layout":{"threads_per_core":1}`,
+		"--threads-per-core=1":                  `"layout":{"threads_per_core":1}`,
 		"--exclusive":                           `"exclusive":true`,
 		"--prefer=ib --mincpus=8 -O":            `"prefer":"ib" "cpus_per_node":8 "overcommit":true`,
 		"--tres-per-task=cpu=4,gres/gpu:v100=1": `"cpus_per_task":4 "gres_per_task":"gpu:v100:1"`,
@@ -186,7 +185,7 @@ func TestASignalIsReadAsSbatchDoes(t *testing.T) {
 func TestOptionsRefuseWhatCannotBe(t *testing.T) {
 	for _, option := range []string{
 		"--nodes=4-2", "--nodes=0", "--nodes=1-", "--mail-type=SOON", "--open-mode=a", "--kill-on-invalid-dep=maybe", "--nodelist=n[", "--nodefile=/missing",
-		"--begin=soon", "--gpus=x:y:z", "--threads-per-core=2", "--hint=memory_bound", "--propagate=RSS", "--tres-per-task=bb=1", "--tres-per-task=cpu", "--export-file=", "--nice=-5",
+		"--begin=soon", "--gpus=x:y:z", "--threads-per-core=0", "--hint=fast", "--propagate=RSS", "--tres-per-task=bb=1", "--tres-per-task=cpu", "--export-file=", "--nice=-5",
 	} {
 		if err := New(testNow).try(option); err == nil {
 			t.Errorf("%s was accepted", option)

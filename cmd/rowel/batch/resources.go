@@ -38,18 +38,6 @@ func resourceOptions() []Option {
 			set: func(r *Request, _ string) error { r.terms.Overcommit = true; return nil },
 		},
 		{
-			Name: "hint", Value: "nomultithread|multithread", Variable: "SBATCH_HINT", Usage: "whether the job needs nodes whose CPUs are whole cores",
-			set: func(r *Request, v string) error { return setChoice(&r.wholeCores, v, "multithread", "nomultithread") },
-		},
-		{
-			Name: "threads-per-core", Value: "1", Variable: "SBATCH_THREADS_PER_CORE", Usage: "the same as --hint=nomultithread",
-			set: func(r *Request, v string) error { return r.setWholeCores(v) },
-		},
-		{
-			Name: "ntasks-per-core", Value: "1", Usage: "likewise",
-			set: func(r *Request, v string) error { return r.setWholeCores(v) },
-		},
-		{
 			Name: "mem", Value: "SIZE", Variable: "SBATCH_MEM_PER_NODE", Usage: "memory on each node: K, M, G or T, M if none; 0: not limited",
 			set: func(r *Request, v string) error { return r.setMemory(&r.spec.MemoryMiB, v) },
 		},
@@ -149,14 +137,6 @@ func (r *Request) setMemory(to *uint64, text string) error {
 	r.spec.MemoryMiB, r.spec.MemPerCPU, r.terms.MemPerGPU = 0, 0, 0
 	*to = mib
 	return err
-}
-
-func (r *Request) setWholeCores(text string) error {
-	if text != "1" {
-		return fmt.Errorf("%.80q is not supported: sockets, cores and threads are not told apart, but for nodes with one thread a core", text)
-	}
-	r.wholeCores = true
-	return nil
 }
 
 // setPerTask reads "cpu=4,gres/gpu:a100=1". Slurm has taken colons and equals signs.

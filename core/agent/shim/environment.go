@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -32,7 +33,7 @@ type place struct {
 // jobEnvironment returns what the job's first process sees: defaults for what a login
 // would have set, then what was submitted, then what describes the job, which wins.
 func jobEnvironment(job *core.Job, submitted []string, at place) []string {
-	described := append(describeJob(job, at.node), describeDevices(at.share)...)
+	described := append(describeJob(job, at.node), bind.JobVariables(at.share)...)
 	if len(at.peers) > 0 { // a host has them from who calls it
 		described = append(described, addressVariable(at.peers))
 	}

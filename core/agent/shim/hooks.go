@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -60,7 +61,7 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 // nodeHook returns how prolog and epilog run: as the agent's user, and told about the job
 // but with nothing of its own environment, which they must not trust.
 func (j *job) nodeHook(more ...string) command {
-	environment := append(describeJob(j.info, j.node), describeDevices(j.order.GetShare())...)
+	environment := append(describeJob(j.info, j.node), bind.JobVariables(j.order.GetShare())...)
 	environment = append(environment, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 		"SLURM_JOB_GID="+number(uint64(j.info.Spec.GID)), "SLURM_JOB_WORK_DIR="+j.info.Spec.WorkDir)
 	return command{directory: "/", environment: append(environment, more...)}

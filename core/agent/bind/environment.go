@@ -1,0 +1,151 @@
+package bind
+
+import (
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	// shareVariable holds the job's wire.Share of the node, in base64.
+	shareVariable = "ROWEL_NODE_SHARE"
+	// visibleVariable repeats the vendor variables as they were set, separated by spaces, to detect changes to them.
+	visibleVariable = "ROWEL_VISIBLE_GPUS"
+	// noGPUs is Slurm's value for the vendor variables of a process without GPUs.
+	noGPUs = "NoDevFiles"
+)
+
+// JobVariables returns the variables that describe a job's CPUs and GPUs on one node.
+func JobVariables(share *wire.Share) []string {
+	brief := proto.CloneOf(share)
+	if brief != nil {
+		brief.DeniedFiles = nil
+	}
+	encoded, _ := proto.Marshal(brief) // its strings were valid when it was received
+	variables := []string{shareVariable + "=" + base64.StdEncoding.EncodeToString(encoded)}
+	if !share.GetHidesGpus() {
+		return variables
+	}
+	gpus := gpusOf(share)
+	if len(gpus) > 0 {
+		variables = slices.Concat(variables,
+			twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
+	}
+	return append(variables, recorded(vendorVariables(share, gpus))...)
+}
+
+func decodeShare(encoded string) (*wire.Share, error) {
+	share := &wire.Share{}
+	data, err := base64.StdEncoding.DecodeString(encoded)
+	if err == nil {
+		err = proto.Unmarshal(data, share)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("invalid %s, which the job must not change: %w", shareVariable, err)
+	}
+	return share, nil
+}
+
+// namesOf returns the variables through which a vendor's libraries select GPUs.
+func namesOf(vendor string) []string {
+	switch vendor {
+	case "nvidia":
+		return []string{"CUDA_VISIBLE_DEVICES"}
+	case "amd":
+		return []string{"ROCR_VISIBLE_DEVICES"}
+	case "intel":
+		return []string{"ZE_AFFINITY_MASK"}
+	}
+	// AMD's HIP applies CUDA_VISIBLE_DEVICES on top of ROCR_VISIBLE_DEVICES, so only one of the two may be set.
+	return []string{"CUDA_VISIBLE_DEVICES", "ZE_AFFINITY_MASK", "GPU_DEVICE_ORDINAL"}
+}
+
+// vendorVariables shows a process these GPUs and hides the node's others.
+func vendorVariables(share *wire.Share, gpus []*wire.Device) (variables []string) {
+	vendors := share.GetGpuVendors()
+	if len(vendors) == 0 {
+		vendors = []string{""}
+	}
+	for _, vendor := range vendors {
+		var ids []string
+		for _, gpu := range gpus {
+			switch {
+			case gpu.GetVendor() != vendor:
+			case gpu.GetVisibleId() != "":
+				ids = append(ids, gpu.GetVisibleId())
+			default:
+				ids = append(ids, strconv.Itoa(int(gpu.GetIndex())))
+			}
+		}
+		if len(ids) == 0 {
+			ids = []string{noGPUs}
+		}
+		for _, name := range namesOf(vendor) {
+			variables = append(variables, name+"="+strings.Join(ids, ","))
+		}
+	}
+	return variables
+}
+
+// recorded completes a list of vendor variables.
+func recorded(variables []string) []string {
+	all := append(slices.Clone(variables), visibleVariable+"="+strings.Join(variables, " "))
+	if _, cuda := lookup(variables, "CUDA_VISIBLE_DEVICES"); cuda {
+		all = append(all, "CUDA_DEVICE_ORDER=PCI_BUS_ID")
+	}
+	return all
+}
+
+// ChangedGPUVariables returns the vendor variables that a script or task has set to other values than it was given.
+func ChangedGPUVariables(environment []string) (changed []string) {
+	given, _ := lookup(environment, visibleVariable)
+	for variable := range strings.FieldsSeq(given) {
+		name, was, _ := strings.Cut(variable, "=")
+		if now, set := lookup(environment, name); set && now != was {
+			changed = append(changed, name+"="+now)
+		}
+	}
+	return changed
+}
+
+// InheritedCPUBinding returns the SLURM_CPU_BIND of a task's environment if it lists the CPUs of that task's own
+// step. Such a list does not fit a nested step.
+func InheritedCPUBinding(environment []string) string {
+	if list, _ := lookup(environment, "ROWEL_CPU_BIND_LIST"); list == "" {
+		return ""
+	}
+	binding, _ := lookup(environment, "ROWEL_CPU_BIND")
+	return binding
+}
+
+func gpusOf(share *wire.Share) []*wire.Device {
+	return slices.DeleteFunc(slices.Clone(share.GetDevices()), func(d *wire.Device) bool { return d.GetName() != "gpu" })
+}
+
+func indices(gpus []*wire.Device) string {
+	list := make([]string, len(gpus))
+	for i, gpu := range gpus {
+		list[i] = strconv.Itoa(int(gpu.GetIndex()))
+	}
+	return strings.Join(list, ",")
+}
+
+// twins returns a variable under both prefixes, which keeps it from being passed on to other jobs.
+func twins(name, value string) []string {
+	return []string{"SLURM_" + name + "=" + value, "ROWEL_" + name + "=" + value}
+}
+
+func lookup(environment []string, name string) (value string, set bool) {
+	for _, variable := range slices.Backward(environment) {
+		if value, set = strings.CutPrefix(variable, name+"="); set {
+			return value, true
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,120 @@
+package core
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Labels with which agents describe their CPUs, besides LabelThreads.
+const (
+	LabelSockets   = "sockets"
+	LabelCores     = "cores_per_socket"
+	LabelNUMANodes = "numa_nodes"
+)
+
+// MaxThreadsPerCore bounds the hardware threads of a core.
+const MaxThreadsPerCore = 64
+
+// CPULayout says how a job's CPUs are arranged on each node. The zero value accepts any CPUs.
+type CPULayout struct {
+	// ThreadsPerCore is how many threads of each core the job uses. It then holds whole cores, and is charged for
+	// all their threads.
+	ThreadsPerCore uint32 `json:"threads_per_core,omitempty"`
+	Sockets        uint32 `json:"sockets,omitempty"`          // that a node has at least; the job is spread over them
+	CoresPerSocket uint32 `json:"cores_per_socket,omitempty"` // that a node has at least
+	TasksPerSocket uint32 `json:"tasks_per_socket,omitempty"` // at most, as far as the free CPUs allow
+	IgnoreGPUs     bool   `json:"ignore_gpus,omitempty"`      // CPUs are chosen without regard to the job's GPUs
+}
+
+func (l CPULayout) validate() error {
+	if l.ThreadsPerCore > MaxThreadsPerCore || max(l.Sockets, l.CoresPerSocket) > MaxCPUsPerTask ||
+		l.TasksPerSocket > MaxTasksPerJob {
+		return Errorf(Invalid, "the job asks for more sockets, cores or threads than any node could have")
+	}
+	return nil
+}
+
+// Charge returns what a request takes on a node with this many threads per core.
+func (l CPULayout) Charge(need Resources, threads uint32) Resources {
+	if l.ThreadsPerCore > 0 && threads > 1 {
+		used := uint64(min(l.ThreadsPerCore, threads))
+		need.CPUs = uint32(min((uint64(need.CPUs)+used-1)/used*uint64(threads), 1<<31))
+	}
+	return need
+}
+
+// Selective reports whether the layout rules out some nodes.
+func (l CPULayout) Selective() bool { return max(l.ThreadsPerCore, l.Sockets, l.CoresPerSocket) > 1 }
+
+// Minimum describes the nodes that a selective layout needs, such as "at least 2 sockets".
+func (l CPULayout) Minimum() string {
+	var parts []string
+	for _, least := range l.minimums() {
+		if least.count > 1 {
+			parts = append(parts, fmt.Sprintf("%d %s", least.count, strings.ReplaceAll(least.label, "_", " ")))
+		}
+	}
+	return "at least " + strings.Join(parts, ", ")
+}
+
+type labelMinimum struct {
+	label string
+	count uint32
+}
+
+func (l CPULayout) minimums() [3]labelMinimum {
+	return [3]labelMinimum{{LabelSockets, l.Sockets}, {LabelCores, l.CoresPerSocket}, {LabelThreads, l.ThreadsPerCore}}
+}
+
+// fits reports whether a node with these features has enough sockets, cores and threads.
+func (l CPULayout) fits(features []string) bool {
+	for _, least := range l.minimums() {
+		has := uint32(1)
+		for _, feature := range features {
+			if value, found := strings.CutPrefix(feature, least.label+"="); found {
+				has = labelCount(value)
+			}
+		}
+		if has < least.count {
+			return false
+		}
+	}
+	return true
+}
+
+// ThreadsPerCore returns how many of the node's CPUs make up a core.
+func (n *Node) ThreadsPerCore() uint32 {
+	return min(labelCount(n.Labels[LabelThreads]), MaxThreadsPerCore)
+}
+
+// Sockets returns the number of the node's sockets, 1 if its agent does not report it.
+func (n *Node) Sockets() uint32 { return labelCount(n.Labels[LabelSockets]) }
+
+// CoresPerSocket returns the node's cores per socket, derived from its CPUs if its agent does not report it.
+func (n *Node) CoresPerSocket() uint32 {
+	if value, reported := n.Labels[LabelCores]; reported {
+		return labelCount(value)
+	}
+	return max(1, n.Capacity.CPUs/n.ThreadsPerCore()/n.Sockets())
+}
+
+// labelCount reads a label that holds a count. A missing or invalid one is 1.
+func labelCount(value string) uint32 {
+	if value == "" {
+		return 1
+	}
+	count, err := strconv.ParseUint(value, 10, 32)
+	if err != nil {
+		return 1
+	}
+	return max(1, uint32(count))
+}
+
+// On returns what a job with this request on each node takes on one of them.
+func (l CPULayout) On(node *Node, need Resources) Resources {
+	if l.ThreadsPerCore == 0 {
+		return need
+	}
+	return l.Charge(need, node.ThreadsPerCore())
+}
