@@ -23,6 +23,7 @@ type ClusterSpec struct {
 	Reservations []Reservation `json:"reservations,omitempty" hcl:"reservation"`
 	Priority     PriorityRules `json:"priority,omitzero"`
 	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // of the whole cluster, in their order
+	Slurm        SlurmSettings `json:"slurm,omitzero"`
 }
 
 // Partition is a named set of nodes with its own rules.
@@ -229,6 +230,9 @@ func (s *ClusterSpec) Normalize() {
 	normalizePlugins(s.Plugins)
 	if s.Rights.OthersJobs == OthersFull {
 		s.Rights.OthersJobs = ""
+	}
+	if s.Slurm.MPIDefault == MPIAuto {
+		s.Slurm.MPIDefault = ""
 	}
 	for i := range s.Reservations {
 		r := &s.Reservations[i]

@@ -57,6 +57,7 @@ func (s *ClusterSpec) Check() []SpecProblem {
 	c.duration("priority.max_age", s.Priority.MaxAge)
 	c.duration("priority.half_life", s.Priority.HalfLife)
 	c.checkPlugins("plugin", s.Plugins)
+	c.checkSlurm(s.Slurm)
 	return c.problems
 }
 

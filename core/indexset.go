@@ -140,13 +140,16 @@ const (
 	maxArrayIndex = 1<<31 - 1
 )
 
-// ParseArray reads the value of sbatch --array: "0-15", "1,3,5-7", "0-15:4", "0-99%10".
+// ParseArray reads the value of sbatch --array: "0-15", "1,3,5-7", "0-15:4", "0-99%10", "[0-4]".
 func ParseArray(text string) (*ArraySpec, error) {
 	bad := func(what string) error {
 		return Errorf(Invalid, "array %.80q: %s; write it as 0-15, 1,3,5-7, 0-15:4 or 0-99%%10", text, what)
 	}
 	list, limit, limited := strings.Cut(text, "%")
 	spec := &ArraySpec{Description: text}
+	if len(list) > 1 && list[0] == '[' && list[len(list)-1] == ']' {
+		list = list[1 : len(list)-1]
+	}
 	if limited {
 		n, err := strconv.ParseUint(limit, 10, 32)
 		if err != nil || n == 0 {

@@ -37,6 +37,7 @@ func TestParseArrayReadsWhatSbatchTakes(t *testing.T) {
 		{"0-15:4", "0-12:4", []uint32{0, 4, 8, 12}, 0},
 		{"5-5:3", "5", []uint32{5}, 0},
 		{"0-3%2", "0-3", []uint32{0, 1, 2, 3}, 2},
+		{"[0-2,5]%2", "0-2,5", []uint32{0, 1, 2, 5}, 2},
 	}
 	for _, c := range cases {
 		t.Run(c.text, func(t *testing.T) {
@@ -130,7 +131,7 @@ func TestNewIndexSetRefusesWhatIsMalformed(t *testing.T) {
 }
 
 func FuzzParseArray(f *testing.F) {
-	for _, text := range []string{"0-15", "1,3,5-7", "0-15:4", "0-99%10", "7", ""} {
+	for _, text := range []string{"0-15", "1,3,5-7", "0-15:4", "0-99%10", "7", "[0-4]", ""} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -144,6 +144,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
 		}
+		if s.config.View().Rules().Spec().Slurm.Strict {
+			preferMostNodes(&job)
+		}
 		if size := len(job.Payload.Script); size > s.config.MaxScriptBytes {
 			return command, nil, core.Errorf(core.Exhausted, "the script has %d bytes, this cluster takes %d: put data in files", size, s.config.MaxScriptBytes)
 		}

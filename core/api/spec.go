@@ -23,8 +23,15 @@ func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetS
 		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
 			return l.Spec.Get
 		},
-		func(context.Context, *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
+		func(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 			spec, index := s.config.View().Spec()
+			if q.GetOnlySlurm() {
+				spec = core.ClusterSpec{Slurm: spec.Slurm}
+			}
+			spec, err := wire.SpecForClient(spec, q.GetFeatureLevel())
+			if err != nil {
+				return nil, err
+			}
 			text, err := wire.FromClusterSpec(&spec)
 			return &wire.GetSpecResponse{Spec: text, Index: index}, err
 		})
@@ -43,11 +50,15 @@ func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSp
 	if err != nil {
 		return nil, err
 	}
-	command := core.ReplaceSpec{Spec: spec, Seen: q.GetSeen(), By: id.User, Bills: true}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
 	view := s.config.View()
+	current, _ := view.Spec()
+	if spec, err = wire.SpecFromClient(spec, current, q.GetFeatureLevel()); err != nil {
+		return nil, err
+	}
+	command := core.ReplaceSpec{Spec: spec, Seen: q.GetSeen(), By: id.User, Bills: true}
 	result := view.Try(command)
 	if err, refused := result.(error); refused {
 		return nil, err

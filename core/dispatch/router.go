@@ -173,6 +173,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		Job: wire.FromJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
+		Slurm:          wire.FromSlurmSettings(view.Rules().Spec().Slurm),
 	}}})
 }
 

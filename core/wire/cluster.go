@@ -24,6 +24,11 @@ func FromClusterSpec(s *core.ClusterSpec) ([]byte, error) {
 	return text, nil
 }
 
+// FromSlurmSettings returns the message for agents, with the cluster's name filled in.
+func FromSlurmSettings(s core.SlurmSettings) *SlurmSettings {
+	return &SlurmSettings{Strict: s.Strict, MpiDefault: s.MPIDefault, ClusterName: s.Name()}
+}
+
 // ToClusterSpec reads what FromClusterSpec wrote. A key that this version does not know is
 // an Invalid error, as an unknown field is.
 func ToClusterSpec(text []byte) (core.ClusterSpec, error) {

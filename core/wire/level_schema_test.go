@@ -29,6 +29,7 @@ func enumerations() map[string][]string {
 		"spec.partitions.preempt":              preempt,
 		"spec.qos.preempt":                     preempt,
 		"spec.rights.others_jobs":              {core.OthersFull, core.OthersRedacted, core.OthersHidden},
+		"spec.slurm.mpi_default":               {core.MPIAuto, core.MPINone, core.MPIPMI2, core.MPIPMIx},
 		"spec.plugins.routine.when":            when,
 		"spec.plugins.routine.on":              on,
 		"spec.partitions.plugins.routine.when": when,
@@ -120,6 +121,7 @@ func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 		"spec.priority.favor_small":        {1, replace(core.ClusterSpec{Priority: core.PriorityRules{FavorSmall: true}})},
 		`spec.partitions.preempt = "gang"`: {3, replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}})},
 		"spec.partitions.preempt_peers":    {3, replace(core.ClusterSpec{Partitions: []core.Partition{{PreemptPeers: true}}})},
+		"spec.slurm":                       {3, replace(core.ClusterSpec{Slurm: core.SlurmSettings{Strict: true}})},
 		`Routine.when = "boot"`:            {3, core.ActivatePlugin{Routine: core.Routine{When: "boot"}}},
 		`HoldJobs.hold = "9"`:              {3, core.HoldJobs{Hold: 9}},
 	} {

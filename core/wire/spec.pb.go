@@ -26,7 +26,9 @@ const (
 
 type GetSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"` // answer from this replica, whatever it has
+	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                   // answer from this replica, whatever it has
+	FeatureLevel  uint32                 `protobuf:"varint,2,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the client's; newer keys are left out of the answer. 0 counts as 3
+	OnlySlurm     bool                   `protobuf:"varint,3,opt,name=only_slurm,json=onlySlurm,proto3" json:"only_slurm,omitempty"`          // leave out everything but the slurm block
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -64,6 +66,20 @@ func (*GetSpecRequest) Descriptor() ([]byte, []int) {
 func (x *GetSpecRequest) GetStale() bool {
 	if x != nil {
 		return x.Stale
+	}
+	return false
+}
+
+func (x *GetSpecRequest) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
+}
+
+func (x *GetSpecRequest) GetOnlySlurm() bool {
+	if x != nil {
+		return x.OnlySlurm
 	}
 	return false
 }
@@ -123,8 +139,9 @@ func (x *GetSpecResponse) GetIndex() uint64 {
 type ReplaceSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`
-	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`                   // the index that the change was planned on
-	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"` // only say whether it would be done
+	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`                                     // the index that the change was planned on
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                   // only say whether it would be done
+	FeatureLevel  uint32                 `protobuf:"varint,4,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the client's; newer keys that it does not send keep their values. 0 counts as 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -178,6 +195,13 @@ func (x *ReplaceSpecRequest) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *ReplaceSpecRequest) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
 }
 
 type ReplaceSpecResponse struct {
@@ -605,16 +629,20 @@ var File_core_wire_spec_proto protoreflect.FileDescriptor
 
 const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/spec.proto\x12\browel.v1\"&\n" +
+	"\x14core/wire/spec.proto\x12\browel.v1\"j\n" +
 	"\x0eGetSpecRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\";\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\x12#\n" +
+	"\rfeature_level\x18\x02 \x01(\rR\ffeatureLevel\x12\x1d\n" +
+	"\n" +
+	"only_slurm\x18\x03 \x01(\bR\tonlySlurm\";\n" +
 	"\x0fGetSpecResponse\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"U\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"z\n" +
 	"\x12ReplaceSpecRequest\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x17\n" +
-	"\adry_run\x18\x03 \x01(\bR\x06dryRun\"I\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12#\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"I\n" +
 	"\x13ReplaceSpecResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\"%\n" +

@@ -13,6 +13,7 @@ import (
 // Option is one of sbatch's or srun's options. It means the same wherever it is given.
 type Option struct {
 	Name     string // long, without dashes
+	Alias    string // another long name, or empty
 	Short    string // one letter, or empty
 	Value    string // what help calls its value; empty: it takes none
 	Bare     string // what it means without a value; empty: a value is required
@@ -103,6 +104,9 @@ func find(options []Option, word string) (o *Option, value string, hasValue bool
 	names := make([]string, len(options))
 	for i := range options {
 		names[i] = options[i].Name
+		if name != "" && name == options[i].Alias {
+			return &options[i], value, hasValue, nil
+		}
 	}
 	found := Complete(name, names)
 	if len(found) > 1 { // what cannot stand in a script is not meant

@@ -5,7 +5,7 @@ import "testing"
 func TestOptionsAreWhole(t *testing.T) {
 	seen := map[string]string{}
 	for _, o := range Options() {
-		for _, name := range []string{o.Name, o.Short, o.Variable} {
+		for _, name := range []string{o.Name, o.Alias, o.Short, o.Variable} {
 			if name == "" {
 				continue
 			}

@@ -36,6 +36,7 @@ func TestNodesAndTasksAreCountedAsSbatchDoes(t *testing.T) {
 		"-N1-2 -n1":                   {1, 0, 1},
 		"-N2-4 -n3":                   {2, 3, 3},
 		"-N2 --ntasks-per-node=2":     {2, 0, 4},
+		"-N2 --tasks-per-node=3":      {2, 0, 6},
 		"--ntasks-per-node=2":         {1, 0, 2},
 		"-n4 --ntasks-per-node=2":     {2, 4, 4},
 		"-n5 --ntasks-per-node=2":     {3, 5, 5},

@@ -22,8 +22,9 @@ func resourceOptions() []Option {
 			set: func(r *Request, v string) error { return setCount(&r.tasks, v, core.MaxTasksPerJob) },
 		},
 		{
-			Name: "ntasks-per-node", Value: "N", Usage: "tasks on each node; with --ntasks at most so many",
-			set: func(r *Request, v string) error { return setCount(&r.tasksPerNode, v, core.MaxTasksPerJob) },
+			Name: "ntasks-per-node", Alias: "tasks-per-node", Value: "N",
+			Usage: "tasks on each node; with --ntasks at most so many",
+			set:   func(r *Request, v string) error { return setCount(&r.tasksPerNode, v, core.MaxTasksPerJob) },
 		},
 		{
 			Name: "cpus-per-task", Short: "c", Value: "N", Usage: "CPUs for each task",
@@ -94,7 +95,7 @@ func resourceOptions() []Option {
 			set: func(_ *Request, v string) error { var all bool; return setChoice(&all, v, "0", "1") },
 		},
 		{
-			Name: "use-min-nodes", Variable: "SBATCH_USE_MIN_NODES", Usage: "take the fewest nodes that --nodes allows, as jobs always do",
+			Name: "use-min-nodes", Variable: "SBATCH_USE_MIN_NODES", Usage: "take the fewest nodes that --nodes allows, in strict mode too",
 			set: nothing,
 		},
 	}

@@ -12,8 +12,21 @@ import (
 
 // Spec returns the cluster's specification, and the index to pass to [Client.ReplaceSpec].
 func (c *Client) Spec(ctx context.Context) (spec *core.ClusterSpec, index uint64, err error) {
+	return c.spec(ctx, &wire.GetSpecRequest{FeatureLevel: wire.FeatureLevel})
+}
+
+// SlurmSettings returns the specification's slurm block from the first controller that answers, which may lag.
+func (c *Client) SlurmSettings(ctx context.Context) (core.SlurmSettings, error) {
+	spec, _, err := c.spec(ctx, &wire.GetSpecRequest{FeatureLevel: wire.FeatureLevel, OnlySlurm: true, Stale: true})
+	if err != nil {
+		return core.SlurmSettings{}, err
+	}
+	return spec.Slurm, nil
+}
+
+func (c *Client) spec(ctx context.Context, q *wire.GetSpecRequest) (spec *core.ClusterSpec, index uint64, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec.Get(ctx, connect.NewRequest(&wire.GetSpecRequest{}))
+		response, err := e.Spec.Get(ctx, connect.NewRequest(q))
 		if err != nil {
 			return err
 		}
@@ -36,7 +49,9 @@ func (c *Client) ReplaceSpec(ctx context.Context, spec *core.ClusterSpec, seen u
 	}
 	var replaced core.SpecReplaced
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec.Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{Spec: text, Seen: seen, DryRun: dryRun}))
+		response, err := e.Spec.Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{
+			Spec: text, Seen: seen, DryRun: dryRun, FeatureLevel: wire.FeatureLevel,
+		}))
 		if err == nil {
 			replaced = core.SpecReplaced{Index: response.Msg.GetIndex(), Unchanged: response.Msg.GetUnchanged()}
 		}

@@ -48,6 +48,9 @@ func OptionFlags(at batch.Place) []cli.Flag {
 		if o.Short != "" {
 			aliases = []string{o.Short}
 		}
+		if o.Alias != "" {
+			aliases = append(aliases, o.Alias)
+		}
 		text := &cli.StringFlag{Name: o.Name, Aliases: aliases, Usage: "`" + o.Value + "`" + o.Usage}
 		switch {
 		case o.Lacks != "":

@@ -1,0 +1,139 @@
+package wire
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Clients refuse a specification with unknown keys, and replace a specification as a whole. The API therefore hides
+// newer keys from an older client, and keeps them when that client writes.
+
+// silentClientLevel is the feature level of clients that do not state theirs.
+const silentClientLevel = 3
+
+// clientSchema returns the keys that a client knows, or nil if it knows all.
+func clientSchema(level uint32) *schema {
+	if level = max(level, silentClientLevel); level >= FeatureLevel {
+		return nil
+	}
+	return released()[level-1]
+}
+
+// SpecForClient returns a specification without the keys that a client at the given feature level does not know.
+func SpecForClient(spec core.ClusterSpec, level uint32) (core.ClusterSpec, error) {
+	known := clientSchema(level)
+	if known == nil {
+		return spec, nil
+	}
+	tree, err := specTree(&spec)
+	if err != nil {
+		return spec, err
+	}
+	known.dropUnknown(specRoot, tree)
+	return treeSpec(tree)
+}
+
+// SpecFromClient completes a specification from a client at the given feature level. Keys that the client does not
+// know and did not send keep their values from current.
+func SpecFromClient(sent, current core.ClusterSpec, level uint32) (core.ClusterSpec, error) {
+	known := clientSchema(level)
+	if known == nil {
+		return sent, nil
+	}
+	to, err := specTree(&sent)
+	if err != nil {
+		return sent, err
+	}
+	from, err := specTree(&current)
+	if err != nil {
+		return sent, err
+	}
+	known.copyUnknown(specRoot, from, to)
+	return treeSpec(to)
+}
+
+func (s *schema) dropUnknown(path string, value any) {
+	if s.names[path+".*"] {
+		return
+	}
+	switch value := value.(type) {
+	case map[string]any:
+		for key, child := range value {
+			if s.names[path+"."+key] {
+				s.dropUnknown(path+"."+key, child)
+			} else {
+				delete(value, key)
+			}
+		}
+	case []any:
+		for _, item := range value {
+			s.dropUnknown(path, item)
+		}
+	}
+}
+
+func (s *schema) copyUnknown(path string, from, to map[string]any) {
+	if s.names[path+".*"] {
+		return
+	}
+	for key, value := range from {
+		child := path + "." + key
+		if !s.names[child] {
+			if _, sent := to[key]; !sent {
+				to[key] = value
+			}
+			continue
+		}
+		switch value := value.(type) {
+		case map[string]any:
+			block, sent := to[key].(map[string]any)
+			if !sent {
+				block = map[string]any{}
+			}
+			if s.copyUnknown(child, value, block); len(block) > 0 {
+				to[key] = block
+			}
+		case []any:
+			sent := blocksByName(to[key])
+			for name, block := range blocksByName(value) {
+				if sent[name] != nil {
+					s.copyUnknown(child, block, sent[name])
+				}
+			}
+		}
+	}
+}
+
+// blocksByName indexes the named blocks in a list.
+func blocksByName(list any) map[string]map[string]any {
+	blocks := map[string]map[string]any{}
+	items, _ := list.([]any)
+	for _, item := range items {
+		block, _ := item.(map[string]any)
+		if name, named := block["name"].(string); named {
+			blocks[name] = block
+		}
+	}
+	return blocks
+}
+
+func specTree(spec *core.ClusterSpec) (tree map[string]any, err error) {
+	text, err := FromClusterSpec(spec)
+	if err != nil {
+		return nil, err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	err = decoder.Decode(&tree)
+	return tree, err
+}
+
+func treeSpec(tree map[string]any) (core.ClusterSpec, error) {
+	text, err := json.Marshal(tree)
+	if err != nil {
+		return core.ClusterSpec{}, err
+	}
+	return ToClusterSpec(text)
+}
