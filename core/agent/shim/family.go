@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -145,9 +146,9 @@ func (f *family) signal(leader int, sig unix.Signal) {
 		_ = unix.Kill(-leader, sig)
 	}
 	f.mu.Unlock()
-	for _, member := range descendantsOf(os.Getpid()) {
-		if member.group != leader {
-			signalExactly(member, sig)
+	for _, member := range procfs.Descendants(os.Getpid()) {
+		if member.Group != leader {
+			procfs.Signal(member, sig)
 		}
 	}
 }
@@ -162,9 +163,9 @@ func (f *family) kill(patience time.Duration) int {
 		if closed(gone) {
 			return 0
 		}
-		members := descendantsOf(os.Getpid())
+		members := procfs.Descendants(os.Getpid())
 		for _, member := range members {
-			signalExactly(member, unix.SIGKILL)
+			procfs.Signal(member, unix.SIGKILL)
 		}
 		select {
 		case <-gone:

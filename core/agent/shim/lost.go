@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -55,7 +56,7 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 			return len(left)
 		}
 		for _, process := range left {
-			signalExactly(process, unix.SIGKILL)
+			procfs.Signal(process, unix.SIGKILL)
 		}
 		time.Sleep(backoff.Next())
 	}
@@ -64,15 +65,15 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 // leftOf returns the living processes, but for this one, that belong to a session of the
 // leaders or were started with one of the marks. A leader that is gone is dropped: its
 // number may be a stranger's.
-func leftOf(leaders map[int]spool.Process, marks map[string]bool) (left []procStat) {
+func leftOf(leaders map[int]spool.Process, marks map[string]bool) (left []procfs.Stat) {
 	for pid, leader := range leaders {
-		if stat, err := readStat(pid); err != nil || stat.start != leader.Start || stat.pid != stat.session {
+		if stat, err := procfs.Read(pid); err != nil || stat.Start != leader.Start || stat.PID != stat.Session {
 			delete(leaders, pid)
 		}
 	}
-	for _, stat := range livingProcesses() {
-		_, known := leaders[stat.session]
-		if stat.pid != os.Getpid() && (known || marked(stat.pid, marks)) {
+	for _, stat := range procfs.Living() {
+		_, known := leaders[stat.Session]
+		if stat.PID != os.Getpid() && (known || marked(stat.PID, marks)) {
 			left = append(left, stat)
 		}
 	}

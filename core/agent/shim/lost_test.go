@@ -8,11 +8,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 )
 
 // startBystander runs a process in a session of its own that no shim started.
-func startBystander(t testing.TB, environment ...string) procStat {
+func startBystander(t testing.TB, environment ...string) procfs.Stat {
 	t.Helper()
 	cmd := exec.Command("/usr/bin/env", "setsid", "/bin/sh", "-c", "sleep 300 & wait")
 	cmd.Env = append(os.Environ(), environment...)
@@ -24,17 +25,17 @@ func startBystander(t testing.TB, environment ...string) procStat {
 		_ = cmd.Wait()
 	})
 	for late := time.Now().Add(20 * time.Second); time.Now().Before(late); time.Sleep(time.Millisecond) {
-		if stat, err := readStat(cmd.Process.Pid); err == nil && stat.session == stat.pid {
+		if stat, err := procfs.Read(cmd.Process.Pid); err == nil && stat.Session == stat.PID {
 			return stat
 		}
 	}
 	t.Fatal("the bystander leads no session")
-	return procStat{}
+	return procfs.Stat{}
 }
 
 func alive(pid int) bool {
-	stat, err := readStat(pid)
-	return err == nil && stat.alive()
+	stat, err := procfs.Read(pid)
+	return err == nil && stat.Alive()
 }
 
 func TestKillLostFindsSessionsAndMarks(t *testing.T) {
@@ -43,13 +44,13 @@ func TestKillLostFindsSessionsAndMarks(t *testing.T) {
 	onRecord := startBystander(t)
 	marked := startBystander(t, recordVariable+"="+s.RecordPath(second))
 	lost := map[spool.Attempt]spool.Record{
-		first:  {Process: &spool.Process{PID: onRecord.pid, Start: onRecord.start, Boot: BootID()}},
+		first:  {Process: &spool.Process{PID: onRecord.PID, Start: onRecord.Start, Boot: BootID()}},
 		second: {}, // killed before it could note its process
 	}
 	if stuck := killLost(s, lost); stuck != 0 {
 		t.Errorf("%d processes are left", stuck)
 	}
-	if alive(onRecord.pid) || alive(marked.pid) {
+	if alive(onRecord.PID) || alive(marked.PID) {
 		t.Error("a process outlived its job")
 	}
 }
@@ -57,11 +58,11 @@ func TestKillLostFindsSessionsAndMarks(t *testing.T) {
 func TestKillLostSparesStrangersWithTheSameNumber(t *testing.T) {
 	process := startBystander(t)
 	lost := map[spool.Attempt]spool.Record{
-		{Job: 3, Number: 1}: {Process: &spool.Process{PID: process.pid, Start: process.start - 1, Boot: BootID()}},
-		{Job: 4, Number: 1}: {Process: &spool.Process{PID: process.pid, Start: process.start, Boot: "an earlier boot"}},
+		{Job: 3, Number: 1}: {Process: &spool.Process{PID: process.PID, Start: process.Start - 1, Boot: BootID()}},
+		{Job: 4, Number: 1}: {Process: &spool.Process{PID: process.PID, Start: process.Start, Boot: "an earlier boot"}},
 	}
 	killLost(spool.At(t.TempDir()), lost)
-	if !alive(process.pid) {
+	if !alive(process.PID) {
 		t.Error("a stranger was killed")
 	}
 }

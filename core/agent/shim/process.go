@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 )
 
 // defaultUnkillableTimeout is how long a job's processes may survive SIGKILL before the node is drained.
@@ -17,7 +19,7 @@ const killPatience = 2 * time.Second
 type process struct {
 	family *family
 	pid    int
-	start  uint64 // see procStat
+	start  uint64 // see procfs.Stat
 	ended  <-chan unix.WaitStatus
 
 	telling   sync.Once
@@ -31,8 +33,8 @@ func startProcess(f *family, c command) (*process, error) {
 		return nil, err
 	}
 	p := &process{family: f, pid: pid, ended: ended, told: make(chan struct{}), graceOver: make(chan struct{})}
-	if stat, err := readStat(pid); err == nil {
-		p.start = stat.start
+	if stat, err := procfs.Read(pid); err == nil {
+		p.start = stat.Start
 	}
 	return p, nil
 }

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -46,7 +47,7 @@ func (j *job) halt() {
 	known := 0
 	for range stopPasses {
 		j.process.family.signal(j.process.pid, unix.SIGSTOP)
-		members := len(descendantsOf(os.Getpid()))
+		members := len(procfs.Descendants(os.Getpid()))
 		if members == known {
 			return
 		}
@@ -63,9 +64,9 @@ func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 		return
 	}
 	toScript, isScript := scope == wire.SignalScope_SIGNAL_SCOPE_SCRIPT, len(j.payload.Script) > 0
-	for _, member := range descendantsOf(os.Getpid()) {
-		if (member.pid == j.process.pid) == toScript || !isScript || scope == wire.SignalScope_SIGNAL_SCOPE_ALL {
-			signalExactly(member, sig)
+	for _, member := range procfs.Descendants(os.Getpid()) {
+		if (member.PID == j.process.pid) == toScript || !isScript || scope == wire.SignalScope_SIGNAL_SCOPE_ALL {
+			procfs.Signal(member, sig)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package shim
+package procfs
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ func TestParseStatCountsFromTheLastBracket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (procStat{pid: 42, state: 'S', parent: 1, group: 40, session: 30, start: 12345}); got != want {
+	if want := (Stat{PID: 42, State: 'S', Parent: 1, Group: 40, Session: 30, Start: 12345}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
@@ -22,7 +22,7 @@ func FuzzParseStat(f *testing.F) {
 	f.Add([]byte(""))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		stat, err := parseStat(data)
-		if err == nil && stat.state == 0 {
+		if err == nil && stat.State == 0 {
 			t.Errorf("%q is read as a process without a state", data)
 		}
 	})

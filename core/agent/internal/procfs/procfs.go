@@ -1,0 +1,126 @@
+// Package procfs reads the processes of this machine from /proc, and signals them without races over reused PIDs.
+package procfs
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+)
+
+// Stat is what /proc/PID/stat says of a process.
+type Stat struct {
+	PID     int
+	State   byte // 'Z' and 'X': dead, waiting for its parent
+	Parent  int
+	Group   int
+	Session int
+	Start   uint64 // clock ticks since boot; with pid and boot it names one process
+}
+
+// Alive reports whether the process has not exited.
+func (s Stat) Alive() bool { return s.State != 'Z' && s.State != 'X' }
+
+// Read returns the status of a process.
+func Read(pid int) (Stat, error) {
+	// Not by os.ReadFile, which takes twice as many system calls: this is read for every process of the machine.
+	path := "/proc/" + strconv.Itoa(pid) + "/stat"
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return Stat{}, &os.PathError{Op: "open", Path: path, Err: err}
+	}
+	defer unix.Close(fd)
+	line := make([]byte, 1024) // longer than any
+	n, err := unix.Read(fd, line)
+	if err != nil {
+		return Stat{}, &os.PathError{Op: "read", Path: path, Err: err}
+	}
+	return parseStat(line[:n])
+}
+
+// parseStat reads a line of /proc/PID/stat. The second field is the program's name in
+// brackets and may itself hold blanks and brackets, so the rest is counted from the last.
+func parseStat(data []byte) (Stat, error) {
+	open, end := bytes.IndexByte(data, '('), bytes.LastIndexByte(data, ')')
+	if open < 1 || end < open {
+		return Stat{}, fmt.Errorf("process status %.80q has no name", data)
+	}
+	const first, last = 3, 22 // fields, as proc(5) counts them
+	fields := bytes.Fields(data[end+1:])
+	if len(fields) < last-first+1 {
+		return Stat{}, fmt.Errorf("process status %.80q is too short", data)
+	}
+	stat := Stat{State: fields[0][0]}
+	for _, number := range []struct {
+		text []byte
+		to   *int
+	}{
+		{bytes.TrimSpace(data[:open]), &stat.PID},
+		{fields[4-first], &stat.Parent},
+		{fields[5-first], &stat.Group},
+		{fields[6-first], &stat.Session},
+	} {
+		value, err := strconv.Atoi(string(number.text))
+		if err != nil {
+			return Stat{}, fmt.Errorf("process status: %w", err)
+		}
+		*number.to = value
+	}
+	start, err := strconv.ParseUint(string(fields[last-first]), 10, 64)
+	if err != nil {
+		return Stat{}, fmt.Errorf("process status: %w", err)
+	}
+	stat.Start = start
+	return stat, nil
+}
+
+// Living lists those of the machine, as far as this one may see them. Processes
+// that come and go meanwhile may be missed.
+func Living() []Stat {
+	proc, err := os.Open("/proc")
+	if err != nil {
+		return nil
+	}
+	defer proc.Close()
+	names, _ := proc.Readdirnames(-1) // what was read before an error is still good
+	living := make([]Stat, 0, len(names))
+	for _, name := range names {
+		pid, err := strconv.Atoi(name)
+		if err != nil {
+			continue
+		}
+		if stat, err := Read(pid); err == nil && stat.Alive() {
+			living = append(living, stat)
+		}
+	}
+	return living
+}
+
+// Descendants returns the living children of a process, and theirs.
+func Descendants(ancestor int) []Stat {
+	children := map[int][]Stat{}
+	for _, stat := range Living() {
+		children[stat.Parent] = append(children[stat.Parent], stat)
+	}
+	found := children[ancestor]
+	for i := 0; i < len(found); i++ {
+		found = append(found, children[found[i].PID]...)
+	}
+	return found
+}
+
+// Signal sends a signal to a process, unless it has exited.
+func Signal(target Stat, sig unix.Signal) {
+	pidfd, err := unix.PidfdOpen(target.PID, 0)
+	if err != nil {
+		return // gone
+	}
+	defer unix.Close(pidfd)
+	now, err := Read(target.PID)
+	if err != nil || now.Start != target.Start {
+		return // gone, and its number perhaps somebody else's
+	}
+	_ = unix.PidfdSendSignal(pidfd, sig, nil, 0) // gone is all it could say
+}
