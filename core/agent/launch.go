@@ -26,6 +26,7 @@ type job struct {
 	stopped *core.JobReport  // what to report of a job that was told to end
 	left    bool             // this agent goes; the next one will ask after the job
 	paused  *wire.SuspendJob // the last order to suspend it or let it run on; nil: none came
+	steps   jobSteps
 }
 
 func newJob(attempt spool.Attempt) *job { return &job{attempt: attempt, done: make(chan struct{})} }
@@ -86,7 +87,8 @@ func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here core.Re
 	return &wire.RunJob{
 		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.shares.take(attempt, here),
 		TmpDir: a.tmpDir, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),
-		MaxOutput: a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
+		HostCommand: a.cfg.Host,
+		MaxOutput:   a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
 	}
 }
 
@@ -106,7 +108,7 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 			return report, false
 		}
 		a.logger.Debug("job handed to a shim", "job", j.attempt.Job, "attempt", j.attempt.Number)
-		report, err := c.Await()
+		report, err := c.Follow(a.stepNews(j))
 		switch {
 		case err == nil && report.Drain != "":
 			c.Dismiss() // unkillable children or a broken cgroup must not pass to another job
@@ -129,7 +131,7 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 
 // adopt waits for the end of a job that another agent process gave to a shim.
 func (a *Agent) adopt(j *job) {
-	report, err := j.shim.Await()
+	report, err := j.shim.Follow(a.stepNews(j))
 	switch {
 	case err == nil:
 		j.shim.Dismiss() // it may be of another version
@@ -169,6 +171,7 @@ func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	if j.paused != nil {
 		_ = c.Suspend(j.paused)
 	}
+	j.openSteps(order)
 	return true
 }
 

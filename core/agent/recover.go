@@ -76,6 +76,7 @@ func (a *Agent) callShims() error {
 		}
 		j := newJob(attempt)
 		j.shim = c
+		j.steps.uid, j.steps.managed = c.ManagesSteps()
 		a.registry.adopt(j)
 		a.shares.keep(attempt, share)
 		a.logger.Info("job taken over", "job", attempt.Job, "attempt", attempt.Number)

@@ -781,6 +781,7 @@ type ShimHello struct {
 	Running       *RunningJob            `protobuf:"bytes,1,opt,name=running,proto3" json:"running,omitempty"`                                // unset: it owns no job
 	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`                                    // what that has of the node
 	ManagesSteps  bool                   `protobuf:"varint,3,opt,name=manages_steps,json=managesSteps,proto3" json:"manages_steps,omitempty"` // that job has a step manager in this shim
+	Uid           uint32                 `protobuf:"varint,4,opt,name=uid,proto3" json:"uid,omitempty"`                                       // of that job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -834,6 +835,13 @@ func (x *ShimHello) GetManagesSteps() bool {
 		return x.ManagesSteps
 	}
 	return false
+}
+
+func (x *ShimHello) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
 }
 
 var File_core_wire_shim_proto protoreflect.FileDescriptor
@@ -909,11 +917,12 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x04step\x18\x03 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswerB\x06\n" +
-	"\x04kind\"\x87\x01\n" +
+	"\x04kind\"\x99\x01\n" +
 	"\tShimHello\x12.\n" +
 	"\arunning\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\arunning\x12%\n" +
 	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\x12#\n" +
-	"\rmanages_steps\x18\x03 \x01(\bR\fmanagesStepsB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\rmanages_steps\x18\x03 \x01(\bR\fmanagesSteps\x12\x10\n" +
+	"\x03uid\x18\x04 \x01(\rR\x03uidB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_shim_proto_rawDescOnce sync.Once

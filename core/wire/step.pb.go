@@ -26,6 +26,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ExchangeKind int32
+
+const (
+	ExchangeKind_EXCHANGE_KIND_UNSPECIFIED ExchangeKind = 0
+	ExchangeKind_EXCHANGE_KIND_GATHER      ExchangeKind = 1 // a node's part
+	ExchangeKind_EXCHANGE_KIND_GATHERED    ExchangeKind = 2 // all parts
+	ExchangeKind_EXCHANGE_KIND_SEND        ExchangeKind = 3
+	ExchangeKind_EXCHANGE_KIND_ABORT       ExchangeKind = 4 // data is the message
+)
+
+// Enum value maps for ExchangeKind.
+var (
+	ExchangeKind_name = map[int32]string{
+		0: "EXCHANGE_KIND_UNSPECIFIED",
+		1: "EXCHANGE_KIND_GATHER",
+		2: "EXCHANGE_KIND_GATHERED",
+		3: "EXCHANGE_KIND_SEND",
+		4: "EXCHANGE_KIND_ABORT",
+	}
+	ExchangeKind_value = map[string]int32{
+		"EXCHANGE_KIND_UNSPECIFIED": 0,
+		"EXCHANGE_KIND_GATHER":      1,
+		"EXCHANGE_KIND_GATHERED":    2,
+		"EXCHANGE_KIND_SEND":        3,
+		"EXCHANGE_KIND_ABORT":       4,
+	}
+)
+
+func (x ExchangeKind) Enum() *ExchangeKind {
+	p := new(ExchangeKind)
+	*p = x
+	return p
+}
+
+func (x ExchangeKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ExchangeKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_core_wire_step_proto_enumTypes[0].Descriptor()
+}
+
+func (ExchangeKind) Type() protoreflect.EnumType {
+	return &file_core_wire_step_proto_enumTypes[0]
+}
+
+func (x ExchangeKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ExchangeKind.Descriptor instead.
+func (ExchangeKind) EnumDescriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{0}
+}
+
 type StepMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -176,6 +231,12 @@ type StepBody struct {
 	//	*StepBody_End
 	//	*StepBody_Taken
 	//	*StepBody_EndHold
+	//	*StepBody_Request
+	//	*StepBody_Grant
+	//	*StepBody_Order
+	//	*StepBody_Progress
+	//	*StepBody_Result
+	//	*StepBody_Exchange
 	Kind          isStepBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -272,6 +333,60 @@ func (x *StepBody) GetEndHold() *EndHold {
 	return nil
 }
 
+func (x *StepBody) GetRequest() *StepRequest {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Request); ok {
+			return x.Request
+		}
+	}
+	return nil
+}
+
+func (x *StepBody) GetGrant() *StepGrant {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Grant); ok {
+			return x.Grant
+		}
+	}
+	return nil
+}
+
+func (x *StepBody) GetOrder() *StepOrder {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Order); ok {
+			return x.Order
+		}
+	}
+	return nil
+}
+
+func (x *StepBody) GetProgress() *StepProgress {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Progress); ok {
+			return x.Progress
+		}
+	}
+	return nil
+}
+
+func (x *StepBody) GetResult() *StepResult {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Result); ok {
+			return x.Result
+		}
+	}
+	return nil
+}
+
+func (x *StepBody) GetExchange() *StepExchange {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Exchange); ok {
+			return x.Exchange
+		}
+	}
+	return nil
+}
+
 type isStepBody_Kind interface {
 	isStepBody_Kind()
 }
@@ -300,6 +415,30 @@ type StepBody_EndHold struct {
 	EndHold *EndHold `protobuf:"bytes,6,opt,name=end_hold,json=endHold,proto3,oneof"` // to the first host of a job that runs nothing else
 }
 
+type StepBody_Request struct {
+	Request *StepRequest `protobuf:"bytes,7,opt,name=request,proto3,oneof"` // first to the manager
+}
+
+type StepBody_Grant struct {
+	Grant *StepGrant `protobuf:"bytes,8,opt,name=grant,proto3,oneof"` // from the manager, like order
+}
+
+type StepBody_Order struct {
+	Order *StepOrder `protobuf:"bytes,9,opt,name=order,proto3,oneof"`
+}
+
+type StepBody_Progress struct {
+	Progress *StepProgress `protobuf:"bytes,10,opt,name=progress,proto3,oneof"` // from a host to the caller, and from that to the manager
+}
+
+type StepBody_Result struct {
+	Result *StepResult `protobuf:"bytes,11,opt,name=result,proto3,oneof"` // last to the manager
+}
+
+type StepBody_Exchange struct {
+	Exchange *StepExchange `protobuf:"bytes,12,opt,name=exchange,proto3,oneof"` // between a host and the caller, both ways
+}
+
 func (*StepBody_Start) isStepBody_Kind() {}
 
 func (*StepBody_Input) isStepBody_Kind() {}
@@ -311,6 +450,18 @@ func (*StepBody_End) isStepBody_Kind() {}
 func (*StepBody_Taken) isStepBody_Kind() {}
 
 func (*StepBody_EndHold) isStepBody_Kind() {}
+
+func (*StepBody_Request) isStepBody_Kind() {}
+
+func (*StepBody_Grant) isStepBody_Kind() {}
+
+func (*StepBody_Order) isStepBody_Kind() {}
+
+func (*StepBody_Progress) isStepBody_Kind() {}
+
+func (*StepBody_Result) isStepBody_Kind() {}
+
+func (*StepBody_Exchange) isStepBody_Kind() {}
 
 // The tasks of a step on one node.
 type StartTasks struct {
@@ -326,6 +477,7 @@ type StartTasks struct {
 	Terminal      *WindowSize            `protobuf:"bytes,9,opt,name=terminal,proto3" json:"terminal,omitempty"`                              // set: the one task has a terminal
 	InputForAll   bool                   `protobuf:"varint,10,opt,name=input_for_all,json=inputForAll,proto3" json:"input_for_all,omitempty"` // every task reads standard input, else the one of rank input_rank
 	InputRank     uint32                 `protobuf:"varint,11,opt,name=input_rank,json=inputRank,proto3" json:"input_rank,omitempty"`
+	Step          *StepLaunch            `protobuf:"bytes,12,opt,name=step,proto3" json:"step,omitempty"` // not set: the caller or the job predates managed steps
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -437,6 +589,384 @@ func (x *StartTasks) GetInputRank() uint32 {
 	return 0
 }
 
+func (x *StartTasks) GetStep() *StepLaunch {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+// What the tasks of a step on one node need besides their command.
+type StepLaunch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Context       *StepContext           `protobuf:"bytes,1,opt,name=context,proto3" json:"context,omitempty"`
+	TaskCounts    []uint32               `protobuf:"varint,2,rep,packed,name=task_counts,json=taskCounts,proto3" json:"task_counts,omitempty"` // of each node of the step
+	Ranks         []uint32               `protobuf:"varint,3,rep,packed,name=ranks,proto3" json:"ranks,omitempty"`                             // of all tasks, node after node; none: 0, 1, 2, ...
+	Share         *StepShare             `protobuf:"bytes,4,opt,name=share,proto3" json:"share,omitempty"`                                     // not set: the job has no step manager
+	Options       *TaskOptions           `protobuf:"bytes,5,opt,name=options,proto3" json:"options,omitempty"`
+	Variables     []string               `protobuf:"bytes,6,rep,name=variables,proto3" json:"variables,omitempty"`                         // NAME=value for all tasks; they override the node's
+	WindowBytes   uint32                 `protobuf:"varint,7,opt,name=window_bytes,json=windowBytes,proto3" json:"window_bytes,omitempty"` // of output that the host may have in flight
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepLaunch) Reset() {
+	*x = StepLaunch{}
+	mi := &file_core_wire_step_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepLaunch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepLaunch) ProtoMessage() {}
+
+func (x *StepLaunch) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepLaunch.ProtoReflect.Descriptor instead.
+func (*StepLaunch) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *StepLaunch) GetContext() *StepContext {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+func (x *StepLaunch) GetTaskCounts() []uint32 {
+	if x != nil {
+		return x.TaskCounts
+	}
+	return nil
+}
+
+func (x *StepLaunch) GetRanks() []uint32 {
+	if x != nil {
+		return x.Ranks
+	}
+	return nil
+}
+
+func (x *StepLaunch) GetShare() *StepShare {
+	if x != nil {
+		return x.Share
+	}
+	return nil
+}
+
+func (x *StepLaunch) GetOptions() *TaskOptions {
+	if x != nil {
+		return x.Options
+	}
+	return nil
+}
+
+func (x *StepLaunch) GetVariables() []string {
+	if x != nil {
+		return x.Variables
+	}
+	return nil
+}
+
+func (x *StepLaunch) GetWindowBytes() uint32 {
+	if x != nil {
+		return x.WindowBytes
+	}
+	return 0
+}
+
+// The options of srun that apply where the tasks run.
+type TaskOptions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Binding       *TaskBinding           `protobuf:"bytes,1,opt,name=binding,proto3" json:"binding,omitempty"`
+	Mpi           string                 `protobuf:"bytes,2,opt,name=mpi,proto3" json:"mpi,omitempty"`           // empty: the site's default
+	Programs      []*TaskProgram         `protobuf:"bytes,3,rep,name=programs,proto3" json:"programs,omitempty"` // of --multi-prog; the first that lists a rank applies
+	Input         string                 `protobuf:"bytes,4,opt,name=input,proto3" json:"input,omitempty"`       // a filename pattern to open on the node; empty: the caller sends the input
+	Output        string                 `protobuf:"bytes,5,opt,name=output,proto3" json:"output,omitempty"`     // likewise; empty: the caller gets the output
+	Error         string                 `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
+	Append        bool                   `protobuf:"varint,7,opt,name=append,proto3" json:"append,omitempty"` // to output files
+	Label         bool                   `protobuf:"varint,8,opt,name=label,proto3" json:"label,omitempty"`   // the lines in output files
+	Unbuffered    bool                   `protobuf:"varint,9,opt,name=unbuffered,proto3" json:"unbuffered,omitempty"`
+	Prolog        string                 `protobuf:"bytes,10,opt,name=prolog,proto3" json:"prolog,omitempty"` // programs of the user's, around each task
+	Epilog        string                 `protobuf:"bytes,11,opt,name=epilog,proto3" json:"epilog,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskOptions) Reset() {
+	*x = TaskOptions{}
+	mi := &file_core_wire_step_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskOptions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskOptions) ProtoMessage() {}
+
+func (x *TaskOptions) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskOptions.ProtoReflect.Descriptor instead.
+func (*TaskOptions) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *TaskOptions) GetBinding() *TaskBinding {
+	if x != nil {
+		return x.Binding
+	}
+	return nil
+}
+
+func (x *TaskOptions) GetMpi() string {
+	if x != nil {
+		return x.Mpi
+	}
+	return ""
+}
+
+func (x *TaskOptions) GetPrograms() []*TaskProgram {
+	if x != nil {
+		return x.Programs
+	}
+	return nil
+}
+
+func (x *TaskOptions) GetInput() string {
+	if x != nil {
+		return x.Input
+	}
+	return ""
+}
+
+func (x *TaskOptions) GetOutput() string {
+	if x != nil {
+		return x.Output
+	}
+	return ""
+}
+
+func (x *TaskOptions) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *TaskOptions) GetAppend() bool {
+	if x != nil {
+		return x.Append
+	}
+	return false
+}
+
+func (x *TaskOptions) GetLabel() bool {
+	if x != nil {
+		return x.Label
+	}
+	return false
+}
+
+func (x *TaskOptions) GetUnbuffered() bool {
+	if x != nil {
+		return x.Unbuffered
+	}
+	return false
+}
+
+func (x *TaskOptions) GetProlog() string {
+	if x != nil {
+		return x.Prolog
+	}
+	return ""
+}
+
+func (x *TaskOptions) GetEpilog() string {
+	if x != nil {
+		return x.Epilog
+	}
+	return ""
+}
+
+type TaskProgram struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ranges        []uint32               `protobuf:"varint,1,rep,packed,name=ranges,proto3" json:"ranges,omitempty"` // pairs of first and last rank; none: all ranks that no other program has
+	Argv          []string               `protobuf:"bytes,2,rep,name=argv,proto3" json:"argv,omitempty"`             // %t is the rank, %o its offset among the program's ranks, %% a percent sign
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskProgram) Reset() {
+	*x = TaskProgram{}
+	mi := &file_core_wire_step_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskProgram) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskProgram) ProtoMessage() {}
+
+func (x *TaskProgram) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskProgram.ProtoReflect.Descriptor instead.
+func (*TaskProgram) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *TaskProgram) GetRanges() []uint32 {
+	if x != nil {
+		return x.Ranges
+	}
+	return nil
+}
+
+func (x *TaskProgram) GetArgv() []string {
+	if x != nil {
+		return x.Argv
+	}
+	return nil
+}
+
+// MPI's traffic between the nodes of a step, which passes through the caller.
+type StepExchange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          ExchangeKind           `protobuf:"varint,1,opt,name=kind,proto3,enum=rowel.v1.ExchangeKind" json:"kind,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`             // of an all-gather
+	Nodes         []uint32               `protobuf:"varint,3,rep,packed,name=nodes,proto3" json:"nodes,omitempty"` // that take part in it; none: all
+	Node          uint32                 `protobuf:"varint,4,opt,name=node,proto3" json:"node,omitempty"`          // of SEND: the receiver on the way to the caller, the sender after it. Of ABORT: the rank
+	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`          // of ABORT
+	Data          []byte                 `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
+	More          bool                   `protobuf:"varint,7,opt,name=more,proto3" json:"more,omitempty"`          // the next message continues data
+	Sizes         []uint32               `protobuf:"varint,8,rep,packed,name=sizes,proto3" json:"sizes,omitempty"` // of GATHERED: the length of each node's part of data
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepExchange) Reset() {
+	*x = StepExchange{}
+	mi := &file_core_wire_step_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepExchange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepExchange) ProtoMessage() {}
+
+func (x *StepExchange) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepExchange.ProtoReflect.Descriptor instead.
+func (*StepExchange) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *StepExchange) GetKind() ExchangeKind {
+	if x != nil {
+		return x.Kind
+	}
+	return ExchangeKind_EXCHANGE_KIND_UNSPECIFIED
+}
+
+func (x *StepExchange) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *StepExchange) GetNodes() []uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *StepExchange) GetNode() uint32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *StepExchange) GetCode() int32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *StepExchange) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *StepExchange) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *StepExchange) GetSizes() []uint32 {
+	if x != nil {
+		return x.Sizes
+	}
+	return nil
+}
+
 type WindowSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rows          uint32                 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`
@@ -447,7 +977,7 @@ type WindowSize struct {
 
 func (x *WindowSize) Reset() {
 	*x = WindowSize{}
-	mi := &file_core_wire_step_proto_msgTypes[3]
+	mi := &file_core_wire_step_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +989,7 @@ func (x *WindowSize) String() string {
 func (*WindowSize) ProtoMessage() {}
 
 func (x *WindowSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[3]
+	mi := &file_core_wire_step_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +1002,7 @@ func (x *WindowSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowSize.ProtoReflect.Descriptor instead.
 func (*WindowSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WindowSize) GetRows() uint32 {
@@ -495,13 +1025,15 @@ type TaskInput struct {
 	End           bool                   `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`       // of that
 	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"` // for all
 	Resized       *WindowSize            `protobuf:"bytes,4,opt,name=resized,proto3" json:"resized,omitempty"`
+	Terminate     bool                   `protobuf:"varint,5,opt,name=terminate,proto3" json:"terminate,omitempty"` // SIGTERM once, and SIGKILL after the kill wait
+	Notice        string                 `protobuf:"bytes,6,opt,name=notice,proto3" json:"notice,omitempty"`        // a line for the standard error of the node's first task
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TaskInput) Reset() {
 	*x = TaskInput{}
-	mi := &file_core_wire_step_proto_msgTypes[4]
+	mi := &file_core_wire_step_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -513,7 +1045,7 @@ func (x *TaskInput) String() string {
 func (*TaskInput) ProtoMessage() {}
 
 func (x *TaskInput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[4]
+	mi := &file_core_wire_step_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -526,7 +1058,7 @@ func (x *TaskInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskInput.ProtoReflect.Descriptor instead.
 func (*TaskInput) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TaskInput) GetData() []byte {
@@ -557,6 +1089,20 @@ func (x *TaskInput) GetResized() *WindowSize {
 	return nil
 }
 
+func (x *TaskInput) GetTerminate() bool {
+	if x != nil {
+		return x.Terminate
+	}
+	return false
+}
+
+func (x *TaskInput) GetNotice() string {
+	if x != nil {
+		return x.Notice
+	}
+	return ""
+}
+
 type InputTaken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -565,7 +1111,7 @@ type InputTaken struct {
 
 func (x *InputTaken) Reset() {
 	*x = InputTaken{}
-	mi := &file_core_wire_step_proto_msgTypes[5]
+	mi := &file_core_wire_step_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -577,7 +1123,7 @@ func (x *InputTaken) String() string {
 func (*InputTaken) ProtoMessage() {}
 
 func (x *InputTaken) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[5]
+	mi := &file_core_wire_step_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -590,7 +1136,7 @@ func (x *InputTaken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputTaken.ProtoReflect.Descriptor instead.
 func (*InputTaken) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
 }
 
 type TaskOutput struct {
@@ -604,7 +1150,7 @@ type TaskOutput struct {
 
 func (x *TaskOutput) Reset() {
 	*x = TaskOutput{}
-	mi := &file_core_wire_step_proto_msgTypes[6]
+	mi := &file_core_wire_step_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -616,7 +1162,7 @@ func (x *TaskOutput) String() string {
 func (*TaskOutput) ProtoMessage() {}
 
 func (x *TaskOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[6]
+	mi := &file_core_wire_step_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -629,7 +1175,7 @@ func (x *TaskOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskOutput.ProtoReflect.Descriptor instead.
 func (*TaskOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TaskOutput) GetRank() uint32 {
@@ -658,13 +1204,17 @@ type TaskEnd struct {
 	Rank          uint32                 `protobuf:"varint,1,opt,name=rank,proto3" json:"rank,omitempty"`
 	ExitCode      uint32                 `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"` // 128+signal if a signal ended it
 	Problem       string                 `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`                    // why it did not start
+	Signal        int32                  `protobuf:"varint,4,opt,name=signal,proto3" json:"signal,omitempty"`                     // that ended it
+	InMpi         bool                   `protobuf:"varint,5,opt,name=in_mpi,json=inMpi,proto3" json:"in_mpi,omitempty"`          // it initialized MPI and did not finalize it
+	Usage         *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                        // of all tasks of the node; set when the last has exited
+	Errno         int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                       // with problem: of exec, if that failed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TaskEnd) Reset() {
 	*x = TaskEnd{}
-	mi := &file_core_wire_step_proto_msgTypes[7]
+	mi := &file_core_wire_step_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -676,7 +1226,7 @@ func (x *TaskEnd) String() string {
 func (*TaskEnd) ProtoMessage() {}
 
 func (x *TaskEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[7]
+	mi := &file_core_wire_step_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -689,7 +1239,7 @@ func (x *TaskEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskEnd.ProtoReflect.Descriptor instead.
 func (*TaskEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TaskEnd) GetRank() uint32 {
@@ -713,6 +1263,34 @@ func (x *TaskEnd) GetProblem() string {
 	return ""
 }
 
+func (x *TaskEnd) GetSignal() int32 {
+	if x != nil {
+		return x.Signal
+	}
+	return 0
+}
+
+func (x *TaskEnd) GetInMpi() bool {
+	if x != nil {
+		return x.InMpi
+	}
+	return false
+}
+
+func (x *TaskEnd) GetUsage() *StepUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+func (x *TaskEnd) GetErrno() int32 {
+	if x != nil {
+		return x.Errno
+	}
+	return 0
+}
+
 type EndHold struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ExitCode      uint32                 `protobuf:"varint,1,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"` // of the job
@@ -722,7 +1300,7 @@ type EndHold struct {
 
 func (x *EndHold) Reset() {
 	*x = EndHold{}
-	mi := &file_core_wire_step_proto_msgTypes[8]
+	mi := &file_core_wire_step_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -734,7 +1312,7 @@ func (x *EndHold) String() string {
 func (*EndHold) ProtoMessage() {}
 
 func (x *EndHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[8]
+	mi := &file_core_wire_step_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -747,7 +1325,7 @@ func (x *EndHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndHold.ProtoReflect.Descriptor instead.
 func (*EndHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EndHold) GetExitCode() uint32 {
@@ -769,7 +1347,7 @@ type StepTransit struct {
 
 func (x *StepTransit) Reset() {
 	*x = StepTransit{}
-	mi := &file_core_wire_step_proto_msgTypes[9]
+	mi := &file_core_wire_step_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -781,7 +1359,7 @@ func (x *StepTransit) String() string {
 func (*StepTransit) ProtoMessage() {}
 
 func (x *StepTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[9]
+	mi := &file_core_wire_step_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -794,7 +1372,7 @@ func (x *StepTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepTransit.ProtoReflect.Descriptor instead.
 func (*StepTransit) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StepTransit) GetMessage() *StepMessage {
@@ -822,7 +1400,7 @@ var File_core_wire_step_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/step.proto\x12\browel.v1\x1a\x15core/wire/types.proto\"\xef\x02\n" +
+	"\x14core/wire/step.proto\x12\browel.v1\x1a\x1ccore/wire/step_manager.proto\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xef\x02\n" +
 	"\vStepMessage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -838,15 +1416,22 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\v2\x12.rowel.v1.StepBodyR\x04body\x12\x18\n" +
 	"\amanager\x18\v \x01(\bR\amanager\x12\x1a\n" +
 	"\breceived\x18\f \x01(\x04R\breceived\x12\x14\n" +
-	"\x05final\x18\r \x01(\bR\x05final\"\xa2\x02\n" +
+	"\x05final\x18\r \x01(\bR\x05final\"\xcb\x04\n" +
 	"\bStepBody\x12,\n" +
 	"\x05start\x18\x01 \x01(\v2\x14.rowel.v1.StartTasksH\x00R\x05start\x12+\n" +
 	"\x05input\x18\x02 \x01(\v2\x13.rowel.v1.TaskInputH\x00R\x05input\x12.\n" +
 	"\x06output\x18\x03 \x01(\v2\x14.rowel.v1.TaskOutputH\x00R\x06output\x12%\n" +
 	"\x03end\x18\x04 \x01(\v2\x11.rowel.v1.TaskEndH\x00R\x03end\x12,\n" +
 	"\x05taken\x18\x05 \x01(\v2\x14.rowel.v1.InputTakenH\x00R\x05taken\x12.\n" +
-	"\bend_hold\x18\x06 \x01(\v2\x11.rowel.v1.EndHoldH\x00R\aendHoldB\x06\n" +
-	"\x04kind\"\xcc\x02\n" +
+	"\bend_hold\x18\x06 \x01(\v2\x11.rowel.v1.EndHoldH\x00R\aendHold\x121\n" +
+	"\arequest\x18\a \x01(\v2\x15.rowel.v1.StepRequestH\x00R\arequest\x12+\n" +
+	"\x05grant\x18\b \x01(\v2\x13.rowel.v1.StepGrantH\x00R\x05grant\x12+\n" +
+	"\x05order\x18\t \x01(\v2\x13.rowel.v1.StepOrderH\x00R\x05order\x124\n" +
+	"\bprogress\x18\n" +
+	" \x01(\v2\x16.rowel.v1.StepProgressH\x00R\bprogress\x12.\n" +
+	"\x06result\x18\v \x01(\v2\x14.rowel.v1.StepResultH\x00R\x06result\x124\n" +
+	"\bexchange\x18\f \x01(\v2\x16.rowel.v1.StepExchangeH\x00R\bexchangeB\x06\n" +
+	"\x04kind\"\xf6\x02\n" +
 	"\n" +
 	"StartTasks\x12\x12\n" +
 	"\x04argv\x18\x01 \x03(\tR\x04argv\x12 \n" +
@@ -862,33 +1447,83 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\rinput_for_all\x18\n" +
 	" \x01(\bR\vinputForAll\x12\x1d\n" +
 	"\n" +
-	"input_rank\x18\v \x01(\rR\tinputRank\":\n" +
+	"input_rank\x18\v \x01(\rR\tinputRank\x12(\n" +
+	"\x04step\x18\f \x01(\v2\x14.rowel.v1.StepLaunchR\x04step\"\x91\x02\n" +
+	"\n" +
+	"StepLaunch\x12/\n" +
+	"\acontext\x18\x01 \x01(\v2\x15.rowel.v1.StepContextR\acontext\x12\x1f\n" +
+	"\vtask_counts\x18\x02 \x03(\rR\n" +
+	"taskCounts\x12\x14\n" +
+	"\x05ranks\x18\x03 \x03(\rR\x05ranks\x12)\n" +
+	"\x05share\x18\x04 \x01(\v2\x13.rowel.v1.StepShareR\x05share\x12/\n" +
+	"\aoptions\x18\x05 \x01(\v2\x15.rowel.v1.TaskOptionsR\aoptions\x12\x1c\n" +
+	"\tvariables\x18\x06 \x03(\tR\tvariables\x12!\n" +
+	"\fwindow_bytes\x18\a \x01(\rR\vwindowBytes\"\xc5\x02\n" +
+	"\vTaskOptions\x12/\n" +
+	"\abinding\x18\x01 \x01(\v2\x15.rowel.v1.TaskBindingR\abinding\x12\x10\n" +
+	"\x03mpi\x18\x02 \x01(\tR\x03mpi\x121\n" +
+	"\bprograms\x18\x03 \x03(\v2\x15.rowel.v1.TaskProgramR\bprograms\x12\x14\n" +
+	"\x05input\x18\x04 \x01(\tR\x05input\x12\x16\n" +
+	"\x06output\x18\x05 \x01(\tR\x06output\x12\x14\n" +
+	"\x05error\x18\x06 \x01(\tR\x05error\x12\x16\n" +
+	"\x06append\x18\a \x01(\bR\x06append\x12\x14\n" +
+	"\x05label\x18\b \x01(\bR\x05label\x12\x1e\n" +
+	"\n" +
+	"unbuffered\x18\t \x01(\bR\n" +
+	"unbuffered\x12\x16\n" +
+	"\x06prolog\x18\n" +
+	" \x01(\tR\x06prolog\x12\x16\n" +
+	"\x06epilog\x18\v \x01(\tR\x06epilog\"9\n" +
+	"\vTaskProgram\x12\x16\n" +
+	"\x06ranges\x18\x01 \x03(\rR\x06ranges\x12\x12\n" +
+	"\x04argv\x18\x02 \x03(\tR\x04argv\"\xc8\x01\n" +
+	"\fStepExchange\x12*\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x16.rowel.v1.ExchangeKindR\x04kind\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05nodes\x18\x03 \x03(\rR\x05nodes\x12\x12\n" +
+	"\x04node\x18\x04 \x01(\rR\x04node\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\x05R\x04code\x12\x12\n" +
+	"\x04data\x18\x06 \x01(\fR\x04data\x12\x12\n" +
+	"\x04more\x18\a \x01(\bR\x04more\x12\x14\n" +
+	"\x05sizes\x18\b \x03(\rR\x05sizes\":\n" +
 	"\n" +
 	"WindowSize\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\rR\x04rows\x12\x18\n" +
-	"\acolumns\x18\x02 \x01(\rR\acolumns\"y\n" +
+	"\acolumns\x18\x02 \x01(\rR\acolumns\"\xaf\x01\n" +
 	"\tTaskInput\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\bR\x03end\x12\x16\n" +
 	"\x06signal\x18\x03 \x01(\x05R\x06signal\x12.\n" +
-	"\aresized\x18\x04 \x01(\v2\x14.rowel.v1.WindowSizeR\aresized\"\f\n" +
+	"\aresized\x18\x04 \x01(\v2\x14.rowel.v1.WindowSizeR\aresized\x12\x1c\n" +
+	"\tterminate\x18\x05 \x01(\bR\tterminate\x12\x16\n" +
+	"\x06notice\x18\x06 \x01(\tR\x06notice\"\f\n" +
 	"\n" +
 	"InputTaken\"J\n" +
 	"\n" +
 	"TaskOutput\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\bR\x05error\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\"T\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"\xc4\x01\n" +
 	"\aTaskEnd\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\rR\bexitCode\x12\x18\n" +
-	"\aproblem\x18\x03 \x01(\tR\aproblem\"&\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem\x12\x16\n" +
+	"\x06signal\x18\x04 \x01(\x05R\x06signal\x12\x15\n" +
+	"\x06in_mpi\x18\x05 \x01(\bR\x05inMpi\x12)\n" +
+	"\x05usage\x18\x06 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x14\n" +
+	"\x05errno\x18\a \x01(\x05R\x05errno\"&\n" +
 	"\aEndHold\x12\x1b\n" +
 	"\texit_code\x18\x01 \x01(\rR\bexitCode\"q\n" +
 	"\vStepTransit\x12/\n" +
 	"\amessage\x18\x01 \x01(\v2\x15.rowel.v1.StepMessageR\amessage\x12\x10\n" +
 	"\x03uid\x18\x02 \x01(\rR\x03uid\x12\x1f\n" +
-	"\x03job\x18\x03 \x01(\v2\r.rowel.v1.JobR\x03jobB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x03job\x18\x03 \x01(\v2\r.rowel.v1.JobR\x03job*\x94\x01\n" +
+	"\fExchangeKind\x12\x1d\n" +
+	"\x19EXCHANGE_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14EXCHANGE_KIND_GATHER\x10\x01\x12\x1a\n" +
+	"\x16EXCHANGE_KIND_GATHERED\x10\x02\x12\x16\n" +
+	"\x12EXCHANGE_KIND_SEND\x10\x03\x12\x17\n" +
+	"\x13EXCHANGE_KIND_ABORT\x10\x04B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_step_proto_rawDescOnce sync.Once
@@ -903,39 +1538,68 @@ func file_core_wire_step_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-	file_core_wire_step_proto_goTypes  = []any{
-		(*StepMessage)(nil), // 0: rowel.v1.StepMessage
-		(*StepBody)(nil),    // 1: rowel.v1.StepBody
-		(*StartTasks)(nil),  // 2: rowel.v1.StartTasks
-		(*WindowSize)(nil),  // 3: rowel.v1.WindowSize
-		(*TaskInput)(nil),   // 4: rowel.v1.TaskInput
-		(*InputTaken)(nil),  // 5: rowel.v1.InputTaken
-		(*TaskOutput)(nil),  // 6: rowel.v1.TaskOutput
-		(*TaskEnd)(nil),     // 7: rowel.v1.TaskEnd
-		(*EndHold)(nil),     // 8: rowel.v1.EndHold
-		(*StepTransit)(nil), // 9: rowel.v1.StepTransit
-		(*Job)(nil),         // 10: rowel.v1.Job
+	file_core_wire_step_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_step_proto_msgTypes  = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_step_proto_goTypes   = []any{
+		ExchangeKind(0),      // 0: rowel.v1.ExchangeKind
+		(*StepMessage)(nil),  // 1: rowel.v1.StepMessage
+		(*StepBody)(nil),     // 2: rowel.v1.StepBody
+		(*StartTasks)(nil),   // 3: rowel.v1.StartTasks
+		(*StepLaunch)(nil),   // 4: rowel.v1.StepLaunch
+		(*TaskOptions)(nil),  // 5: rowel.v1.TaskOptions
+		(*TaskProgram)(nil),  // 6: rowel.v1.TaskProgram
+		(*StepExchange)(nil), // 7: rowel.v1.StepExchange
+		(*WindowSize)(nil),   // 8: rowel.v1.WindowSize
+		(*TaskInput)(nil),    // 9: rowel.v1.TaskInput
+		(*InputTaken)(nil),   // 10: rowel.v1.InputTaken
+		(*TaskOutput)(nil),   // 11: rowel.v1.TaskOutput
+		(*TaskEnd)(nil),      // 12: rowel.v1.TaskEnd
+		(*EndHold)(nil),      // 13: rowel.v1.EndHold
+		(*StepTransit)(nil),  // 14: rowel.v1.StepTransit
+		(*StepRequest)(nil),  // 15: rowel.v1.StepRequest
+		(*StepGrant)(nil),    // 16: rowel.v1.StepGrant
+		(*StepOrder)(nil),    // 17: rowel.v1.StepOrder
+		(*StepProgress)(nil), // 18: rowel.v1.StepProgress
+		(*StepResult)(nil),   // 19: rowel.v1.StepResult
+		(*StepContext)(nil),  // 20: rowel.v1.StepContext
+		(*StepShare)(nil),    // 21: rowel.v1.StepShare
+		(*TaskBinding)(nil),  // 22: rowel.v1.TaskBinding
+		(*StepUsage)(nil),    // 23: rowel.v1.StepUsage
+		(*Job)(nil),          // 24: rowel.v1.Job
 	}
 )
 
 var file_core_wire_step_proto_depIdxs = []int32{
-	1,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
-	2,  // 1: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks
-	4,  // 2: rowel.v1.StepBody.input:type_name -> rowel.v1.TaskInput
-	6,  // 3: rowel.v1.StepBody.output:type_name -> rowel.v1.TaskOutput
-	7,  // 4: rowel.v1.StepBody.end:type_name -> rowel.v1.TaskEnd
-	5,  // 5: rowel.v1.StepBody.taken:type_name -> rowel.v1.InputTaken
-	8,  // 6: rowel.v1.StepBody.end_hold:type_name -> rowel.v1.EndHold
-	3,  // 7: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
-	3,  // 8: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
-	0,  // 9: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
-	10, // 10: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	2,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
+	3,  // 1: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks
+	9,  // 2: rowel.v1.StepBody.input:type_name -> rowel.v1.TaskInput
+	11, // 3: rowel.v1.StepBody.output:type_name -> rowel.v1.TaskOutput
+	12, // 4: rowel.v1.StepBody.end:type_name -> rowel.v1.TaskEnd
+	10, // 5: rowel.v1.StepBody.taken:type_name -> rowel.v1.InputTaken
+	13, // 6: rowel.v1.StepBody.end_hold:type_name -> rowel.v1.EndHold
+	15, // 7: rowel.v1.StepBody.request:type_name -> rowel.v1.StepRequest
+	16, // 8: rowel.v1.StepBody.grant:type_name -> rowel.v1.StepGrant
+	17, // 9: rowel.v1.StepBody.order:type_name -> rowel.v1.StepOrder
+	18, // 10: rowel.v1.StepBody.progress:type_name -> rowel.v1.StepProgress
+	19, // 11: rowel.v1.StepBody.result:type_name -> rowel.v1.StepResult
+	7,  // 12: rowel.v1.StepBody.exchange:type_name -> rowel.v1.StepExchange
+	8,  // 13: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
+	4,  // 14: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
+	20, // 15: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
+	21, // 16: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
+	5,  // 17: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
+	22, // 18: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
+	6,  // 19: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
+	0,  // 20: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
+	8,  // 21: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
+	23, // 22: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
+	1,  // 23: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
+	24, // 24: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_proto_init() }
@@ -943,6 +1607,9 @@ func file_core_wire_step_proto_init() {
 	if File_core_wire_step_proto != nil {
 		return
 	}
+	file_core_wire_step_manager_proto_init()
+	file_core_wire_step_record_proto_init()
+	file_core_wire_task_binding_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_step_proto_msgTypes[1].OneofWrappers = []any{
 		(*StepBody_Start)(nil),
@@ -951,19 +1618,26 @@ func file_core_wire_step_proto_init() {
 		(*StepBody_End)(nil),
 		(*StepBody_Taken)(nil),
 		(*StepBody_EndHold)(nil),
+		(*StepBody_Request)(nil),
+		(*StepBody_Grant)(nil),
+		(*StepBody_Order)(nil),
+		(*StepBody_Progress)(nil),
+		(*StepBody_Result)(nil),
+		(*StepBody_Exchange)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_proto_rawDesc), len(file_core_wire_step_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   10,
+			NumEnums:      1,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_core_wire_step_proto_goTypes,
 		DependencyIndexes: file_core_wire_step_proto_depIdxs,
+		EnumInfos:         file_core_wire_step_proto_enumTypes,
 		MessageInfos:      file_core_wire_step_proto_msgTypes,
 	}.Build()
 	File_core_wire_step_proto = out.File

@@ -33,7 +33,7 @@ type Client struct {
 	in      *bufio.Reader
 	process *os.Process   // nil: another agent's child
 	running spool.Attempt // when it was called; zero: none
-	share   *wire.Share   // what that has of the node
+	hello   *wire.ShimHello
 
 	sending sync.Mutex // one message at a time goes out
 }
@@ -90,7 +90,7 @@ func Call(s *spool.Spool, name string) (*Client, error) {
 	}
 	_ = conn.SetReadDeadline(time.Time{})
 	if running := news.GetHello().GetRunning(); running != nil {
-		c.running, c.share = spool.ToAttempt(running), news.GetHello().GetShare()
+		c.running, c.hello = spool.ToAttempt(running), news.GetHello()
 	}
 	return c, nil
 }
@@ -98,7 +98,7 @@ func Call(s *spool.Spool, name string) (*Client, error) {
 // Running returns the attempt that the shim owned when it was called, and what that has
 // of the node.
 func (c *Client) Running() (attempt spool.Attempt, share *wire.Share, busy bool) {
-	return c.running, c.share, c.running != spool.Attempt{}
+	return c.running, c.hello.GetShare(), c.running != spool.Attempt{}
 }
 
 // Run hands over a job. Await tells how it ended.
@@ -122,6 +122,26 @@ func (c *Client) Signal(order *wire.SignalJob) error {
 	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_Signal{Signal: order}})
 }
 
+// ManagesSteps reports whether the job that Running returns has a step manager in the shim, and whose job it is.
+func (c *Client) ManagesSteps() (uid uint32, manages bool) {
+	return c.hello.GetUid(), c.hello.GetManagesSteps()
+}
+
+// PostStep passes a message to the job's step manager.
+func (c *Client) PostStep(m *wire.StepMessage) error {
+	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_Step{Step: m}})
+}
+
+// QuerySteps asks the job's step manager. Follow gets the answer.
+func (c *Client) QuerySteps(query *wire.StepQuery) error {
+	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_StepQuery{StepQuery: query}})
+}
+
+// StartHost starts a step host beside the job's script, unless one runs.
+func (c *Client) StartHost(attempt spool.Attempt) error {
+	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_StartHost{StartHost: attempt.Message()}})
+}
+
 func (c *Client) send(request *wire.ShimRequest) error {
 	c.sending.Lock()
 	defer c.sending.Unlock()
@@ -133,12 +153,15 @@ func (c *Client) send(request *wire.ShimRequest) error {
 
 func (c *Client) next() (*wire.ShimNews, error) {
 	news := &wire.ShimNews{}
-	return news, protodelim.UnmarshalFrom(c.in, news)
+	return news, protodelim.UnmarshalOptions{MaxSize: -1}.UnmarshalFrom(c.in, news)
 }
 
 // Await blocks until the job has ended. An error means that the shim was lost, or that
 // Leave was called; the end may be in the spool all the same.
-func (c *Client) Await() (core.JobReport, error) {
+func (c *Client) Await() (core.JobReport, error) { return c.Follow(func(*wire.ShimNews) {}) }
+
+// Follow is Await, and passes all other news of the job to each.
+func (c *Client) Follow(each func(*wire.ShimNews)) (core.JobReport, error) {
 	for {
 		news, err := c.next()
 		if err != nil {
@@ -147,6 +170,7 @@ func (c *Client) Await() (core.JobReport, error) {
 		if ended := news.GetEnded(); ended != nil {
 			return wire.ToReport(ended)
 		}
+		each(news)
 	}
 }
 

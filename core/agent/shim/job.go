@@ -36,11 +36,13 @@ type job struct {
 	family   *family
 	group    func(cgroup.Limits) (*cgroup.Group, error)
 	logger   hclog.Logger
+	steps    *steps // nil: the job has no step manager here
 
 	mu        sync.Mutex // guards all below
 	stopped   *core.JobReport
 	process   *process // nil: not started yet
 	suspended bool
+	host      host
 	alarms    []*alarm // that do not go on while it is suspended
 }
 
@@ -72,6 +74,7 @@ func (j *job) run() core.JobReport {
 	defer record.Close()
 	j.record = record
 	report := j.name(j.live())
+	j.steps.close()
 	report.EndedAt, report.Ran = time.Now(), time.Since(began)
 	if err := record.Ended(report); err != nil {
 		j.logger.Error("end not kept in the spool", "job", j.attempt, "error", err)
@@ -245,7 +248,7 @@ func (j *job) stop(report core.JobReport) {
 	}
 	j.stopped = &report
 	if j.process != nil {
-		j.process.terminate(j.killWait)
+		j.terminate(report)
 	}
 }
 

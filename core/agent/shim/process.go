@@ -39,13 +39,17 @@ func startProcess(f *family, c command) (*process, error) {
 	return p, nil
 }
 
-// terminate sends SIGTERM to all and, after the grace, SIGKILL. It returns before they
+// terminate sends SIGTERM to all that are not spared and, after the grace, SIGKILL to all. It returns before they
 // are gone; a second call does nothing.
-func (p *process) terminate(grace time.Duration) {
+func (p *process) terminate(grace time.Duration, spare spared) {
 	p.telling.Do(func() {
 		close(p.told)
 		time.AfterFunc(grace, func() { close(p.graceOver) })
-		p.family.signal(p.pid, unix.SIGTERM)
+		if len(spare) == 0 {
+			p.family.signal(p.pid, unix.SIGTERM)
+		} else {
+			spare.signalOthers(unix.SIGTERM)
+		}
 		p.family.signal(p.pid, unix.SIGCONT) // a stopped process would not hear it
 	})
 }

@@ -35,6 +35,7 @@ type server struct {
 	groups   *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
 	listener *net.UnixListener
 	logger   hclog.Logger
+	news     chan *wire.ShimNews // of steps, for the agent
 
 	mu   sync.Mutex // guards conn and job, and sending
 	conn *net.UnixConn
@@ -64,6 +65,8 @@ func Serve(words []string) error {
 	if s.family, err = newFamily(); err != nil {
 		return err
 	}
+	s.news = make(chan *wire.ShimNews, bufferedNews)
+	go s.passNews()
 	go s.obeySignals()
 	_ = s.listener.SetDeadline(time.Now().Add(firstCall))
 	for {
@@ -112,6 +115,7 @@ func (s *server) converse(conn *net.UnixConn) (busy bool) {
 	hello := &wire.ShimHello{}
 	if s.job != nil {
 		hello.Running, hello.Share = s.job.attempt.Message(), s.job.order.GetShare()
+		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
 	}
 	s.tell(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
 	s.mu.Unlock()
@@ -145,6 +149,15 @@ func (s *server) tell(news *wire.ShimNews) {
 	}
 }
 
+// passNews sends the step manager's messages to the agent.
+func (s *server) passNews() {
+	for news := range s.news {
+		s.mu.Lock()
+		s.tell(news)
+		s.mu.Unlock()
+	}
+}
+
 func (s *server) obey(request *wire.ShimRequest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,7 +171,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 			return err
 		}
 		j.spool, j.family, j.logger, j.group = s.spool, s.family, s.logger, s.group
-		s.job = j
+		j.steps, s.job = newSteps(j, s.news), j
 		go func() { s.finish(j.run()) }()
 	case *wire.ShimRequest_End:
 		report, err := wire.ToReport(kind.End.GetReport())
@@ -175,6 +188,20 @@ func (s *server) obey(request *wire.ShimRequest) error {
 	case *wire.ShimRequest_Signal:
 		if j := s.job; j != nil && j.is(kind.Signal.GetJob(), kind.Signal.GetAttempt()) {
 			j.signal(unix.Signal(kind.Signal.GetSignal()), kind.Signal.GetScope())
+		}
+	case *wire.ShimRequest_Step:
+		if j := s.job; j != nil && j.steps != nil && j.is(kind.Step.GetJob(), kind.Step.GetAttempt()) {
+			j.steps.Take(kind.Step, j.steps.agent)
+		}
+	case *wire.ShimRequest_StepQuery:
+		answer := &wire.StepAnswer{Request: kind.StepQuery.GetRequest()}
+		if j := s.job; j != nil && j.steps != nil && j.is(kind.StepQuery.GetJob(), kind.StepQuery.GetAttempt()) {
+			answer = j.steps.Query(kind.StepQuery)
+		}
+		s.tell(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
+	case *wire.ShimRequest_StartHost:
+		if j := s.job; j != nil && j.is(kind.StartHost.GetJob(), kind.StartHost.GetAttempt()) {
+			j.startHost()
 		}
 	}
 	return nil

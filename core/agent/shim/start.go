@@ -27,6 +27,9 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		credential: acc.credential,
 		group:      group,
 	}
+	if c.environment, err = j.steps.open(c); err != nil {
+		return c, nodeError{err}
+	}
 	err = acc.do(func() error {
 		if err := checkWay(j.spool.Dir(), filepath.Dir(tmp)); err != nil {
 			return nodeError{fmt.Errorf("users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
@@ -69,6 +72,7 @@ func (j *job) start(c command) (*process, error) {
 		return nil, explainExec(err, c.path, j.payload.Script)
 	}
 	j.process = p
+	j.launchHost()
 	if j.suspended {
 		j.halt()
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 // stopPasses bounds how often the processes of a job are looked for that were born while
@@ -29,6 +28,9 @@ func (j *job) suspend(suspended bool) {
 		return
 	}
 	j.suspended = suspended
+	if j.steps != nil {
+		j.steps.Suspend(suspended)
+	}
 	for _, a := range j.alarms {
 		a.hold(suspended)
 	}
@@ -52,22 +54,6 @@ func (j *job) halt() {
 			return
 		}
 		known = members
-	}
-}
-
-// signal sends a signal to the job's processes: to its script alone, to all but that, or to
-// all. A command that is no script is a process like others.
-func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.process == nil {
-		return
-	}
-	toScript, isScript := scope == wire.SignalScope_SIGNAL_SCOPE_SCRIPT, len(j.payload.Script) > 0
-	for _, member := range procfs.Descendants(os.Getpid()) {
-		if (member.PID == j.process.pid) == toScript || !isScript || scope == wire.SignalScope_SIGNAL_SCOPE_ALL {
-			procfs.Signal(member, sig)
-		}
 	}
 }
 

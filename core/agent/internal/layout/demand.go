@@ -1,0 +1,181 @@
+package layout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Demand is a request that fits the idle job, with all defaults filled in.
+type Demand struct {
+	// Warnings say where the step differs from the request.
+	Warnings []string
+
+	request *wire.StepRequest
+	shape   *wire.StepShape
+	selection
+	gres
+
+	tasks      uint32 // 0: it follows from the nodes
+	fill       bool   // with tasks 0: as many as fit
+	exact      bool   // only the CPUs that the tasks need
+	holds      bool   // it waits for its resources and keeps other such steps off them
+	wholeCores bool
+}
+
+// gres is what a step needs of generic resources. At most one kind of GPU request is set.
+type gres struct {
+	perNode, perTask []core.GresItem // GPUs
+	perStep          core.GresItem
+	other            core.Gres // on each node
+	allGPUs          bool      // no request: the step sees the job's GPUs
+}
+
+// Admit turns a request into a demand. An error says why the job can never run it.
+func (p *Pool) Admit(request *wire.StepRequest) (*Demand, error) {
+	var refusal error
+	for _, shape := range p.shapes(request) {
+		// Where the job has too few CPUs for whole cores, tasks use sibling threads.
+		for _, wholeCores := range []bool{true, false} {
+			if wholeCores && request.GetThreadsPerCore() == 0 && request.GetTasksPerCore() == 0 {
+				continue
+			}
+			d, err := p.newDemand(request, shape)
+			if err == nil {
+				d.wholeCores = wholeCores
+				if _, err = p.plan(d, false); err == nil {
+					return d, nil
+				}
+			}
+			refusal = err
+		}
+	}
+	return nil, refusal
+}
+
+// shapes returns the sizes to try for a request. In strict mode everything that Slurm inherits from the job is binding.
+// Otherwise inherited values apply only as far as the step then fits, and memory is not inherited.
+func (p *Pool) shapes(request *wire.StepRequest) []*wire.StepShape {
+	asked, job := cmp.Or(request.GetAsked(), &wire.StepShape{}), request.GetInherited()
+	if p.strict && request.GetOutside() {
+		job = nil
+	}
+	bare := proto.CloneOf(asked)
+	sizesItself := asked.GetTasks() > 0 || asked.GetTasksPerNode() > 0 || asked.GetTasksPerGpu() > 0 ||
+		asked.GetGresPerStep() != "" && asked.GetGresPerTask() != "" ||
+		request.GetDistribution() == wire.Distribution_DISTRIBUTION_ARBITRARY && len(request.GetNodes()) > 0
+	if !sizesItself {
+		bare.Tasks = job.GetTasks()
+	}
+	full := proto.CloneOf(bare)
+	if asked.Gres == nil && asked.GetGresPerStep() == "" && asked.GetGresPerTask() == "" && asked.GetTasksPerGpu() == 0 {
+		full.GresPerTask, full.TasksPerGpu = job.GetGresPerTask(), job.GetTasksPerGpu()
+	}
+	if asked.GetCpusPerTask() == 0 && asked.GetCpusPerGpu() == 0 {
+		full.CpusPerGpu = job.GetCpusPerGpu()
+		if !p.strict && request.GetExact() {
+			full.CpusPerTask = job.GetCpusPerTask()
+		}
+	}
+	if p.strict {
+		if job != nil && asked.MemoryMib == nil && asked.GetMemoryPerCpuMib() == 0 && asked.GetMemoryPerGpuMib() == 0 {
+			full.MemoryMib, full.MemoryPerCpuMib, full.MemoryPerGpuMib = job.MemoryMib, job.MemoryPerCpuMib, job.MemoryPerGpuMib
+		}
+		return []*wire.StepShape{full}
+	}
+	shapes := []*wire.StepShape{full, bare}
+	if !sizesItself && job.GetTasksPerNode() > 0 { // fewer nodes than the job has, each as full
+		for _, shape := range shapes {
+			perNode := proto.CloneOf(shape)
+			perNode.Tasks, perNode.TasksPerNode = 0, job.GetTasksPerNode()
+			shapes = append(shapes, perNode)
+		}
+	}
+	return shapes
+}
+
+func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Demand, error) {
+	if shape.GetTasks() > core.MaxTasksPerJob || shape.GetTasksPerNode() > core.MaxTasksPerJob ||
+		shape.GetTasksPerGpu() > core.MaxTasksPerJob || len(request.GetNodes()) > core.MaxTasksPerJob {
+		return nil, errTooManyTasks
+	}
+	if max(shape.GetMemoryMib(), shape.GetMemoryPerCpuMib(), shape.GetMemoryPerGpuMib()) > core.MaxMemoryMiB {
+		return nil, fmt.Errorf("%s: no node has that much", noMemory)
+	}
+	d := &Demand{request: request, shape: shape, tasks: shape.GetTasks()}
+	d.holds = !request.GetOverlap() && (p.strict || request.GetExact())
+	d.exact = !request.GetWhole() && (request.GetExact() || shape.GetCpusPerTask() > 0)
+	if err := d.readGres(); err != nil {
+		return nil, err
+	}
+	if d.tasks == 0 && d.perStep.Count > 0 {
+		if perTask := count(d.perTask); perTask > 0 {
+			d.tasks = max(1, d.perStep.Count/perTask)
+		} else {
+			d.tasks = uint32(min(uint64(d.perStep.Count)*uint64(shape.GetTasksPerGpu()), core.MaxTasksPerJob+1))
+		}
+	}
+	if d.tasks == 0 && shape.GetTasksPerNode() == 0 && p.strict && request.GetAsked().GetCpusPerTask() > 0 {
+		d.fill, d.exact = true, false
+	}
+	return d, p.selectNodes(d)
+}
+
+var errTooManyTasks = fmt.Errorf("too many tasks: a step can have %d", core.MaxTasksPerJob)
+
+func (d *Demand) readGres() error {
+	var lists [3]core.Gres
+	for i, text := range []string{d.shape.GetGres(), d.shape.GetGresPerTask(), d.shape.GetGresPerStep()} {
+		var err error
+		if lists[i], err = core.ParseGres(text); err != nil {
+			return err
+		}
+	}
+	d.perNode, d.other = splitGres(lists[0])
+	d.perTask, _ = splitGres(lists[1])
+	perStep, _ := splitGres(lists[2])
+	if len(perStep) > 1 {
+		return fmt.Errorf("%s: --gpus of a step takes one GPU type; use --gpus-per-node", noGres)
+	} else if len(perStep) == 1 {
+		d.perStep = perStep[0]
+	}
+	none := d.shape.Gres != nil && lists[0] == ""
+	d.allGPUs = !none && len(d.perNode) == 0 && len(d.perTask) == 0 && len(perStep) == 0
+	// GPUs of a named type are chosen first, so that a request for any type does not take them.
+	slices.Reverse(d.perNode)
+	slices.Reverse(d.perTask)
+	return nil
+}
+
+func count(items []core.GresItem) (n uint32) {
+	for _, item := range items {
+		n += item.Count
+	}
+	return n
+}
+
+// cpuUnit returns how many adjacent CPUs of a node the step takes together.
+func (d *Demand) cpuUnit(n *node) int {
+	if d.wholeCores {
+		return int(n.ThreadsPerCore)
+	}
+	return 1
+}
+
+// cpusFor returns how many CPUs a number of tasks need on a node, counting the idle threads of their cores.
+func (d *Demand) cpusFor(n *node, tasks uint32) uint64 {
+	perTask, unit := uint64(max(1, d.shape.GetCpusPerTask())), uint64(d.cpuUnit(n))
+	threads := min(unit, uint64(cmp.Or(d.request.GetThreadsPerCore(), uint32(unit)))) // used of each core
+	cores := ceilDiv(uint64(tasks)*perTask, threads)
+	if perCore := uint64(d.request.GetTasksPerCore()); d.wholeCores && perCore > 0 {
+		cores = max(cores, ceilDiv(uint64(tasks), perCore))
+	}
+	return cores * unit
+}
+
+func ceilDiv(n, size uint64) uint64 { return (n + size - 1) / size }

@@ -1,0 +1,262 @@
+// Package steplink delivers the messages between srun and one host or step manager once and in order, over a
+// transport that may lose them.
+package steplink
+
+import (
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	// Window is how many messages may be unconfirmed.
+	Window = 32
+	// Beat is how often the owner of a link calls Tend.
+	Beat = 100 * time.Millisecond
+	// Keepalive is the longest time between two messages.
+	Keepalive = 10 * time.Second
+	// Silence is the time without a message after which the other end seems unreachable.
+	Silence = 25 * time.Second
+	// CallerTimeout is how long a transport may report a caller as absent before its step is ended. It may be
+	// reconnecting to an agent or a controller.
+	CallerTimeout = time.Minute
+
+	defaultWindowBytes = 1 << 20
+	firstRepeat        = 300 * time.Millisecond
+	lastRepeat         = 4 * time.Second
+)
+
+// Transport sends a message or loses it. Post must not call back into the link.
+type Transport interface{ Post(*wire.StepMessage) }
+
+// Link is one end of a connection. Its methods may be called from any goroutine.
+type Link struct {
+	transport Transport
+	address   *wire.StepMessage // copied into every message
+
+	mu      sync.Mutex // guards all below
+	changed sync.Cond
+	out     sender
+	seen    uint64 // the highest number received in order
+	done    uint64 // the highest number that the owner has processed
+	heardAt time.Time
+	closed  bool
+}
+
+// sender holds the messages that are not confirmed.
+type sender struct {
+	queue       []*wire.StepBody // queue[0] has the number confirmed+1
+	bytes       int              // of task I/O in queue
+	windowBytes int
+	confirmed   uint64
+	received    uint64 // by the other end, which may not have processed them
+	posted      uint64
+	activeAt    time.Time // of the last message or confirmation
+	repeat      time.Duration
+	backoff     *retry.Backoff
+}
+
+// New returns a link to the end that address names.
+func New(transport Transport, address *wire.StepMessage) *Link {
+	l := &Link{transport: transport, address: address, heardAt: time.Now()}
+	l.changed.L = &l.mu
+	l.out = sender{windowBytes: defaultWindowBytes, backoff: retry.New(firstRepeat, lastRepeat, retry.NoJitter)}
+	l.out.repeat = l.out.backoff.Next()
+	return l
+}
+
+// Reply returns an empty message to the caller that sent m.
+func Reply(m *wire.StepMessage) *wire.StepMessage {
+	reply := envelope(m)
+	reply.ToCaller = true
+	return reply
+}
+
+func envelope(m *wire.StepMessage) *wire.StepMessage {
+	return &wire.StepMessage{
+		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Manager: m.GetManager(),
+		Caller: m.GetCaller(), CallerNode: m.GetCallerNode(), ToCaller: m.GetToCaller(),
+	}
+}
+
+// SetWindowBytes bounds the task I/O that SendPaced keeps in flight.
+func (l *Link) SetWindowBytes(n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.out.windowBytes = n
+}
+
+// Send queues a message and never blocks. It does nothing on a closed link.
+func (l *Link) Send(body *wire.StepBody) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.add(body)
+}
+
+// SendPaced is Send for bulk data: it first waits until the window has room.
+func (l *Link) SendPaced(body *wire.StepBody) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for !l.closed && (len(l.out.queue) >= Window || l.out.bytes >= l.out.windowBytes) {
+		l.changed.Wait()
+	}
+	l.add(body)
+}
+
+func (l *Link) add(body *wire.StepBody) {
+	if l.closed {
+		return
+	}
+	if len(l.out.queue) == 0 {
+		l.out.activeAt = time.Now()
+	}
+	l.out.queue = append(l.out.queue, body)
+	l.out.bytes += size(body)
+	l.postNew()
+}
+
+func size(body *wire.StepBody) int {
+	return len(body.GetOutput().GetData()) + len(body.GetInput().GetData()) + len(body.GetExchange().GetData())
+}
+
+// postNew posts the queued messages that the window admits. A caller's window is one message until that is
+// confirmed: the other end learns of the caller from it, and takes any other message as a sign that it lost its state.
+func (l *Link) postNew() {
+	o, window := &l.out, Window
+	if o.confirmed == 0 && !l.address.GetToCaller() {
+		window = 1
+	}
+	for o.posted < o.confirmed+uint64(min(window, len(o.queue))) {
+		o.posted++
+		l.post(o.posted, o.queue[o.posted-o.confirmed-1])
+	}
+}
+
+func (l *Link) post(number uint64, body *wire.StepBody) {
+	m := envelope(l.address)
+	m.Number, m.Confirmed, m.Body = number, l.done, body
+	if l.seen > l.done {
+		m.Received = l.seen
+	}
+	l.transport.Post(m)
+}
+
+// Take reads a message and confirms it. It returns the body, or nil if the message has nothing new.
+func (l *Link) Take(m *wire.StepMessage) *wire.StepBody {
+	body, fresh := l.Receive(m)
+	if fresh {
+		l.Confirm(m.GetNumber())
+	}
+	return body
+}
+
+// Receive reads a message. If it is fresh, the owner must call Confirm once it has processed the body, which may be
+// nil. That makes the other end wait for a slow owner.
+func (l *Link) Receive(m *wire.StepMessage) (body *wire.StepBody, fresh bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.heardAt = time.Now()
+	l.acknowledged(m)
+	switch m.GetNumber() {
+	case 0:
+		return nil, false
+	case l.seen + 1:
+		l.seen++
+		return m.GetBody(), true
+	}
+	l.post(0, nil) // a message or a confirmation was lost
+	return nil, false
+}
+
+func (l *Link) acknowledged(m *wire.StepMessage) {
+	o := &l.out
+	o.received = max(o.received, m.GetReceived())
+	if l.closed || m.GetConfirmed() <= o.confirmed || m.GetConfirmed() > o.posted {
+		return
+	}
+	n := m.GetConfirmed() - o.confirmed
+	for _, body := range o.queue[:n] {
+		o.bytes -= size(body)
+	}
+	clear(o.queue[:n])
+	o.queue, o.confirmed = o.queue[n:], m.GetConfirmed()
+	o.backoff.Reset()
+	o.repeat, o.activeAt = o.backoff.Next(), time.Now()
+	l.postNew()
+	l.changed.Broadcast()
+}
+
+// Confirm tells the other end that all messages up to a number are processed.
+func (l *Link) Confirm(number uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.done = max(l.done, number)
+	l.post(0, nil)
+}
+
+// Tend repeats messages whose confirmation is late, and sends keepalives.
+func (l *Link) Tend(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	o := &l.out
+	idle := now.Sub(o.activeAt)
+	switch {
+	case l.closed:
+	case len(o.queue) > 0 && idle >= o.repeat:
+		o.repeat, o.activeAt = o.backoff.Next(), now
+		if o.received >= o.posted {
+			l.post(o.posted, nil) // a duplicate, which only asks for the confirmation
+		}
+		for number := max(o.confirmed, o.received) + 1; number <= o.posted; number++ {
+			l.post(number, o.queue[number-o.confirmed-1])
+		}
+	case len(o.queue) == 0 && idle >= Keepalive:
+		l.add(nil)
+	}
+}
+
+// Flushed reports whether the other end has confirmed everything, or the link is closed.
+func (l *Link) Flushed() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.out.queue) == 0
+}
+
+// AwaitFlushed waits until Flushed is true or stop is closed, and returns Flushed.
+func (l *Link) AwaitFlushed(stop <-chan struct{}) bool {
+	stopped, returned := false, make(chan struct{})
+	defer close(returned)
+	go func() {
+		select {
+		case <-returned:
+		case <-stop:
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			stopped = true
+			l.changed.Broadcast()
+		}
+	}()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for len(l.out.queue) > 0 && !stopped {
+		l.changed.Wait()
+	}
+	return len(l.out.queue) == 0
+}
+
+// Silent reports whether nothing has arrived on an open link for Silence.
+func (l *Link) Silent(now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !l.closed && now.Sub(l.heardAt) >= Silence
+}
+
+// Close drops what is queued and all later messages. The link still confirms what it receives.
+func (l *Link) Close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closed, l.out.queue = true, nil
+	l.changed.Broadcast()
+}

@@ -1,0 +1,206 @@
+// Package stepmgr manages the steps of one job. It numbers them, gives them parts of the allocation, queues those
+// that have to wait, enforces their time limits and passes signals to them. It runs in the shim of the job's first
+// node, so it outlives the agent and needs no controller. srun starts the tasks.
+package stepmgr
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/layout"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// maxSteps bounds the running and waiting steps of a job, whose user must not exhaust the shim's memory.
+const maxSteps = 40_000
+
+// Config describes the job. The manager calls its functions under its own lock, so they must not call back or block.
+type Config struct {
+	Job            *core.Job
+	ThreadsPerCore []uint32 // of each of the job's nodes; none: 1
+	Slurm          *wire.SlurmSettings
+	KillWait       time.Duration
+	LimitMemory    bool // steps are killed when they exceed their memory
+
+	Hosts  steplink.Transport     // to the hosts of a step whose caller is gone
+	Kill   func(sessions []int32) // ends the tasks that such a caller had started on this node
+	Record func(*wire.StepRecord) // gets each finished step once
+}
+
+// Manager is the step manager of a job. Its methods may be called from any goroutine.
+type Manager struct {
+	config Config
+
+	mu        sync.Mutex // guards all below
+	pool      *layout.Pool
+	callers   map[string]*step // by name; finished steps stay for a while, to confirm repeated messages
+	waiting   []*step          // in order of arrival
+	running   []*step          // in order of ID
+	nextID    uint32
+	timer     *time.Timer // nil: there are no callers
+	tendedAt  time.Time
+	suspended bool
+	ending    *core.JobReport // why the job ends; nil: it does not
+}
+
+// New returns the manager of a job. It costs nothing until the first request.
+func New(config Config) *Manager { return &Manager{config: config} }
+
+// Take handles a message from a caller. Answers go to reply, which must not block.
+func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.callers[message.GetCaller()]
+	switch {
+	case message.GetUndelivered() != "":
+		if s != nil {
+			m.miss(s, message.GetFinal())
+		}
+		return
+	case s == nil && (message.GetNumber() != 1 || message.GetBody().GetRequest() == nil):
+		answer := steplink.Reply(message)
+		answer.Undelivered = "the step manager has ended the step"
+		reply.Post(answer)
+		return
+	case s == nil:
+		s = m.welcome(message, reply)
+	}
+	s.lostAt = time.Time{}
+	body, fresh := s.link.Receive(message)
+	if !fresh {
+		return
+	}
+	defer s.link.Confirm(message.GetNumber()) // last, so that a finished srun implies a recorded step
+	switch kind := body.GetKind().(type) {
+	case *wire.StepBody_Request:
+		if message.GetNumber() == 1 {
+			m.admit(s, kind.Request)
+		}
+	case *wire.StepBody_Progress:
+		s.progress(kind.Progress)
+	case *wire.StepBody_Result:
+		m.finish(s, kind.Result)
+	}
+}
+
+func (m *Manager) welcome(message *wire.StepMessage, reply steplink.Transport) *step {
+	if m.pool == nil {
+		m.pool, m.callers = m.newPool(), map[string]*step{}
+	}
+	s := &step{caller: message.GetCaller(), link: steplink.New(reply, steplink.Reply(message))}
+	m.callers[s.caller] = s
+	if m.timer == nil {
+		m.tendedAt, m.timer = time.Now(), time.AfterFunc(steplink.Beat, m.tend)
+	}
+	return s
+}
+
+func (m *Manager) newPool() *layout.Pool {
+	nodes := make([]layout.Node, len(m.config.Job.Placements))
+	for i, placement := range m.config.Job.Placements {
+		nodes[i] = layout.Node{Name: placement.Node, Resources: placement.Resources}
+		if i < len(m.config.ThreadsPerCore) {
+			nodes[i].ThreadsPerCore = m.config.ThreadsPerCore[i]
+		}
+	}
+	return layout.NewPool(nodes, m.config.Slurm.GetStrict())
+}
+
+// admit starts, queues or refuses a step.
+func (m *Manager) admit(s *step, request *wire.StepRequest) {
+	var err error
+	switch {
+	case m.ending != nil:
+		err = errJobEnding
+	case len(m.waiting)+len(m.running) >= maxSteps:
+		err = fmt.Errorf("step limit reached: a job can have %d running and waiting steps", maxSteps)
+	default:
+		s.demand, err = m.pool.Admit(request)
+	}
+	if err != nil {
+		s.refuse(err)
+		return
+	}
+	s.name = clip(request.GetName())
+	s.limit = time.Duration(request.GetTimeLimitSeconds()) * time.Second
+	if !m.start(s) {
+		m.waiting = append(m.waiting, s)
+		s.grant(&wire.StepGrant{Waiting: true})
+	}
+}
+
+var errJobEnding = errors.New("the job is already completing")
+
+// start gives a step its resources and its ID, unless it has to wait.
+func (m *Manager) start(s *step) bool {
+	if s.parts = m.pool.Place(s.demand); s.parts == nil {
+		return false
+	}
+	job := m.config.Job
+	s.begin(job, m.nextID)
+	m.nextID++
+	m.running = append(m.running, s)
+	s.grant(&wire.StepGrant{
+		Nodes: layout.Nodes(s.parts, m.config.LimitMemory), Warnings: s.demand.Warnings,
+		Context: &wire.StepContext{
+			Step: new(s.record.GetStep()), Strict: m.config.Slurm.GetStrict(), MpiDefault: m.config.Slurm.GetMpiDefault(),
+			KillWaitMilliseconds: uint32(m.config.KillWait.Milliseconds()),
+			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,
+		},
+	})
+	s.demand = nil
+	return true
+}
+
+// finish records a step and gives its resources to waiting ones. It also takes a waiting step out of the queue.
+func (m *Manager) finish(s *step, result *wire.StepResult) {
+	if !s.finishedAt.IsZero() {
+		return
+	}
+	s.finishedAt = time.Now()
+	is := func(other *step) bool { return other == s }
+	if s.parts == nil {
+		m.waiting = slices.DeleteFunc(m.waiting, is)
+		return
+	}
+	m.running = slices.DeleteFunc(m.running, is)
+	m.pool.Release(s.parts)
+	m.config.Record(s.end(result))
+	m.waiting = slices.DeleteFunc(m.waiting, m.start)
+}
+
+// miss notes that a transport found no caller. One that has exited, or stays away, loses its step.
+func (m *Manager) miss(s *step, exited bool) {
+	switch {
+	case !s.finishedAt.IsZero():
+		s.link.Close()
+		if exited {
+			delete(m.callers, s.caller)
+		}
+	case exited || !s.lostAt.IsZero() && time.Since(s.lostAt) >= steplink.CallerTimeout:
+		m.abandon(s, "srun was killed or lost")
+	case s.lostAt.IsZero():
+		s.lostAt = time.Now()
+	}
+}
+
+// abandon ends a step without the help of its caller.
+func (m *Manager) abandon(s *step, why string) {
+	job := m.config.Job
+	for _, part := range s.parts {
+		m.config.Hosts.Post(&wire.StepMessage{
+			Job: uint64(job.ID), Attempt: job.Attempt, Node: part.Node, Caller: s.caller, Undelivered: why, Final: true,
+		})
+	}
+	if len(s.sessions) > 0 {
+		m.config.Kill(s.sessions)
+	}
+	m.finish(s, killed(why))
+	s.link.Close()
+	delete(m.callers, s.caller) // a caller that returns is told so
+}

@@ -1,0 +1,109 @@
+package shim
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/agent/internal/stepmgr"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// bufferedNews is how many messages of the step manager may wait for the agent. More are lost and repeated.
+const bufferedNews = 4096
+
+// steps is the step manager of a job with its two transports: the agent, and a socket for srun on this node.
+type steps struct {
+	*stepmgr.Manager
+	job   *job
+	agent newsTransport
+
+	mu       sync.Mutex // guards all below
+	listener *net.UnixListener
+	callers  map[*net.UnixConn]int // the PID of each connected srun
+	first    command               // of the job's first process, with the manager's address
+}
+
+// newsTransport sends step messages through the agent.
+type newsTransport chan<- *wire.ShimNews
+
+// Post implements steplink.Transport.
+func (t newsTransport) Post(m *wire.StepMessage) {
+	select {
+	case t <- &wire.ShimNews{Kind: &wire.ShimNews_Step{Step: m}}:
+	default:
+	}
+}
+
+// newSteps returns the step manager of a job, or nil if the job has none on this node.
+func newSteps(j *job, news chan<- *wire.ShimNews) *steps {
+	launch := j.order.GetLaunch()
+	if !launch.GetManagedSteps() || nodeIndex(j.info, j.node) != 0 {
+		return nil
+	}
+	s := &steps{job: j, agent: news, callers: map[*net.UnixConn]int{}}
+	s.Manager = stepmgr.New(stepmgr.Config{
+		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Slurm: launch.GetSlurm(), KillWait: j.killWait,
+		LimitMemory: j.order.GetControlGroups(), Hosts: s.agent, Kill: killSessions, Record: j.recordStep,
+	})
+	return s
+}
+
+// open starts to listen for srun, and returns the environment of the job's first process with the address. The socket
+// is abstract, so that it needs no file and can be reached from containers.
+func (s *steps) open(first command) ([]string, error) {
+	first.environment = slices.DeleteFunc(first.environment, func(variable string) bool {
+		return strings.HasPrefix(variable, steplink.ManagerVariable+"=") // of the job that submitted this one
+	})
+	if s == nil {
+		return first.environment, nil
+	}
+	address := "@rowel-steps-" + rand.Text()
+	listener, err := net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: address})
+	if err != nil {
+		return nil, fmt.Errorf("socket of the step manager: %w", err)
+	}
+	first.environment = append(first.environment, steplink.ManagerVariable+"="+address)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.listener, s.first = listener, first
+	go s.accept(listener)
+	return first.environment, nil
+}
+
+// close records the steps that are left. The job's processes are gone.
+func (s *steps) close() {
+	if s == nil {
+		return
+	}
+	s.Close()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.listener != nil {
+		_ = s.listener.Close()
+	}
+	for conn := range s.callers {
+		_ = conn.Close()
+	}
+}
+
+// killSessions kills the job's processes that are in the given sessions or descend from such a process.
+func killSessions(sessions []int32) {
+	go func() {
+		doomed := map[int]bool{}
+		for _, process := range procfs.Descendants(os.Getpid()) {
+			if doomed[process.Parent] || slices.Contains(sessions, int32(process.Session)) {
+				doomed[process.PID] = true
+				procfs.Signal(process, unix.SIGKILL)
+			}
+		}
+	}()
+}

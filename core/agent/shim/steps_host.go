@@ -1,0 +1,53 @@
+package shim
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// host is the process that runs tasks on the script's node for an srun elsewhere. The job's mutex guards it.
+type host struct {
+	wanted bool
+	pid    int
+	ended  <-chan unix.WaitStatus // nil: it was never started
+}
+
+func (h *host) runs() bool { return h.ended != nil && len(h.ended) == 0 }
+
+// startHost starts the host as soon as the job's first process runs.
+func (j *job) startHost() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.host.wanted = true
+	j.launchHost()
+}
+
+// launchHost starts the host if it is wanted and missing; the caller holds mu. It has the user, the cgroup and the
+// variables of the job, but not the submitted environment: srun brings its own.
+func (j *job) launchHost() {
+	argv := j.order.GetHostCommand()
+	if !j.host.wanted || j.host.runs() || j.steps == nil || j.order.GetHost() || len(argv) == 0 ||
+		j.process == nil || j.stopped != nil || j.suspended || closed(j.family.gone()) {
+		return
+	}
+	j.steps.mu.Lock()
+	c := j.steps.first
+	j.steps.mu.Unlock()
+	submitted := func(variable string) bool {
+		return slices.Contains(j.payload.Environment, variable) && !strings.HasPrefix(variable, "ROWEL_") &&
+			!strings.HasPrefix(variable, "SLURM") || strings.HasPrefix(variable, "ROWEL_CONTAINER_")
+	}
+	c.environment = slices.DeleteFunc(slices.Clone(c.environment), submitted)
+	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+	if err == nil {
+		defer null.Close()
+		c.path, c.argv, c.directory, c.stdin, c.stdout, c.stderr = argv[0], argv, "/", null, null, null
+		j.host.pid, j.host.ended, err = j.family.start(c)
+	}
+	if err != nil {
+		j.logger.Error("step host not started", "job", j.attempt, "error", err)
+	}
+}
