@@ -133,10 +133,14 @@ type Placement struct {
 // or all elements of an array that have not started. A *Job that came out of a View is
 // shared and must not be changed.
 type Job struct {
-	ID       JobID
-	Spec     *JobSpec
-	State    JobState
-	Held     Hold // does not start until it is released, nor run on if it is suspended
+	ID    JobID
+	Spec  *JobSpec
+	State JobState
+	Held  Hold // does not start until it is released, nor run on if it is suspended
+
+	// Interactive marks an allocation of salloc or srun, which has no batch script. It is set from feature level 4.
+	Interactive bool
+
 	Reason   Reason
 	Message  string // Reason in words, with names and figures; may be empty
 	Priority uint32

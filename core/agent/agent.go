@@ -50,6 +50,7 @@ type Agent struct {
 	shares   *shares
 	registry *registry
 	outbox   *outbox
+	records  *stepOutbox
 	relay    *relay
 	vitals   vitals
 
@@ -100,6 +101,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		shares:      newShares(capacity, devices),
 		registry:    newRegistry(),
 		outbox:      newOutbox(),
+		records:     newStepOutbox(dir, logger),
 		unreadable:  map[spool.Attempt]bool{},
 	}
 	a.cluster.Store(cluster)
@@ -182,6 +184,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}}
 	tasks.Go(func() { link.keep(linked, a.pace) })
 	tasks.Go(func() { a.relay.serve(linked, steps) })
+	tasks.Go(func() { a.records.run(ctx, func(key spool.Attempt) bool { return a.registry.find(key) != nil }) })
 	tasks.Go(func() { a.keepSwept(ctx) })
 	tasks.Go(func() { a.keepMeasured(ctx) })
 	tasks.Go(func() { a.vitals.checkup.Run(ctx) })

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,8 @@ type conversation struct {
 	stream  Stream
 	end     context.CancelCauseFunc // ends the stream's context
 	chunks  chan *wire.OutputChunk
+	answers chan *wire.StepAnswer
+	queries sync.WaitGroup // the goroutines that answer step queries
 	readers *readers
 	welcome chan time.Duration // the heartbeat interval, once
 }
@@ -44,6 +47,7 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 	c := &conversation{
 		agent: a, stream: stream, end: end,
 		chunks:  make(chan *wire.OutputChunk, 4),
+		answers: make(chan *wire.StepAnswer),
 		welcome: make(chan time.Duration, 1),
 	}
 	c.readers = newReaders(a, c.chunks)
@@ -88,6 +92,7 @@ func (c *conversation) close(ctx context.Context, sent error, received <-chan er
 		why = cause
 	}
 	c.readers.running.Wait()
+	c.queries.Wait()
 	if sent != nil {
 		return sent
 	}
@@ -119,6 +124,8 @@ func (a *Agent) hello() *wire.AgentHello {
 		}),
 		Running: running,
 		Cluster: a.cluster.Load(),
+
+		StepQueries: true,
 	}
 }
 
@@ -127,6 +134,7 @@ func (a *Agent) hello() *wire.AgentHello {
 func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 	outbox := c.agent.outbox
 	outbox.resend(time.Now()) // all that earlier streams may have lost
+	c.agent.records.resend(time.Now())
 	heartbeat := time.NewTicker(interval)
 	defer heartbeat.Stop()
 	for {
@@ -152,6 +160,10 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 				err = c.sendHeartbeat()
 			case transit := <-c.agent.relay.up:
 				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Step{Step: transit}})
+			case <-c.agent.records.wake:
+				err = c.sendEnds(c.agent.records.takeDue(), nil)
+			case answer := <-c.answers:
+				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_StepAnswer{StepAnswer: answer}})
 			case chunk := <-c.chunks:
 				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Output{Output: chunk}})
 			}
@@ -164,20 +176,32 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 
 func (c *conversation) sendReports() error {
 	due := c.agent.outbox.take(time.Now())
-	if len(due) == 0 {
+	steps, more := c.agent.records.takeFinal(due)
+	for ; more; steps, more = c.agent.records.takeFinal(due) {
+		if err := c.sendEnds(steps, nil); err != nil {
+			return err
+		}
+	}
+	return c.sendEnds(steps, due)
+}
+
+// sendEnds reports finished steps and jobs, if there are any.
+func (c *conversation) sendEnds(steps []*wire.StepReport, jobs []core.JobReport) error {
+	if len(steps)+len(jobs) == 0 {
 		return nil
 	}
-	reports := make([]*wire.JobReport, len(due))
-	for i, report := range due {
-		reports[i] = wire.FromReport(report)
+	message := &wire.JobReports{Steps: steps, Reports: make([]*wire.JobReport, len(jobs))}
+	for i, report := range jobs {
+		message.Reports[i] = wire.FromReport(report)
 	}
-	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: &wire.JobReports{Reports: reports}}})
+	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: message}})
 }
 
 // sendHeartbeat also makes reports due that got no answer for long.
 func (c *conversation) sendHeartbeat() error {
 	now := time.Now()
 	c.agent.outbox.resend(now.Add(-c.agent.pace.resend))
+	c.agent.records.resend(now.Add(-c.agent.pace.resend))
 	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Heartbeat{Heartbeat: c.agent.heartbeat(now)}})
 }
 
@@ -238,7 +262,10 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 		if j := a.running(kind.Signal.GetJob(), kind.Signal.GetAttempt()); j != nil {
 			j.signal(kind.Signal)
 		}
+	case *wire.ControllerMessage_StepQuery:
+		c.queries.Go(func() { c.answer(ctx, kind.StepQuery) })
 	case *wire.ControllerMessage_Ack:
+		a.records.acknowledge(kind.Ack.GetSteps())
 		for _, key := range kind.Ack.GetJobs() {
 			a.acknowledge(spool.ToAttempt(key))
 		}

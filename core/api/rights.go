@@ -56,6 +56,10 @@ var rights = map[string]right{
 	wireconnect.JobServiceFollowStepsProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.StepLinkServiceOpenProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
 
+	wireconnect.StepServiceListProcedure:   {does: "list job steps", takes: core.RoleViewer, scope: shown},
+	wireconnect.StepServiceEndedProcedure:  {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},
+	wireconnect.StepServiceSignalProcedure: {does: "signal or cancel job steps", takes: core.RoleUser, scope: owned},
+
 	wireconnect.NodeServiceListProcedure:   {does: "list nodes", takes: core.RoleViewer},
 	wireconnect.NodeServiceGetProcedure:    {does: "show a node", takes: core.RoleViewer},
 	wireconnect.NodeServiceDrainProcedure:  {does: "drain nodes", takes: core.RoleOperator},

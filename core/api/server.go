@@ -96,6 +96,7 @@ type Config struct {
 	Archive Past
 	// Ended is history.History's, for other controllers.
 	Ended func(after history.Mark, limit int) ([]*core.Job, history.Mark, error)
+	Steps *StepConfig // nil: no job steps
 	// Heard returns a node's last heartbeat; false where none came to this leader.
 	Heard func(node string) (at time.Time, vitals core.Vitals, ok bool)
 	// Status describes this controller, without what the view holds.
@@ -132,6 +133,9 @@ type Server struct {
 // NewServer returns a server; Serve runs it.
 func NewServer(config Config) *Server {
 	config.Replica = witnessed{config.Replica}
+	if config.Steps == nil {
+		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
+	}
 	return &Server{
 		config: config, self: uint32(os.Getuid()), log: config.Logger,
 		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers, userLimits: authenticatedLimits,
@@ -164,6 +168,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
 	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
+	mux.Handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
 	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)
 	mux.Handle(agents, abortable(handler))
 	return s.gate(mux)

@@ -204,8 +204,9 @@ func (c *Controller) openRooms(context.Context) error {
 		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
 		PreviousTermEnd: c.member.PreviousTermEnd,
 	}, view, c.door(), time.Now, c.log.Named("health"))
-	c.dispatch = dispatch.New(dispatch.Config{Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member},
-		view, c.door(), c.health, c.log.Named("dispatch"))
+	c.dispatch = dispatch.New(dispatch.Config{
+		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
+	}, view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, time.Now, c.log.Named("scheduler"))
@@ -231,6 +232,7 @@ func (c *Controller) openRooms(context.Context) error {
 		History:        past{c.history},
 		Archive:        c.archived(),
 		Ended:          c.history.Ended,
+		Steps:          c.stepConfig(),
 		Heard:          c.health.LastHeard,
 		Status:         c.status,
 		Admit:          c.space.admit,

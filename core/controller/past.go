@@ -33,6 +33,14 @@ func (c *Controller) archived() api.Past {
 	return c.archive
 }
 
+func (c *Controller) stepConfig() *api.StepConfig {
+	steps := &api.StepConfig{Managers: c.dispatch, History: c.history, Ended: c.history.EndedSteps}
+	if c.archive != nil {
+		steps.Archive = c.archive
+	}
+	return steps
+}
+
 // retention is what the configuration bounds the embedded history by. What the database is
 // to have is not dropped before.
 func (c *Controller) retention() history.Retention {
@@ -64,6 +72,16 @@ func (o otherHistory) Ended(ctx context.Context, after history.Mark, limit int) 
 	}
 	defer client.Close()
 	return client.Ended(ctx, after, limit)
+}
+
+// EndedSteps implements history.OtherSteps.
+func (o otherHistory) EndedSteps(ctx context.Context, after history.Mark, limit int) ([]core.StepBatch, history.Mark, error) {
+	client, err := api.NewClient([]string{o.address}, otherPatience, o.options...)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer client.Close()
+	return client.EndedSteps(ctx, after, limit)
 }
 
 const otherPatience = 5 * time.Second

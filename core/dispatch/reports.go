@@ -33,6 +33,7 @@ type reports struct {
 	proposer Proposer
 	running  func() int // how many jobs do
 	logger   hclog.Logger
+	steps    *stepReports
 	ready    chan struct{} // holds a token while something may wait
 
 	mu      sync.Mutex
@@ -58,7 +59,7 @@ const (
 )
 
 func newReports(proposer Proposer, running func() int, logger hclog.Logger) *reports {
-	return &reports{proposer: proposer, running: running, logger: logger, ready: make(chan struct{}, 1)}
+	return &reports{proposer: proposer, running: running, logger: logger, steps: newStepReports(), ready: make(chan struct{}, 1)}
 }
 
 // add files a report and returns whether there was room. It does not block.
@@ -112,6 +113,9 @@ func (r *reports) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case <-r.steps.due.C:
+			r.recordSteps(ctx)
+			continue
 		case <-r.ready:
 		}
 		if rest := gatherTime - time.Since(last); rest > 0 && r.others() {
@@ -119,6 +123,7 @@ func (r *reports) run(ctx context.Context) {
 		}
 		last = time.Now()
 		if batch := r.take(); len(batch) > 0 {
+			r.recordSteps(ctx)
 			r.settle(ctx, batch)
 		}
 	}

@@ -29,6 +29,7 @@ type session struct {
 	ledger  ledger
 	outbox  *outbox
 	outputs *outputs
+	queries stepQueries
 	checks  *wire.Checks // that the agent was told of last; once it has joined the router's alone
 
 	welcomed     atomic.Bool  // the outbox begins with Welcome
@@ -199,7 +200,11 @@ func (s *session) handle(message *wire.AgentMessage) error {
 			s.push(leaderTime(kind.Heartbeat))
 		}
 		return nil
+	case *wire.AgentMessage_StepAnswer:
+		s.takeStepAnswer(kind.StepAnswer)
+		return nil
 	case *wire.AgentMessage_Reports:
+		s.takeSteps(kind.Reports.GetSteps())
 		return s.takeReports(kind.Reports.GetReports())
 	case *wire.AgentMessage_Output:
 		if s.outputs.deliver(kind.Output) {

@@ -59,6 +59,7 @@ func newTenure(d *Dispatch, done <-chan struct{}) *tenure {
 		began:      time.Now(),
 		duplicates: make(map[string]string),
 	}
+	t.reports.steps.history = d.config.History
 	if d.config.Terms != nil {
 		t.outage = d.config.Terms.PreviousTermEnd()
 	}

@@ -88,18 +88,18 @@ func (f *follower) write(view *state.View, atOnce int) error {
 	if err := f.findHole(view); err != nil {
 		return err
 	}
-	jobs := f.ended(view)
+	jobs, steps := f.ended(view), slices.Collect(view.StepsSince(f.seen)) // the state bounds the steps
 	for len(jobs) > atOnce {
-		if err := f.commit(jobs[:atOnce], min(f.seen, f.history.Index())); err != nil {
+		if err := f.commit(jobs[:atOnce], steps, min(f.seen, f.history.Index())); err != nil {
 			return err
 		}
-		jobs = jobs[atOnce:]
+		jobs, steps = jobs[atOnce:], nil
 	}
 	if view.Index() > f.whole.index {
 		f.whole = followed{view.Index(), view.Time()}
 	}
-	if len(jobs) > 0 {
-		if err := f.commit(jobs, view.Index()); err != nil {
+	if len(jobs)+len(steps) > 0 {
+		if err := f.commit(jobs, steps, view.Index()); err != nil {
 			return err
 		}
 	}
@@ -124,8 +124,11 @@ func (f *follower) ended(view *state.View) []*core.Job {
 }
 
 // commit writes records and, in the same transaction, the index that they complete.
-func (f *follower) commit(jobs []*core.Job, index uint64) error {
+func (f *follower) commit(jobs []*core.Job, steps []core.StepBatch, index uint64) error {
 	err := f.history.db.Update(func(tx *bolt.Tx) error {
+		if err := putSteps(tx, steps); err != nil {
+			return err
+		}
 		for _, job := range jobs {
 			if err := put(tx, job); err != nil {
 				return err

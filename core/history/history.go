@@ -9,7 +9,8 @@
 //
 // A record is one ended attempt of one job, written once and replaced only by itself:
 // its key is the job's ID and attempt, so that following the state twice changes
-// nothing. What a job ran (script, environment) is not kept.
+// nothing. What a job ran (script, environment) is not kept. Finished steps have records
+// of their own, which are dropped with their job.
 //
 // The package knows nothing of scheduling, Raft or the network.
 package history
@@ -98,7 +99,7 @@ func (h *History) Index() uint64 { return h.index.Load() }
 
 // prepare makes what a new file lacks and reads the index of an old one.
 func (h *History) prepare(tx *bolt.Tx) error {
-	for _, name := range [][]byte{bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder} {
+	for _, name := range [][]byte{bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder, bucketSteps, bucketStepOrder} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return h.db.fail(err)
 		}

@@ -93,7 +93,8 @@ type followed struct {
 // findHole compares a view with the one that was followed last. patience is how long the state
 // keeps a job at least.
 func (f *follower) findHole(view *state.View) error {
-	if view.Index() <= f.whole.index || view.Time().Sub(f.whole.at) < f.history.patience {
+	recent := view.Time().Sub(f.whole.at) < f.history.patience
+	if view.Index() <= f.whole.index || recent && !view.DroppedStepsSince(f.whole.index) {
 		return nil
 	}
 	return f.history.tear(f.whole.index)
@@ -143,6 +144,11 @@ func (h *History) mendOnce(ctx context.Context, others []Other) error {
 
 // fill takes over what another history has behind an index, and returns how much that was.
 func (h *History) fill(ctx context.Context, other Other, after uint64) (records int, err error) {
+	if steps, ok := other.(OtherSteps); ok {
+		if err := h.fillSteps(ctx, steps, after); err != nil {
+			return 0, err
+		}
+	}
 	mark := Mark(binary.BigEndian.AppendUint64(nil, after+1))
 	for {
 		jobs, next, err := other.Ended(ctx, mark, mendBatch)

@@ -17,11 +17,16 @@ type Mark = core.HistoryCursor
 // only what no later record can come before, and no records and the same mark once there are
 // no more. Records that cannot be read are left out; queries tell of them.
 func (h *History) After(mark Mark, limit int) (jobs []*core.Job, next Mark, err error) {
+	return h.inOrder(mark, h.completeIndex(), limit)
+}
+
+// completeIndex is Index, or the index before an open hole.
+func (h *History) completeIndex() uint64 {
 	last := h.Index()
 	if after, open, _ := h.hole.get(); open {
 		last = min(last, after)
 	}
-	return h.inOrder(mark, last, limit)
+	return last
 }
 
 // Ended is After for another history that has a hole: it gives what there is.

@@ -98,6 +98,10 @@ func dropOldest(tx *bolt.Tx, keep Retention, kept Mark, now time.Time, excess in
 		if job, err := decodeRecord(record, value); err == nil && keep.Kept != nil && bytes.Compare(orderKey(job.ModifyIndex, record), kept) > 0 {
 			return dropped, nil
 		}
+		steps, size, err := dropSteps(tx, record, maxPrune-dropped)
+		if dropped, excess = dropped+steps, excess-size; err != nil || dropped == maxPrune {
+			return dropped, err // the job stays until its last step is gone
+		}
 		excess -= int64(len(value) + 4*len(key)) // with what finds it
 		if err := unlink(tx, record, value); err != nil {
 			return dropped, err

@@ -17,6 +17,7 @@ func (e *entry) forget(c core.Forget) core.Forgotten {
 		}
 	}
 	e.forgetAttempts(c.EndedBefore, c.HistoryIndex)
+	e.forgetSteps(c.EndedBefore, c.HistoryIndex)
 	for _, request := range e.tables.requests.before(c.EndedBefore) {
 		e.tables.requests.remove(request)
 		e.wrote(request, nil)

@@ -94,6 +94,7 @@ const (
 	feedRecord
 	stateRecord
 	stateEntryRecord
+	stepsRecord
 	endRecord
 )
 
@@ -154,6 +155,8 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		return b.addJob(k.Job)
 	case *wire.SnapshotRecord_EndedAttempt:
 		return b.addAttempt(k.EndedAttempt)
+	case *wire.SnapshotRecord_Steps:
+		return b.addSteps(k.Steps)
 	case *wire.SnapshotRecord_Payload:
 		return b.addPayload(k.Payload)
 	case *wire.SnapshotRecord_Request:

@@ -28,6 +28,8 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Job{Job: s.job(r)}
 	case *attempt:
 		m.Kind = &wire.SnapshotRecord_EndedAttempt{EndedAttempt: s.job(&r.Job)}
+	case *stepBatch:
+		m.Kind = &wire.SnapshotRecord_Steps{Steps: fromStepBatch(r)}
 	case *storedPayload:
 		m.Kind = &wire.SnapshotRecord_Payload{Payload: fromStoredPayload(r)}
 	case *storedRequest:

@@ -109,6 +109,8 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.ReportUsage:
 		e.reportUsage(c)
 		return nil
+	case core.RecordSteps:
+		return nothing(e.recordSteps(c))
 	case core.RegisterNode:
 		return nothing(e.registerNode(c))
 	case core.DrainNode:

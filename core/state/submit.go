@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -76,6 +77,8 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 		Priority:    cmp.Or(spec.On().Priority, spec.Priority()),
 		SubmittedAt: e.at,
 		Awaits:      awaits,
+		Interactive: e.level >= StepsLevel && len(s.Payload.Script) == 0 &&
+			slices.Equal(s.Payload.Argv, []string{core.HoldCommand}),
 	})
 	if awaits != nil {
 		e.dependent = append(e.dependent, job.ID)

@@ -13,15 +13,22 @@ type tables struct {
 	payloads index[core.JobID, storedPayload]
 	requests requestTable
 	bills    index[cluster.Payer, bill]
+	steps    index[uint64, stepBatch]
 }
 
 func newTables() tables {
-	return tables{jobs: newJobTable(), attempts: newAttemptTable(), payloads: newPayloadTable(), requests: newRequestTable(), bills: newBillTable()}
+	return tables{
+		jobs: newJobTable(), attempts: newAttemptTable(), payloads: newPayloadTable(), requests: newRequestTable(),
+		bills: newBillTable(), steps: newStepTable(),
+	}
 }
 
 // copied returns the same tables to change, while readers go on with these.
 func (t tables) copied() tables {
-	return tables{jobs: t.jobs.copied(), attempts: t.attempts.copied(), payloads: t.payloads.copied(), requests: t.requests.copied(), bills: t.bills.copied()}
+	return tables{
+		jobs: t.jobs.copied(), attempts: t.attempts.copied(), payloads: t.payloads.copied(), requests: t.requests.copied(),
+		bills: t.bills.copied(), steps: t.steps.copied(),
+	}
 }
 
 // record returns a record that may be nil as what wrote takes.

@@ -133,6 +133,7 @@ type AgentMessage struct {
 	//	*AgentMessage_Reports
 	//	*AgentMessage_Output
 	//	*AgentMessage_Step
+	//	*AgentMessage_StepAnswer
 	Kind          isAgentMessage_Kind    `protobuf_oneof:"kind"`
 	SentAt        *timestamppb.Timestamp `protobuf:"bytes,20,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // by the node's clock; lets the leader convert the times in reports
 	unknownFields protoimpl.UnknownFields
@@ -221,6 +222,15 @@ func (x *AgentMessage) GetStep() *StepTransit {
 	return nil
 }
 
+func (x *AgentMessage) GetStepAnswer() *StepAnswer {
+	if x != nil {
+		if x, ok := x.Kind.(*AgentMessage_StepAnswer); ok {
+			return x.StepAnswer
+		}
+	}
+	return nil
+}
+
 func (x *AgentMessage) GetSentAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.SentAt
@@ -252,6 +262,10 @@ type AgentMessage_Step struct {
 	Step *StepTransit `protobuf:"bytes,5,opt,name=step,proto3,oneof"`
 }
 
+type AgentMessage_StepAnswer struct {
+	StepAnswer *StepAnswer `protobuf:"bytes,30,opt,name=step_answer,json=stepAnswer,proto3,oneof"`
+}
+
 func (*AgentMessage_Hello) isAgentMessage_Kind() {}
 
 func (*AgentMessage_Heartbeat) isAgentMessage_Kind() {}
@@ -262,12 +276,15 @@ func (*AgentMessage_Output) isAgentMessage_Kind() {}
 
 func (*AgentMessage_Step) isAgentMessage_Kind() {}
 
+func (*AgentMessage_StepAnswer) isAgentMessage_Kind() {}
+
 type AgentHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"` // everything whose end is not acknowledged
-	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // not set: the node has never registered, or its agent is older than this field
-	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`    // not set: neither managed steps nor direct links
+	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                              // everything whose end is not acknowledged
+	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                              // not set: the node has never registered, or its agent is older than this field
+	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"` // the agent answers StepQuery
+	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                 // not set: neither managed steps nor direct links
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -321,6 +338,13 @@ func (x *AgentHello) GetCluster() *ClusterBinding {
 		return x.Cluster
 	}
 	return nil
+}
+
+func (x *AgentHello) GetStepQueries() bool {
+	if x != nil {
+		return x.StepQueries
+	}
+	return false
 }
 
 func (x *AgentHello) GetSteps() *StepSupport {
@@ -530,6 +554,7 @@ func (x *Heartbeat) GetAskTime() bool {
 type JobReports struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
+	Steps         []*StepReport          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"` // recorded before the reports; older controllers ignore them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -571,6 +596,13 @@ func (x *JobReports) GetReports() []*JobReport {
 	return nil
 }
 
+func (x *JobReports) GetSteps() []*StepReport {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
 type ControllerMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -587,6 +619,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_StepJob
 	//	*ControllerMessage_Checks
 	//	*ControllerMessage_LeaderTime
+	//	*ControllerMessage_StepQuery
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -737,6 +770,15 @@ func (x *ControllerMessage) GetLeaderTime() *LeaderTime {
 	return nil
 }
 
+func (x *ControllerMessage) GetStepQuery() *StepQuery {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_StepQuery); ok {
+			return x.StepQuery
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -789,6 +831,10 @@ type ControllerMessage_LeaderTime struct {
 	LeaderTime *LeaderTime `protobuf:"bytes,11,opt,name=leader_time,json=leaderTime,proto3,oneof"`
 }
 
+type ControllerMessage_StepQuery struct {
+	StepQuery *StepQuery `protobuf:"bytes,30,opt,name=step_query,json=stepQuery,proto3,oneof"`
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -812,6 +858,8 @@ func (*ControllerMessage_StepJob) isControllerMessage_Kind() {}
 func (*ControllerMessage_Checks) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_LeaderTime) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_StepQuery) isControllerMessage_Kind() {}
 
 type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -1404,6 +1452,7 @@ func (x *SignalJob) GetScope() SignalScope {
 type ReportsAck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*RunningJob          `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	Steps         []*StepRange           `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1441,6 +1490,13 @@ func (*ReportsAck) Descriptor() ([]byte, []int) {
 func (x *ReportsAck) GetJobs() []*RunningJob {
 	if x != nil {
 		return x.Jobs
+	}
+	return nil
+}
+
+func (x *ReportsAck) GetSteps() []*StepRange {
+	if x != nil {
+		return x.Steps
 	}
 	return nil
 }
@@ -1646,20 +1702,23 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xbe\x02\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xf7\x02\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
 	"\areports\x18\x03 \x01(\v2\x14.rowel.v1.JobReportsH\x00R\areports\x12/\n" +
 	"\x06output\x18\x04 \x01(\v2\x15.rowel.v1.OutputChunkH\x00R\x06output\x12+\n" +
-	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x123\n" +
+	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x127\n" +
+	"\vstep_answer\x18\x1e \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
+	"stepAnswer\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xc9\x01\n" +
+	"\x04kind\"\xec\x01\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
 	"\arunning\x18\x02 \x03(\v2\x14.rowel.v1.RunningJobR\arunning\x122\n" +
-	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12+\n" +
+	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12!\n" +
+	"\fstep_queries\x18\x1e \x01(\bR\vstepQueries\x12+\n" +
 	"\x05steps\x18\n" +
 	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
@@ -1677,10 +1736,11 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12\x14\n" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
-	"\bask_time\x18\f \x01(\bR\aaskTime\";\n" +
+	"\bask_time\x18\f \x01(\bR\aaskTime\"g\n" +
 	"\n" +
 	"JobReports\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xea\x04\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
+	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\"\xa0\x05\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -1697,7 +1757,9 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06checks\x18\n" +
 	" \x01(\v2\x10.rowel.v1.ChecksH\x00R\x06checks\x127\n" +
 	"\vleader_time\x18\v \x01(\v2\x14.rowel.v1.LeaderTimeH\x00R\n" +
-	"leaderTimeB\x06\n" +
+	"leaderTime\x124\n" +
+	"\n" +
+	"step_query\x18\x1e \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQueryB\x06\n" +
 	"\x04kind\"\xc9\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
@@ -1746,10 +1808,11 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06signal\x18\x03 \x01(\x05R\x06signal\x12+\n" +
-	"\x05scope\x18\x04 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"6\n" +
+	"\x05scope\x18\x04 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"a\n" +
 	"\n" +
 	"ReportsAck\x12(\n" +
-	"\x04jobs\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x04jobs\"\xa7\x01\n" +
+	"\x04jobs\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x04jobs\x12)\n" +
+	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\xa7\x01\n" +
 	"\n" +
 	"ReadOutput\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x1f\n" +
@@ -1816,15 +1879,19 @@ var (
 		(*StopOutput)(nil),            // 20: rowel.v1.StopOutput
 		(*OutputChunk)(nil),           // 21: rowel.v1.OutputChunk
 		(*StepTransit)(nil),           // 22: rowel.v1.StepTransit
-		(*timestamppb.Timestamp)(nil), // 23: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 24: rowel.v1.RegisterNode
-		(*StepSupport)(nil),           // 25: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 26: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 27: rowel.v1.JobReport
-		(*StepJob)(nil),               // 28: rowel.v1.StepJob
-		(*Activation)(nil),            // 29: rowel.v1.Activation
-		(*Job)(nil),                   // 30: rowel.v1.Job
-		(*Payload)(nil),               // 31: rowel.v1.Payload
+		(*StepAnswer)(nil),            // 23: rowel.v1.StepAnswer
+		(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
+		(*StepSupport)(nil),           // 26: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 27: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 28: rowel.v1.JobReport
+		(*StepReport)(nil),            // 29: rowel.v1.StepReport
+		(*StepJob)(nil),               // 30: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 31: rowel.v1.StepQuery
+		(*Activation)(nil),            // 32: rowel.v1.Activation
+		(*Job)(nil),                   // 33: rowel.v1.Job
+		(*Payload)(nil),               // 34: rowel.v1.Payload
+		(*StepRange)(nil),             // 35: rowel.v1.StepRange
 	}
 )
 
@@ -1834,46 +1901,50 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	7,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
 	21, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
 	22, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	23, // 5: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	24, // 6: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	5,  // 7: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	4,  // 8: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	25, // 9: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	23, // 10: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	26, // 11: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	27, // 12: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	9,  // 13: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	13, // 14: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	15, // 15: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	18, // 16: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	19, // 17: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	20, // 18: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	16, // 19: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	17, // 20: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	22, // 21: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	28, // 22: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	10, // 23: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	12, // 24: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	4,  // 25: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	10, // 26: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	11, // 27: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	29, // 28: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	23, // 29: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	23, // 30: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	30, // 31: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	31, // 32: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	14, // 33: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 34: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	5,  // 35: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	30, // 36: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	1,  // 37: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	2,  // 38: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	8,  // 39: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	39, // [39:40] is the sub-list for method output_type
-	38, // [38:39] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	23, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	24, // 6: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	25, // 7: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	5,  // 8: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	4,  // 9: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	26, // 10: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	24, // 11: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	27, // 12: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	28, // 13: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	29, // 14: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	9,  // 15: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	13, // 16: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	15, // 17: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	18, // 18: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	19, // 19: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	20, // 20: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	16, // 21: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	17, // 22: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	22, // 23: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	30, // 24: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	10, // 25: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	12, // 26: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	31, // 27: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	4,  // 28: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	10, // 29: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	11, // 30: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	32, // 31: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	24, // 32: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	24, // 33: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	33, // 34: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	34, // 35: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	14, // 36: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 37: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	5,  // 38: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	35, // 39: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	33, // 40: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	1,  // 41: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	2,  // 42: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	8,  // 43: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	43, // [43:44] is the sub-list for method output_type
+	42, // [42:43] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -1884,6 +1955,7 @@ func file_core_wire_agent_proto_init() {
 	file_core_wire_log_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_step_proto_init()
+	file_core_wire_step_record_proto_init()
 	file_core_wire_step_link_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_agent_proto_msgTypes[0].OneofWrappers = []any{
@@ -1892,6 +1964,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_Reports)(nil),
 		(*AgentMessage_Output)(nil),
 		(*AgentMessage_Step)(nil),
+		(*AgentMessage_StepAnswer)(nil),
 	}
 	file_core_wire_agent_proto_msgTypes[6].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
@@ -1906,6 +1979,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_StepJob)(nil),
 		(*ControllerMessage_Checks)(nil),
 		(*ControllerMessage_LeaderTime)(nil),
+		(*ControllerMessage_StepQuery)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -42,6 +42,10 @@ func fromCommand(command core.Command) (*Command, error) {
 		return &Command{Kind: &Command_ReportJobs{m}}, err
 	case core.ReportUsage:
 		return &Command{Kind: &Command_ReportUsage{fromReportUsage(c)}}, nil
+	case core.RecordSteps:
+		m := &RecordSteps{Steps: FromSteps(c.Steps), HistoryIndex: c.HistoryIndex}
+		_, err := ToSteps(m.Steps)
+		return &Command{Kind: &Command_RecordSteps{m}}, err
 	case core.RegisterNode:
 		return &Command{Kind: &Command_RegisterNode{FromRegisterNode(c)}}, nil
 	case core.DrainNode:
@@ -109,6 +113,9 @@ func toCommand(message *Command) (core.Command, error) {
 		return toReportJobs(kind.ReportJobs)
 	case *Command_ReportUsage:
 		return toReportUsage(kind.ReportUsage), nil
+	case *Command_RecordSteps:
+		steps, err := ToSteps(kind.RecordSteps.GetSteps())
+		return core.RecordSteps{Steps: steps, HistoryIndex: kind.RecordSteps.GetHistoryIndex()}, err
 	case *Command_RegisterNode:
 		return ToRegisterNode(kind.RegisterNode), nil
 	case *Command_DrainNode:

@@ -68,6 +68,15 @@ func examples(t testing.TB) map[string]core.Command {
 			Job: 1, Attempt: 2, State: core.JobFailed, Reason: core.ReasonRaisedSignal, Message: "m", ExitCode: -1, Signal: 9,
 		}}},
 		"report_usage": core.ReportUsage{Nodes: []core.NodeUsage{{Job: 1, Attempt: 2, Node: "n2", Usage: core.Usage{CPUTime: time.Second, MaxRSS: 7}}}},
+		"record_steps": core.RecordSteps{HistoryIndex: 9, Steps: []core.Step{{
+			StepKey: core.StepKey{Job: 1, Attempt: 2, ID: 3}, JobSubmittedAt: time.Unix(10, 0).UTC(),
+			Name: "a.out", State: core.JobFailed, Message: "m", Nodes: "n[1-2]", NodeCount: 2, Tasks: 4, CPUs: 8,
+			MemoryMiB: 512, GPUs: 1, TimeLimit: time.Minute, ExitCode: 1, Signal: 9,
+			StartedAt: time.Unix(20, 0).UTC(), EndedAt: time.Unix(30, 0).UTC(),
+			Usage: core.StepUsage{
+				UserTime: time.Second, SystemTime: time.Microsecond, MaxRSS: 7, MaxRSSTask: 3, MaxRSSNode: "n2", TotalRSS: 20, Tasks: 4,
+			},
+		}}},
 		"register_node": core.RegisterNode{
 			Name: "n1", Address: "10.0.0.1", Labels: map[string]string{"b": "2", "a": "1"},
 			Capacity: core.Resources{CPUs: 4, MemoryMiB: 1 << 20}, Agent: "x", Version: "1.0.0", OS: "linux",

@@ -46,6 +46,7 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 		CancelledBy:  j.CancelledBy,
 		ModifyIndex:  j.ModifyIndex,
 		Held:         uint32(j.Held),
+		Interactive:  j.Interactive,
 		RequeuedBy:   j.RequeuedBy,
 		Awaits:       fromAwaits(j.Awaits),
 		Usage:        fromUsage(j.Usage),
@@ -64,12 +65,19 @@ func fromUsage(u core.Usage) *Usage {
 	if u == (core.Usage{}) {
 		return nil
 	}
-	return &Usage{CpuMilliseconds: uint64(u.CPUTime.Milliseconds()), MaxRss: u.MaxRSS}
+	return &Usage{
+		CpuMilliseconds: uint64(u.CPUTime.Milliseconds()), SystemMilliseconds: uint64(u.SystemTime.Milliseconds()),
+		MaxRss: u.MaxRSS,
+	}
 }
 
 func toUsage(m *Usage) core.Usage {
 	const most = math.MaxInt64 / uint64(time.Millisecond)
-	return core.Usage{CPUTime: time.Duration(min(m.GetCpuMilliseconds(), most)) * time.Millisecond, MaxRSS: m.GetMaxRss()}
+	return core.Usage{
+		CPUTime:    time.Duration(min(m.GetCpuMilliseconds(), most)) * time.Millisecond,
+		SystemTime: time.Duration(min(m.GetSystemMilliseconds(), most)) * time.Millisecond,
+		MaxRSS:     m.GetMaxRss(),
+	}
 }
 
 // ToJob returns the record in m.
@@ -118,6 +126,7 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 		CancelledBy:  m.GetCancelledBy(),
 		ModifyIndex:  m.GetModifyIndex(),
 		Held:         held,
+		Interactive:  m.GetInteractive(),
 		RequeuedBy:   m.GetRequeuedBy(),
 		Awaits:       awaits,
 		Usage:        toUsage(m.GetUsage()),

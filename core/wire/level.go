@@ -36,6 +36,8 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Command.event":   true, // the audit trail begins when all are upgraded
 	"rowel.v1.JobReport.usage": true,
 
+	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
+
 	"rowel.v1.JobReport.faulty_node":     true, // the job is requeued at once, and held at its third start
 	"rowel.v1.JobReport.ended_at":        true, // without these three, a job ends when its end is committed
 	"rowel.v1.JobReport.ran_nanoseconds": true,

@@ -136,6 +136,7 @@ type Command struct {
 	//	*Command_RedeemToken
 	//	*Command_RecordEvents
 	//	*Command_ReportUsage
+	//	*Command_RecordSteps
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // that the command is; none: it is nobody's to answer for
 	unknownFields protoimpl.UnknownFields
@@ -503,6 +504,15 @@ func (x *Command) GetReportUsage() *ReportUsage {
 	return nil
 }
 
+func (x *Command) GetRecordSteps() *RecordSteps {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RecordSteps); ok {
+			return x.RecordSteps
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -658,6 +668,10 @@ type Command_ReportUsage struct {
 	ReportUsage *ReportUsage `protobuf:"bytes,74,opt,name=report_usage,json=reportUsage,proto3,oneof"`
 }
 
+type Command_RecordSteps struct {
+	RecordSteps *RecordSteps `protobuf:"bytes,75,opt,name=record_steps,json=recordSteps,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -729,6 +743,8 @@ func (*Command_RedeemToken) isCommand_Kind() {}
 func (*Command_RecordEvents) isCommand_Kind() {}
 
 func (*Command_ReportUsage) isCommand_Kind() {}
+
+func (*Command_RecordSteps) isCommand_Kind() {}
 
 type CreateToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2161,6 +2177,58 @@ func (x *JobReport) GetUsage() *Usage {
 	return nil
 }
 
+type RecordSteps struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Steps         []*StepRecord          `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`
+	HistoryIndex  uint64                 `protobuf:"varint,2,opt,name=history_index,json=historyIndex,proto3" json:"history_index,omitempty"` // up to which the leader's history is complete
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordSteps) Reset() {
+	*x = RecordSteps{}
+	mi := &file_core_wire_log_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordSteps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordSteps) ProtoMessage() {}
+
+func (x *RecordSteps) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
+func (*RecordSteps) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *RecordSteps) GetSteps() []*StepRecord {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *RecordSteps) GetHistoryIndex() uint64 {
+	if x != nil {
+		return x.HistoryIndex
+	}
+	return 0
+}
+
 type ReportUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []*NodeUsage           `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
@@ -2170,7 +2238,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2250,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2263,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -2218,7 +2286,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2298,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2311,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2290,7 +2358,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2370,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2383,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -2386,7 +2454,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2466,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2479,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DrainNode) GetName() string {
@@ -2451,7 +2519,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +2531,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +2544,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -2498,7 +2566,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2510,7 +2578,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2523,7 +2591,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *NodeMark) GetName() string {
@@ -2563,7 +2631,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2643,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2656,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -2611,7 +2679,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2623,7 +2691,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2636,7 +2704,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Judgement) GetNode() string {
@@ -2684,7 +2752,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2764,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2777,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -2736,7 +2804,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +2816,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +2829,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -2787,7 +2855,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2799,7 +2867,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2812,7 +2880,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -2834,7 +2902,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2846,7 +2914,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2859,7 +2927,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -2902,7 +2970,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2914,7 +2982,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2927,7 +2995,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -2974,7 +3042,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2986,7 +3054,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2999,7 +3067,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3077,6 +3145,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Feed
 	//	*SnapshotRecord_PluginState
 	//	*SnapshotRecord_StateEntry
+	//	*SnapshotRecord_Steps
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -3085,7 +3154,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3166,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3179,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -3300,6 +3369,15 @@ func (x *SnapshotRecord) GetStateEntry() *StoredStateEntry {
 	return nil
 }
 
+func (x *SnapshotRecord) GetSteps() *StoredSteps {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Steps); ok {
+			return x.Steps
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -3393,6 +3471,10 @@ type SnapshotRecord_StateEntry struct {
 	StateEntry *StoredStateEntry `protobuf:"bytes,92,opt,name=state_entry,json=stateEntry,proto3,oneof"`
 }
 
+type SnapshotRecord_Steps struct {
+	Steps *StoredSteps `protobuf:"bytes,93,opt,name=steps,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -3437,6 +3519,8 @@ func (*SnapshotRecord_PluginState) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_StateEntry) isSnapshotRecord_Kind() {}
 
+func (*SnapshotRecord_Steps) isSnapshotRecord_Kind() {}
+
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
@@ -3454,7 +3538,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3466,7 +3550,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3479,7 +3563,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -3545,7 +3629,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3557,7 +3641,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3570,7 +3654,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -3608,6 +3692,67 @@ func (x *StoredSpec) GetBills() bool {
 	return false
 }
 
+// Finished steps on their way to the histories.
+type StoredSteps struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Batch         *StepBatch             `protobuf:"bytes,1,opt,name=batch,proto3" json:"batch,omitempty"`
+	Previous      uint64                 `protobuf:"varint,2,opt,name=previous,proto3" json:"previous,omitempty"` // the index of the batch before it; 0: none was kept
+	TimeUnixNano  int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredSteps) Reset() {
+	*x = StoredSteps{}
+	mi := &file_core_wire_log_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredSteps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredSteps) ProtoMessage() {}
+
+func (x *StoredSteps) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
+func (*StoredSteps) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *StoredSteps) GetBatch() *StepBatch {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
+func (x *StoredSteps) GetPrevious() uint64 {
+	if x != nil {
+		return x.Previous
+	}
+	return 0
+}
+
+func (x *StoredSteps) GetTimeUnixNano() int64 {
+	if x != nil {
+		return x.TimeUnixNano
+	}
+	return 0
+}
+
 // What a user's jobs in an account have cost, for fair share.
 type StoredBill struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3621,7 +3766,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3633,7 +3778,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3646,7 +3791,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -3689,7 +3834,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3701,7 +3846,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3714,7 +3859,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -3749,7 +3894,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3761,7 +3906,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3774,7 +3919,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -3809,7 +3954,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3821,7 +3966,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3834,7 +3979,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -3848,12 +3993,12 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xa4\x11\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xe0\x11\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -3903,7 +4048,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\frevoke_token\x18G \x01(\v2\x15.rowel.v1.RevokeTokenH\x00R\vrevokeToken\x12:\n" +
 	"\fredeem_token\x18H \x01(\v2\x15.rowel.v1.RedeemTokenH\x00R\vredeemToken\x12=\n" +
 	"\rrecord_events\x18I \x01(\v2\x16.rowel.v1.RecordEventsH\x00R\frecordEvents\x12:\n" +
-	"\freport_usage\x18J \x01(\v2\x15.rowel.v1.ReportUsageH\x00R\vreportUsage\x12*\n" +
+	"\freport_usage\x18J \x01(\v2\x15.rowel.v1.ReportUsageH\x00R\vreportUsage\x12:\n" +
+	"\frecord_steps\x18K \x01(\v2\x15.rowel.v1.RecordStepsH\x00R\vrecordSteps\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05eventB\x06\n" +
 	"\x04kind\"4\n" +
 	"\vCreateToken\x12%\n" +
@@ -4024,7 +4170,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\funknown_user\x18\v \x01(\bR\vunknownUser\x125\n" +
 	"\bended_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendedAt\x12'\n" +
 	"\x0fran_nanoseconds\x18\r \x01(\x03R\x0eranNanoseconds\x12%\n" +
-	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"8\n" +
+	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"^\n" +
+	"\vRecordSteps\x12*\n" +
+	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
+	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"8\n" +
 	"\vReportUsage\x12)\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x13.rowel.v1.NodeUsageR\x05nodes\"r\n" +
 	"\tNodeUsage\x12\x10\n" +
@@ -4094,7 +4243,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\x93\b\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xc2\b\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -4117,7 +4266,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x04feed\x18Z \x01(\v2\x14.rowel.v1.StoredFeedH\x00R\x04feed\x12:\n" +
 	"\fplugin_state\x18[ \x01(\v2\x15.rowel.v1.PluginStateH\x00R\vpluginState\x12=\n" +
 	"\vstate_entry\x18\\ \x01(\v2\x1a.rowel.v1.StoredStateEntryH\x00R\n" +
-	"stateEntry\x12)\n" +
+	"stateEntry\x12-\n" +
+	"\x05steps\x18] \x01(\v2\x15.rowel.v1.StoredStepsH\x00R\x05steps\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -4134,7 +4284,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12$\n" +
 	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\x12\x14\n" +
-	"\x05bills\x18\x05 \x01(\bR\x05bills\"t\n" +
+	"\x05bills\x18\x05 \x01(\bR\x05bills\"z\n" +
+	"\vStoredSteps\x12)\n" +
+	"\x05batch\x18\x01 \x01(\v2\x13.rowel.v1.StepBatchR\x05batch\x12\x1a\n" +
+	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12$\n" +
+	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"t\n" +
 	"\n" +
 	"StoredBill\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
@@ -4167,7 +4321,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -4192,169 +4346,177 @@ var (
 		(*Wait)(nil),                  // 20: rowel.v1.Wait
 		(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
 		(*JobReport)(nil),             // 22: rowel.v1.JobReport
-		(*ReportUsage)(nil),           // 23: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 24: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 26: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 27: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 28: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 29: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 30: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 31: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 32: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 33: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 34: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 35: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 36: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 37: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 38: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 39: rowel.v1.StoredSpec
-		(*StoredBill)(nil),            // 40: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 41: rowel.v1.StoredPayload
-		(*StoredRequest)(nil),         // 42: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 43: rowel.v1.SnapshotEnd
-		nil,                           // 44: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 45: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 46: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 47: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 48: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 49: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 50: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 51: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 52: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 53: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 54: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 55: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 56: rowel.v1.ClearPluginState
-		(*AuditEvent)(nil),            // 57: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 58: rowel.v1.Token
-		(*JobSpec)(nil),               // 59: rowel.v1.JobSpec
-		(*Payload)(nil),               // 60: rowel.v1.Payload
-		(*StateChange)(nil),           // 61: rowel.v1.StateChange
-		(*JobRef)(nil),                // 62: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 63: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 64: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 65: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 66: google.protobuf.Timestamp
-		JobState(0),                   // 67: rowel.v1.JobState
-		(*Usage)(nil),                 // 68: rowel.v1.Usage
-		(*Resources)(nil),             // 69: rowel.v1.Resources
-		(*Member)(nil),                // 70: rowel.v1.Member
-		(*Node)(nil),                  // 71: rowel.v1.Node
-		(*Job)(nil),                   // 72: rowel.v1.Job
-		(*Plugin)(nil),                // 73: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 74: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 75: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 76: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 77: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 78: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 79: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 80: rowel.v1.StoredStateEntry
+		(*RecordSteps)(nil),           // 23: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 24: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 25: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 26: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 27: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 28: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 29: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 30: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 31: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 32: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 33: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 34: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 35: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 36: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 37: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 38: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 39: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 40: rowel.v1.StoredSpec
+		(*StoredSteps)(nil),           // 41: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 42: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 43: rowel.v1.StoredPayload
+		(*StoredRequest)(nil),         // 44: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 45: rowel.v1.SnapshotEnd
+		nil,                           // 46: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 47: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 48: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 49: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 50: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 51: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 52: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 53: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 54: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 55: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 56: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 57: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 58: rowel.v1.ClearPluginState
+		(*AuditEvent)(nil),            // 59: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 60: rowel.v1.Token
+		(*JobSpec)(nil),               // 61: rowel.v1.JobSpec
+		(*Payload)(nil),               // 62: rowel.v1.Payload
+		(*StateChange)(nil),           // 63: rowel.v1.StateChange
+		(*JobRef)(nil),                // 64: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 65: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 66: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 67: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 68: google.protobuf.Timestamp
+		JobState(0),                   // 69: rowel.v1.JobState
+		(*Usage)(nil),                 // 70: rowel.v1.Usage
+		(*StepRecord)(nil),            // 71: rowel.v1.StepRecord
+		(*Resources)(nil),             // 72: rowel.v1.Resources
+		(*Member)(nil),                // 73: rowel.v1.Member
+		(*Node)(nil),                  // 74: rowel.v1.Node
+		(*Job)(nil),                   // 75: rowel.v1.Job
+		(*Plugin)(nil),                // 76: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 77: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 78: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 79: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 80: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 81: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 82: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 83: rowel.v1.StoredStateEntry
+		(*StepBatch)(nil),             // 84: rowel.v1.StepBatch
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
-	7,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	8,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	16, // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	21, // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	25, // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	26, // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	27, // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	32, // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	33, // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	9,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	10, // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	11, // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	14, // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	45, // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	46, // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	47, // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	48, // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	49, // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	50, // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	51, // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	52, // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	53, // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	54, // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	55, // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	56, // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	34, // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	35, // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	12, // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	13, // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	29, // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	31, // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
-	2,  // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
-	3,  // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
-	4,  // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
-	5,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	23, // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	57, // 36: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	58, // 37: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	57, // 38: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	59, // 39: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	60, // 40: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	6,  // 41: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	61, // 42: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	62, // 43: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	63, // 44: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	64, // 45: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	64, // 46: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	64, // 47: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	64, // 48: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	64, // 49: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	61, // 50: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	64, // 51: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	65, // 52: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	15, // 53: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	19, // 54: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	20, // 55: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	18, // 56: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	17, // 57: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	61, // 58: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	66, // 59: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	19, // 60: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	22, // 61: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	67, // 62: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	66, // 63: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	68, // 64: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	24, // 65: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	68, // 66: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	44, // 67: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	69, // 68: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	28, // 69: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	66, // 70: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	30, // 71: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	66, // 72: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	70, // 73: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	38, // 74: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	70, // 75: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	39, // 76: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	40, // 77: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	71, // 78: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	72, // 79: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	72, // 80: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	41, // 81: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	42, // 82: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	73, // 83: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	74, // 84: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	75, // 85: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	76, // 86: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	77, // 87: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	58, // 88: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	57, // 89: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	17, // 90: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	78, // 91: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	79, // 92: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	80, // 93: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	43, // 94: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	60, // 95: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	96, // [96:96] is the sub-list for method output_type
-	96, // [96:96] is the sub-list for method input_type
-	96, // [96:96] is the sub-list for extension type_name
-	96, // [96:96] is the sub-list for extension extendee
-	0,  // [0:96] is the sub-list for field type_name
+	7,   // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
+	8,   // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	16,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	21,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	26,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	27,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	28,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	33,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	34,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	9,   // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	10,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	11,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	14,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	47,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	48,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	49,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	50,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	51,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	52,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	53,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	54,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	55,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	56,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	57,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	58,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	35,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	36,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	12,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	13,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	30,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	32,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
+	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
+	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
+	5,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
+	24,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	23,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	59,  // 37: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	60,  // 38: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	59,  // 39: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	61,  // 40: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	62,  // 41: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	6,   // 42: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	63,  // 43: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	64,  // 44: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	65,  // 45: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	66,  // 46: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	66,  // 47: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	66,  // 48: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	66,  // 49: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	66,  // 50: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	63,  // 51: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	66,  // 52: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	67,  // 53: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	15,  // 54: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	19,  // 55: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	20,  // 56: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	18,  // 57: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	17,  // 58: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	63,  // 59: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	68,  // 60: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	19,  // 61: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	22,  // 62: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	69,  // 63: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	68,  // 64: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	70,  // 65: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	71,  // 66: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	25,  // 67: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	70,  // 68: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	46,  // 69: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	72,  // 70: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	29,  // 71: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	68,  // 72: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	31,  // 73: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	68,  // 74: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	73,  // 75: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	39,  // 76: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	73,  // 77: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	40,  // 78: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	42,  // 79: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	74,  // 80: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	75,  // 81: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	75,  // 82: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	43,  // 83: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	44,  // 84: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	76,  // 85: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	77,  // 86: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	78,  // 87: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	79,  // 88: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	80,  // 89: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	60,  // 90: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	59,  // 91: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	17,  // 92: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	81,  // 93: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	82,  // 94: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	83,  // 95: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	41,  // 96: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	45,  // 97: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	84,  // 98: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	62,  // 99: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	100, // [100:100] is the sub-list for method output_type
+	100, // [100:100] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -4365,6 +4527,7 @@ func file_core_wire_log_proto_init() {
 	file_core_wire_access_proto_init()
 	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
+	file_core_wire_step_record_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_log_proto_msgTypes[1].OneofWrappers = []any{
 		(*Command_SubmitJobs)(nil),
@@ -4403,9 +4566,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_RedeemToken)(nil),
 		(*Command_RecordEvents)(nil),
 		(*Command_ReportUsage)(nil),
+		(*Command_RecordSteps)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[8].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[37].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[38].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -4426,6 +4590,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Feed)(nil),
 		(*SnapshotRecord_PluginState)(nil),
 		(*SnapshotRecord_StateEntry)(nil),
+		(*SnapshotRecord_Steps)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -4434,7 +4599,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -44,8 +44,9 @@ type StepRecord struct {
 	EndedAt          *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`                               // not set: it is running
 	ExitCode         int32                  `protobuf:"varint,15,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`                           // the highest of its tasks; 0 if a signal ended that task
 	Signal           int32                  `protobuf:"varint,16,opt,name=signal,proto3" json:"signal,omitempty"`
-	Usage            *StepUsage             `protobuf:"bytes,17,opt,name=usage,proto3" json:"usage,omitempty"`     // of a running step: the latest sample
-	Message          string                 `protobuf:"bytes,18,opt,name=message,proto3" json:"message,omitempty"` // why it was ended; may be empty
+	Usage            *StepUsage             `protobuf:"bytes,17,opt,name=usage,proto3" json:"usage,omitempty"`                                           // of a running step: the latest sample
+	Message          string                 `protobuf:"bytes,18,opt,name=message,proto3" json:"message,omitempty"`                                       // why it was ended; may be empty
+	JobSubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=job_submitted_at,json=jobSubmittedAt,proto3" json:"job_submitted_at,omitempty"` // set by the leader, which also converts the times to its clock
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -206,6 +207,13 @@ func (x *StepRecord) GetMessage() string {
 	return ""
 }
 
+func (x *StepRecord) GetJobSubmittedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.JobSubmittedAt
+	}
+	return nil
+}
+
 // What the tasks of a step have used. Each task counts with its child processes.
 type StepUsage struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -306,6 +314,8 @@ type StepQuery struct {
 	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Signal        *StepSignal            `protobuf:"bytes,4,opt,name=signal,proto3" json:"signal,omitempty"`
+	Finished      bool                   `protobuf:"varint,20,opt,name=finished,proto3" json:"finished,omitempty"` // the agent adds the finished steps that are not acknowledged
+	Batch         bool                   `protobuf:"varint,21,opt,name=batch,proto3" json:"batch,omitempty"`       // the agent adds the usage of the batch script, as step 4294967291
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,6 +376,20 @@ func (x *StepQuery) GetSignal() *StepSignal {
 		return x.Signal
 	}
 	return nil
+}
+
+func (x *StepQuery) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+func (x *StepQuery) GetBatch() bool {
+	if x != nil {
+		return x.Batch
+	}
+	return false
 }
 
 type StepSignal struct {
@@ -488,11 +512,186 @@ func (x *StepAnswer) GetError() string {
 	return ""
 }
 
+// Finished steps from an agent's spool. The agent repeats them until their range is acknowledged.
+type StepReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Range         *StepRange             `protobuf:"bytes,1,opt,name=range,proto3" json:"range,omitempty"`
+	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepReport) Reset() {
+	*x = StepReport{}
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepReport) ProtoMessage() {}
+
+func (x *StepReport) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
+func (*StepReport) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *StepReport) GetRange() *StepRange {
+	if x != nil {
+		return x.Range
+	}
+	return nil
+}
+
+func (x *StepReport) GetSteps() []*StepRecord {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// A byte range of the file with the step records of an attempt.
+type StepRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Start         int64                  `protobuf:"varint,3,opt,name=start,proto3" json:"start,omitempty"`
+	End           int64                  `protobuf:"varint,4,opt,name=end,proto3" json:"end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepRange) Reset() {
+	*x = StepRange{}
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepRange) ProtoMessage() {}
+
+func (x *StepRange) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
+func (*StepRange) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *StepRange) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *StepRange) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *StepRange) GetStart() int64 {
+	if x != nil {
+		return x.Start
+	}
+	return 0
+}
+
+func (x *StepRange) GetEnd() int64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+// The steps of one log entry.
+type StepBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepBatch) Reset() {
+	*x = StepBatch{}
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepBatch) ProtoMessage() {}
+
+func (x *StepBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
+func (*StepBatch) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *StepBatch) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *StepBatch) GetSteps() []*StepRecord {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
 var File_core_wire_step_record_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_record_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\xb6\x04\n" +
+	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\xfc\x04\n" +
 	"\n" +
 	"StepRecord\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -516,7 +715,8 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\texit_code\x18\x0f \x01(\x05R\bexitCode\x12\x16\n" +
 	"\x06signal\x18\x10 \x01(\x05R\x06signal\x12)\n" +
 	"\x05usage\x18\x11 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x18\n" +
-	"\amessage\x18\x12 \x01(\tR\amessage\"\xf9\x01\n" +
+	"\amessage\x18\x12 \x01(\tR\amessage\x12D\n" +
+	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\"\xf9\x01\n" +
 	"\tStepUsage\x12+\n" +
 	"\x11user_microseconds\x18\x01 \x01(\x04R\x10userMicroseconds\x12/\n" +
 	"\x13system_microseconds\x18\x02 \x01(\x04R\x12systemMicroseconds\x12\x17\n" +
@@ -526,12 +726,14 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\fmax_rss_node\x18\x05 \x01(\tR\n" +
 	"maxRssNode\x12\x1b\n" +
 	"\ttotal_rss\x18\x06 \x01(\x04R\btotalRss\x12\x14\n" +
-	"\x05tasks\x18\a \x01(\rR\x05tasks\"\x7f\n" +
+	"\x05tasks\x18\a \x01(\rR\x05tasks\"\xb1\x01\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\rR\aattempt\x12,\n" +
-	"\x06signal\x18\x04 \x01(\v2\x14.rowel.v1.StepSignalR\x06signal\"L\n" +
+	"\x06signal\x18\x04 \x01(\v2\x14.rowel.v1.StepSignalR\x06signal\x12\x1a\n" +
+	"\bfinished\x18\x14 \x01(\bR\bfinished\x12\x14\n" +
+	"\x05batch\x18\x15 \x01(\bR\x05batch\"L\n" +
 	"\n" +
 	"StepSignal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x16\n" +
@@ -541,7 +743,19 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"StepAnswer\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05errorB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x05error\x18\x03 \x01(\tR\x05error\"c\n" +
+	"\n" +
+	"StepReport\x12)\n" +
+	"\x05range\x18\x01 \x01(\v2\x13.rowel.v1.StepRangeR\x05range\x12*\n" +
+	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\"_\n" +
+	"\tStepRange\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x14\n" +
+	"\x05start\x18\x03 \x01(\x03R\x05start\x12\x10\n" +
+	"\x03end\x18\x04 \x01(\x03R\x03end\"M\n" +
+	"\tStepBatch\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12*\n" +
+	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05stepsB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_step_record_proto_rawDescOnce sync.Once
@@ -556,30 +770,37 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
 		(*StepQuery)(nil),             // 2: rowel.v1.StepQuery
 		(*StepSignal)(nil),            // 3: rowel.v1.StepSignal
 		(*StepAnswer)(nil),            // 4: rowel.v1.StepAnswer
-		JobState(0),                   // 5: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
+		(*StepReport)(nil),            // 5: rowel.v1.StepReport
+		(*StepRange)(nil),             // 6: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 7: rowel.v1.StepBatch
+		JobState(0),                   // 8: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	5, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	6, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	6, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
-	1, // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	3, // 4: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
-	0, // 5: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	8,  // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	9,  // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	9,  // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
+	9,  // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	3,  // 5: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
+	0,  // 6: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
+	6,  // 7: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 8: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 9: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -594,7 +815,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1246,6 +1246,7 @@ type Job struct {
 	PreemptedBy          uint64                 `protobuf:"varint,50,opt,name=preempted_by,json=preemptedBy,proto3" json:"preempted_by,omitempty"`                            // the job that it makes way for; 0: none
 	SuspendedAt          *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=suspended_at,json=suspendedAt,proto3" json:"suspended_at,omitempty"`                             // not set: it is not
 	SuspendedNanoseconds int64                  `protobuf:"varint,52,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // before that
+	Interactive          bool                   `protobuf:"varint,60,opt,name=interactive,proto3" json:"interactive,omitempty"`                                               // an allocation of salloc or srun, without a batch script; set from feature level 4
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1476,13 +1477,21 @@ func (x *Job) GetSuspendedNanoseconds() int64 {
 	return 0
 }
 
+func (x *Job) GetInteractive() bool {
+	if x != nil {
+		return x.Interactive
+	}
+	return false
+}
+
 // What an attempt's processes used on the node of its script.
 type Usage struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	CpuMilliseconds uint64                 `protobuf:"varint,1,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"` // of all of them
-	MaxRss          uint64                 `protobuf:"varint,2,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"`                            // bytes, of any one of them
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	CpuMilliseconds    uint64                 `protobuf:"varint,1,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`          // of all of them
+	MaxRss             uint64                 `protobuf:"varint,2,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"`                                     // bytes, of any one of them
+	SystemMilliseconds uint64                 `protobuf:"varint,3,opt,name=system_milliseconds,json=systemMilliseconds,proto3" json:"system_milliseconds,omitempty"` // the part of cpu_milliseconds spent in the kernel
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Usage) Reset() {
@@ -1525,6 +1534,13 @@ func (x *Usage) GetCpuMilliseconds() uint64 {
 func (x *Usage) GetMaxRss() uint64 {
 	if x != nil {
 		return x.MaxRss
+	}
+	return 0
+}
+
+func (x *Usage) GetSystemMilliseconds() uint64 {
+	if x != nil {
+		return x.SystemMilliseconds
 	}
 	return 0
 }
@@ -2579,7 +2595,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
-	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"\x96\b\n" +
+	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"\xb8\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -2614,10 +2630,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12!\n" +
 	"\fpreempted_by\x182 \x01(\x04R\vpreemptedBy\x12=\n" +
 	"\fsuspended_at\x183 \x01(\v2\x1a.google.protobuf.TimestampR\vsuspendedAt\x123\n" +
-	"\x15suspended_nanoseconds\x184 \x01(\x03R\x14suspendedNanoseconds\"K\n" +
+	"\x15suspended_nanoseconds\x184 \x01(\x03R\x14suspendedNanoseconds\x12 \n" +
+	"\vinteractive\x18< \x01(\bR\vinteractive\"|\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
-	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\"\xfc\x05\n" +
+	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
+	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\"\xfc\x05\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +

@@ -112,6 +112,7 @@ func (f *family) reap() {
 			return
 		}
 		f.usage.CPUTime += time.Duration(used.Utime.Nano() + used.Stime.Nano())
+		f.usage.SystemTime += time.Duration(used.Stime.Nano())
 		f.usage.MaxRSS = max(f.usage.MaxRSS, uint64(used.Maxrss)<<10)
 		if death := f.awaited[pid]; death != nil {
 			death <- status
@@ -128,6 +129,7 @@ func (f *family) takeUsage() core.Usage {
 	usage := f.usage
 	f.usage = core.Usage{}
 	usage.CPUTime = usage.CPUTime.Round(time.Millisecond)
+	usage.SystemTime = usage.SystemTime.Round(time.Millisecond)
 	return usage
 }
 

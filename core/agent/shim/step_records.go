@@ -2,7 +2,11 @@ package shim
 
 import "github.com/rowelhq/rowel/core/wire"
 
-// recordStep gets each finished step of the job once, under the step manager's lock. It must not take j.mu.
+// recordStep writes a finished step to the spool, from where the agent reports it. It gets each step once, under
+// the step manager's lock, and must not take j.mu.
 func (j *job) recordStep(record *wire.StepRecord) {
-	j.logger.Debug("step ended", "job", j.attempt, "step", record.GetStep())
+	wire.RepairText(record)
+	if err := j.spool.AppendStep(j.attempt, record); err != nil {
+		j.logger.Error("step is missing from accounting", "job", j.attempt, "step", record.GetStep(), "error", err)
+	}
 }

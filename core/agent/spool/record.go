@@ -45,6 +45,7 @@ type recordEnd struct {
 	Signal   int32         `json:"signal,omitempty"`
 
 	CPUTime int64  `json:"cpu_time_ms,omitempty"`
+	System  int64  `json:"system_time_ms,omitempty"`
 	MaxRSS  uint64 `json:"max_rss,omitempty"`
 
 	Unstarted bool   `json:"unstarted,omitempty"`
@@ -103,6 +104,7 @@ func endLine(r core.JobReport) recordLine {
 		State: r.State, Reason: r.Reason, Message: r.Message, ExitCode: r.ExitCode, Signal: r.Signal,
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
 		FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
+		System: r.Usage.SystemTime.Milliseconds(),
 	}}
 }
 
@@ -110,7 +112,10 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 	return &core.JobReport{
 		Job: attempt.Job, Attempt: attempt.Number,
 		State: e.State, Reason: e.Reason, Message: e.Message, ExitCode: e.ExitCode, Signal: e.Signal,
-		Usage:     core.Usage{CPUTime: time.Duration(e.CPUTime) * time.Millisecond, MaxRSS: e.MaxRSS},
+		Usage: core.Usage{
+			CPUTime: time.Duration(e.CPUTime) * time.Millisecond, SystemTime: time.Duration(e.System) * time.Millisecond,
+			MaxRSS: e.MaxRSS,
+		},
 		Unstarted: e.Unstarted, Drain: e.Drain,
 		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
 	}

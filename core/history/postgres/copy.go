@@ -59,16 +59,24 @@ func (a *Archive) Run(ctx context.Context, clusterID string, source Source) erro
 
 // follow copies what is new again and again, and returns the first error.
 func (a *Archive) follow(ctx context.Context, clusterID string, source Source) error {
-	if err := within(ctx, a.migrate); err != nil {
+	if err := a.migrate(ctx, jobsVersion); err != nil {
 		return err
 	}
 	mark, err := a.Mark(ctx, clusterID)
 	if err != nil {
 		return err
 	}
+	steps, err := a.newStepCopier(ctx, clusterID, source)
+	if err != nil {
+		return err
+	}
 	for {
 		jobs, next, err := source.After(mark, batchRows)
 		if err != nil {
+			return err
+		}
+		// Steps go first: once a job is in the database, the history may drop it with its steps.
+		if err := steps.catchUp(ctx); err != nil {
 			return err
 		}
 		if len(jobs) > 0 {

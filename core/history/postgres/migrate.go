@@ -16,16 +16,22 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// schemaVersion is the one that this version writes and reads.
-const schemaVersion = 1
+// The schema versions that added the tables of jobs and of steps, and the newest that this version knows.
+const (
+	jobsVersion   = 1
+	stepsVersion  = 2
+	schemaVersion = stepsVersion
+)
 
 // migrationLock keeps controllers from migrating at the same time. The number is this
 // program's own.
 const migrationLock = 0x726f77656c // "rowel"
 
-// migrate brings the tables up to date, all or nothing. Those of a newer version are an error
+// migrate brings the tables up to a version, all or nothing. Those of a newer version are an error
 // of kind Conflict: they may have what this one does not know.
-func (a *Archive) migrate(ctx context.Context) error {
+func (a *Archive) migrate(ctx context.Context, target int) error {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
 	return pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", migrationLock); err != nil {
 			return err
@@ -40,7 +46,7 @@ func (a *Archive) migrate(ctx context.Context) error {
 		if version > schemaVersion {
 			return core.Errorf(core.Conflict, "the tables in the database have version %d, and this version of Rowel knows %d: upgrade this controller", version, schemaVersion)
 		}
-		for next := version + 1; next <= schemaVersion; next++ {
+		for next := version + 1; next <= target; next++ {
 			script, err := migrations.ReadFile(fmt.Sprintf("migrations/%d.sql", next))
 			if err != nil {
 				return err

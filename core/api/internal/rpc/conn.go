@@ -12,6 +12,7 @@ import (
 type Conn struct {
 	*endpoint
 	Jobs      wireconnect.JobServiceClient
+	Steps     wireconnect.StepServiceClient
 	Nodes     wireconnect.NodeServiceClient
 	Cluster   wireconnect.ClusterServiceClient
 	Agents    wireconnect.AgentServiceClient
@@ -42,6 +43,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 	return &Conn{
 		endpoint:  e,
 		Jobs:      wireconnect.NewJobServiceClient(e.client, e.baseURL, options),
+		Steps:     wireconnect.NewStepServiceClient(e.client, e.baseURL, options),
 		Nodes:     wireconnect.NewNodeServiceClient(e.client, e.baseURL, options),
 		Cluster:   wireconnect.NewClusterServiceClient(e.client, e.baseURL, options),
 		Agents:    wireconnect.NewAgentServiceClient(e.client, e.baseURL, options),

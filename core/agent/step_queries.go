@@ -1,0 +1,94 @@
+package agent
+
+import (
+	"context"
+	"time"
+
+	"github.com/prometheus/procfs"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// stepQueryTimeout bounds the wait for a shim. The leader waits longer.
+const stepQueryTimeout = 2 * time.Second
+
+// answer passes the answer to a step query to the stream's sender.
+func (c *conversation) answer(ctx context.Context, query *wire.StepQuery) {
+	answer := c.agent.answerSteps(ctx, query)
+	wire.RepairText(answer)
+	select {
+	case c.answers <- answer:
+	case <-ctx.Done():
+	}
+}
+
+func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.StepAnswer {
+	attempt := spool.Attempt{Job: core.JobID(query.GetJob()), Number: query.GetAttempt()}
+	answer := &wire.StepAnswer{Request: query.GetRequest()}
+	var running []*wire.StepRecord
+	if j := a.registry.find(attempt); j != nil {
+		ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
+		defer cancel()
+		got, err := j.querySteps(ctx, query)
+		running, answer.Error = got.GetSteps(), got.GetError()
+		if err != nil && (query.GetSignal() != nil || ctx.Err() != nil) { // otherwise the job is starting or ending
+			answer.Error = err.Error()
+		}
+	} else if query.GetSignal().GetSignal() != 0 {
+		answer.Error = "job " + attempt.Job.String() + " has no running steps"
+	}
+	if query.GetSignal() != nil {
+		return answer
+	}
+	if query.GetFinished() { // read after the running ones, and listed before them: a step may end in between
+		answer.Steps = a.records.unacknowledged(attempt)
+	}
+	answer.Steps = append(answer.Steps, running...)
+	if query.GetBatch() {
+		if r, err := a.spool.Read(attempt); err == nil && r.Process != nil && r.End == nil {
+			answer.Steps = append(answer.Steps, &wire.StepRecord{
+				Step: uint32(core.BatchStep), State: wire.FromState(core.JobRunning),
+				Usage: scriptUsage(r.Process.PID, a.cfg.NodeName),
+			})
+		}
+	}
+	return answer
+}
+
+// scriptUsage measures a batch script with its descendants, except for srun and the tasks that it runs.
+func scriptUsage(pid int, node string) *wire.StepUsage {
+	all, _ := procfs.AllProcs() // without /proc nothing is measured
+	var tree []procfs.ProcStat
+	children := map[int][]procfs.ProcStat{}
+	for _, process := range all {
+		switch stat, err := process.Stat(); {
+		case err != nil: // it has exited
+		case stat.PID == pid:
+			tree = append(tree, stat)
+		case stat.Comm != "srun" && stat.Comm != "rowel":
+			children[stat.PPID] = append(children[stat.PPID], stat)
+		}
+	}
+	if len(tree) == 0 {
+		return nil
+	}
+	const tickMicroseconds = 10_000 // USER_HZ is 100 on every Linux platform
+	usage, resident := &wire.StepUsage{MaxRssNode: node, Tasks: 1}, uint64(0)
+	for i := 0; i < len(tree); i++ {
+		stat := tree[i]
+		tree = append(tree, children[stat.PID]...)
+		delete(children, stat.PID) // a reused PID could form a cycle
+		usage.UserMicroseconds += (uint64(stat.UTime) + uint64(stat.CUTime)) * tickMicroseconds
+		usage.SystemMicroseconds += (uint64(stat.STime) + uint64(stat.CSTime)) * tickMicroseconds
+		resident += uint64(stat.ResidentMemory())
+		if process, err := procfs.NewProc(stat.PID); err == nil {
+			status, _ := process.NewStatus() // zero if it has exited
+			usage.MaxRss = max(usage.MaxRss, status.VmHWM)
+		}
+	}
+	usage.MaxRss = max(usage.MaxRss, resident)
+	usage.TotalRss = usage.MaxRss
+	return usage
+}

@@ -1,0 +1,188 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	maxStepJobs  = 10_000  // in one request
+	maxStepPage  = 10_000  // steps read from the history for one response
+	maxStepBytes = 8 << 20 // of one response, by core.Step.Size
+)
+
+// List returns one page of the steps of jobs.
+func (s stepService) List(
+	ctx context.Context, request *connect.Request[wire.ListStepsRequest],
+) (*connect.Response[wire.ListStepsResponse], error) {
+	type (
+		response = connect.Response[wire.ListStepsResponse]
+		call     = func(context.Context, *connect.Request[wire.ListStepsRequest]) (*response, error)
+	)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, func(l *rpc.Conn) call {
+		return func(ctx context.Context, q *connect.Request[wire.ListStepsRequest]) (*response, error) {
+			answer, err := l.Steps.List(ctx, q)
+			if connect.CodeOf(err) == connect.CodeUnimplemented { // an older leader has no steps
+				return connect.NewResponse(&wire.ListStepsResponse{}), nil
+			}
+			return answer, err
+		}
+	}, s.list)
+}
+
+// list reads the agents, the state and the history in the order in which a step passes through them, so that
+// it misses none that moves on meanwhile.
+func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.ListStepsResponse, error) {
+	if n := len(q.GetJobs()); n > maxStepJobs {
+		return nil, core.Errorf(core.Invalid, "too many jobs in one request for steps: %d, the limit is %d", n, maxStepJobs)
+	}
+	at := q.GetFrom()
+	from := core.StepKey{Job: core.JobID(at.GetJob()), Attempt: at.GetAttempt(), ID: core.StepID(at.GetStep())}
+	var ids []core.JobID
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(q.GetJobs()))) {
+		if core.JobID(id) >= from.Job {
+			ids = append(ids, core.JobID(id))
+		}
+	}
+	sight := s.sightOf(ctx)
+	answer := &wire.ListStepsResponse{Strict: sight.rules.Spec().Slurm.Strict}
+	var steps []core.Step
+	var err error
+	if !q.GetStale() {
+		running := runningJobs(s.config.View(), ids, sight)
+		steps, answer.UnreachableNodes, err = s.config.Steps.Managers.LiveSteps(ctx, running, !q.GetRunning(), q.GetBatch())
+		if err != nil {
+			return nil, err
+		}
+	}
+	var next *core.StepKey
+	if !q.GetRunning() {
+		var finished []core.Step
+		if finished, next, err = s.finishedSteps(ctx, ids, from, q.GetArchive()); err != nil {
+			return nil, err
+		}
+		steps = append(finished, steps...)
+	}
+	steps, next = stepPage(steps, from, next)
+	if next != nil {
+		answer.Next = &wire.StepPosition{Job: uint64(next.Job), Attempt: next.Attempt, Step: uint32(next.ID)}
+	}
+	steps, err = s.visibleSteps(ctx, sight, steps, q.GetArchive())
+	answer.Steps = wire.FromSteps(steps)
+	return answer, err
+}
+
+// runningJobs returns the jobs among ids that hold nodes and that the caller may know of.
+func runningJobs(view *state.View, ids []core.JobID, sight sight) (jobs []*core.Job) {
+	for _, id := range ids {
+		if job := view.Job(id); job != nil && job.State.Allocated() && sight.look([]*core.Job{job}) == nil {
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs
+}
+
+// finishedSteps returns steps of the history and then of the state, with duplicates. If next is not nil, the
+// history has more from that key on.
+func (s stepService) finishedSteps(
+	ctx context.Context, ids []core.JobID, from core.StepKey, archive bool,
+) (steps []core.Step, next *core.StepKey, err error) {
+	past, view := s.config.Steps.History, s.config.View()
+	if archive {
+		if _, err := s.past(archive); err != nil {
+			return nil, nil, err
+		}
+		past = s.config.Steps.Archive
+	}
+	steps, more, err := past.Steps(ctx, ids, from, maxStepPage)
+	if err != nil {
+		return nil, nil, err
+	}
+	if more {
+		last := steps[len(steps)-1].StepKey
+		next = &last
+	}
+	for batch := range view.StepsSince(0) {
+		for i := range batch.Steps {
+			if _, wanted := slices.BinarySearch(ids, batch.Steps[i].Job); wanted {
+				steps = append(steps, batch.Steps[i])
+			}
+		}
+	}
+	return steps, next, nil
+}
+
+// stepPage sorts steps and returns those in [from, until) that fit in a response, with the key at which the next
+// page starts. Of duplicates it keeps the first of the newest job.
+func stepPage(steps []core.Step, from core.StepKey, until *core.StepKey) (page []core.Step, next *core.StepKey) {
+	page = slices.DeleteFunc(steps, func(s core.Step) bool {
+		return s.Compare(from) < 0 || until != nil && s.Compare(*until) >= 0
+	})
+	slices.SortStableFunc(page, func(a, b core.Step) int {
+		if order := a.Compare(b.StepKey); order != 0 {
+			return order
+		}
+		return b.JobSubmittedAt.Compare(a.JobSubmittedAt)
+	})
+	page = slices.CompactFunc(page, func(a, b core.Step) bool { return a.StepKey == b.StepKey })
+	size := 0
+	for i := range page {
+		if size += page[i].Size(); size > maxStepBytes {
+			return page[:i], &page[i].StepKey
+		}
+	}
+	return page, until
+}
+
+// visibleSteps applies the privacy rules of their jobs to sorted steps.
+func (s stepService) visibleSteps(ctx context.Context, v sight, steps []core.Step, archive bool) ([]core.Step, error) {
+	privacy := v.rules.Spec().Rights.OthersJobs
+	if privacy == "" || v.Role >= core.RoleOperator {
+		return steps, nil
+	}
+	visible, owned := steps[:0], false
+	var previous core.Step
+	for _, step := range steps {
+		if step.Job != previous.Job || !step.JobSubmittedAt.Equal(previous.JobSubmittedAt) {
+			job, err := s.jobOf(ctx, &step, archive)
+			if err != nil {
+				return nil, err
+			}
+			previous, owned = step, job != nil && v.owns(job)
+		}
+		if !owned {
+			step.Name, step.Message = "", ""
+		}
+		if owned || privacy == core.OthersRedacted {
+			visible = append(visible, step)
+		}
+	}
+	return visible, nil
+}
+
+// jobOf returns a record of the job that a step belongs to, or nil if none is kept.
+func (s stepService) jobOf(ctx context.Context, step *core.Step, archive bool) (*core.Job, error) {
+	matches := func(job *core.Job) bool {
+		return job != nil && job.ID == step.Job && job.SubmittedAt.Equal(step.JobSubmittedAt)
+	}
+	if job := s.config.View().Job(step.Job); matches(job) {
+		return job, nil
+	}
+	past, err := s.past(archive)
+	if err != nil {
+		return nil, err
+	}
+	jobs, _, err := past.Query(ctx, history.Filter{IDs: []core.JobID{step.Job}, Attempts: true})
+	if i := slices.IndexFunc(jobs, matches); i >= 0 {
+		return jobs[i], nil
+	}
+	return nil, err
+}

@@ -1,0 +1,112 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// StepManagers reaches the first nodes of running jobs. *dispatch.Dispatch implements it.
+type StepManagers interface {
+	LiveSteps(ctx context.Context, jobs []*core.Job, finished, batch bool) ([]core.Step, []string, error)
+	SignalStep(ctx context.Context, job *core.Job, step core.StepID, signal int32, user string) error
+}
+
+// PastSteps has finished steps. *history.History and *postgres.Archive implement it.
+type PastSteps interface {
+	Steps(ctx context.Context, jobs []core.JobID, from core.StepKey, limit int) (steps []core.Step, more bool, err error)
+}
+
+// StepConfig is what the server needs for job steps.
+type StepConfig struct {
+	Managers StepManagers
+	History  PastSteps
+	Archive  PastSteps // nil if Config.Archive is
+	Ended    func(after history.Mark, limit int) ([]core.StepBatch, history.Mark, error)
+}
+
+// noSteps serves a Config without Steps.
+type noSteps struct{}
+
+func (noSteps) LiveSteps(context.Context, []*core.Job, bool, bool) ([]core.Step, []string, error) {
+	return nil, nil, nil
+}
+
+func (noSteps) SignalStep(_ context.Context, job *core.Job, _ core.StepID, _ int32, _ string) error {
+	return core.Errorf(core.NotFound, "job %s has no steps", job.DisplayID())
+}
+
+func (noSteps) Steps(context.Context, []core.JobID, core.StepKey, int) ([]core.Step, bool, error) {
+	return nil, false, nil
+}
+
+func (noSteps) ended(history.Mark, int) ([]core.StepBatch, history.Mark, error) { return nil, nil, nil }
+
+type stepService struct{ *Server }
+
+// Signal sends a signal to a step of running jobs, or cancels it. Nothing of it is replicated.
+func (s stepService) Signal(
+	ctx context.Context, request *connect.Request[wire.SignalStepRequest],
+) (*connect.Response[wire.ControlResponse], error) {
+	type call = func(context.Context, *connect.Request[wire.SignalStepRequest]) (*connect.Response[wire.ControlResponse], error)
+	return onLeader(ctx, s.Server, request, func(l *rpc.Conn) call { return l.Steps.Signal }, s.signalStep)
+}
+
+func (s stepService) signalStep(ctx context.Context, id identity, q *wire.SignalStepRequest) (*wire.ControlResponse, error) {
+	selected, err := s.selection(id, q.GetJobs())
+	switch {
+	case err != nil:
+		return nil, err
+	case len(selected.Refs) == 0:
+		return nil, core.Errorf(core.Invalid, "no job specified: name the job of the step")
+	case q.GetSignal() < 0 || q.GetSignal() > maxSignal:
+		return nil, core.Errorf(core.Invalid, "invalid signal %d: use 1 to %d, or 0 to cancel", q.GetSignal(), maxSignal)
+	}
+	var done core.Controlled
+	for _, ref := range selected.Refs {
+		one := core.JobSelection{Refs: []core.JobRef{ref}, Filter: selected.Filter, Owner: selected.Owner}
+		jobs, err := s.config.View().Running(one, id.User)
+		if core.KindOf(err) == core.Conflict && q.GetSignal() == 0 && s.finished(ref) {
+			err = nil // as with cancelling a finished job
+		}
+		for _, job := range jobs {
+			if failed := s.config.Steps.Managers.SignalStep(ctx, job, core.StepID(q.GetStep()), q.GetSignal(), id.User); failed != nil {
+				err = failed
+				continue
+			}
+			done.Changed++
+		}
+		done.Errors = append(done.Errors, err)
+	}
+	return s.controlResponse(ctx, done), nil
+}
+
+func (s stepService) finished(ref core.JobRef) bool {
+	jobs, _ := s.config.View().Resolve(ref) // none: it was forgotten meanwhile
+	return !slices.ContainsFunc(jobs, func(job *core.Job) bool { return job.State == core.JobPending })
+}
+
+// Ended returns the steps in this controller's history.
+func (s stepService) Ended(
+	ctx context.Context, request *connect.Request[wire.EndedRequest],
+) (*connect.Response[wire.EndedStepsResponse], error) {
+	if sight := s.sightOf(ctx); sight.rules.Spec().Rights.OthersJobs != "" && sight.Role < core.RoleOperator {
+		return nil, core.Errorf(core.Denied,
+			"permission denied: jobs are private in this cluster, so copying the step history requires the operator role")
+	}
+	batches, last, err := s.config.Steps.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
+	if err != nil {
+		return nil, err
+	}
+	answer := &wire.EndedStepsResponse{Last: last}
+	for _, batch := range batches {
+		answer.Batches = append(answer.Batches, wire.FromStepBatch(batch))
+	}
+	return connect.NewResponse(answer), nil
+}

@@ -1,0 +1,155 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	stepQueryTimeout = 3 * time.Second // of one query; an agent gives up on a shim earlier
+	stepListTimeout  = 8 * time.Second // of all queries of one LiveSteps call
+	maxNodesQueried  = 256             // at a time, by one LiveSteps call
+	maxStepQueries   = 1024            // unanswered, to one agent
+)
+
+// stepQueries matches one agent's answers with the queries that wait for them.
+type stepQueries struct {
+	supported bool // set before others see the session
+
+	mu      sync.Mutex
+	last    uint64               // guarded by mu
+	waiting map[uint64]stepQuery // guarded by mu
+}
+
+type stepQuery struct {
+	job    *core.Job
+	answer chan stepAnswer // has room for the answer
+}
+
+type stepAnswer struct {
+	steps []core.Step
+	err   error
+}
+
+func (q *stepQueries) open(query stepQuery) (request uint64, ok bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) >= maxStepQueries {
+		return 0, false
+	}
+	if q.waiting == nil {
+		q.waiting = map[uint64]stepQuery{}
+	}
+	q.last++
+	q.waiting[q.last] = query
+	return q.last, true
+}
+
+func (q *stepQueries) close(request uint64) (stepQuery, bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	query, ok := q.waiting[request]
+	delete(q.waiting, request)
+	return query, ok
+}
+
+func (s *session) takeStepAnswer(m *wire.StepAnswer) {
+	query, ok := s.queries.close(m.GetRequest())
+	if !ok {
+		return
+	}
+	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps())}
+	if text := m.GetError(); text != "" {
+		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
+	}
+	query.answer <- answer
+}
+
+// querySteps asks the first node of a job. An Unavailable error means that its agent did not answer, a NotFound
+// error that the agent is too old to manage steps.
+func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuery) ([]core.Step, error) {
+	node := firstNode(job)
+	s := t.session(node)
+	if s == nil || !s.welcomed.Load() || s.over() {
+		return nil, core.Errorf(core.Unavailable, "node %s of job %s is unreachable: try again", node, job.DisplayID())
+	}
+	if !s.queries.supported {
+		return nil, core.Errorf(core.NotFound, "job %s has no steps: upgrade the agent of node %s", job.DisplayID(), node)
+	}
+	query := stepQuery{job: job, answer: make(chan stepAnswer, 1)}
+	request, ok := s.queries.open(query)
+	if !ok {
+		return nil, core.Errorf(core.Unavailable, "too many step queries wait for node %s: try again", node)
+	}
+	defer s.queries.close(request)
+	m.Request, m.Job, m.Attempt = request, uint64(job.ID), job.Attempt
+	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StepQuery{StepQuery: m}})
+	ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
+	defer cancel()
+	select {
+	case answer := <-query.answer:
+		return answer.steps, answer.err
+	case <-s.done:
+	case <-ctx.Done():
+	}
+	return nil, core.Errorf(core.Unavailable, "no answer from node %s of job %s, outcome unknown", node, job.DisplayID())
+}
+
+// LiveSteps asks the first nodes of jobs for their running steps. With finished they add the finished steps that
+// may not be in the log yet, and with batch the usage of the batch script. It returns within a few seconds, with
+// the sorted names of the nodes that did not answer.
+func (d *Dispatch) LiveSteps(
+	ctx context.Context, jobs []*core.Job, finished, batch bool,
+) (steps []core.Step, unreachable []string, err error) {
+	t := d.current()
+	if t == nil {
+		return nil, nil, errNotLeading()
+	}
+	byNode := map[string][]*core.Job{}
+	for _, job := range jobs {
+		byNode[firstNode(job)] = append(byNode[firstNode(job)], job)
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepListTimeout)
+	defer cancel()
+	var mu sync.Mutex // guards the results
+	var group errgroup.Group
+	group.SetLimit(maxNodesQueried)
+	for node, jobs := range byNode {
+		group.Go(func() error {
+			for _, job := range jobs {
+				some, err := t.querySteps(ctx, job, &wire.StepQuery{Finished: finished, Batch: batch})
+				mu.Lock()
+				steps = append(steps, some...)
+				if err != nil && core.KindOf(err) != core.NotFound {
+					unreachable = append(unreachable, node)
+				}
+				mu.Unlock()
+				if err != nil && core.KindOf(err) != core.Conflict { // a conflict is about this job's shim only
+					break
+				}
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // no function fails
+	slices.Sort(unreachable)
+	return steps, slices.Compact(unreachable), nil
+}
+
+// SignalStep sends a signal to a running step, or cancels it if the signal is 0. It waits for the agent's answer.
+func (d *Dispatch) SignalStep(ctx context.Context, job *core.Job, step core.StepID, signal int32, user string) error {
+	t := d.current()
+	if t == nil {
+		return errNotLeading()
+	}
+	order := &wire.StepSignal{Step: uint32(step), Signal: signal, User: user}
+	_, err := t.querySteps(ctx, job, &wire.StepQuery{Signal: order})
+	return err
+}
