@@ -97,6 +97,7 @@ func newApp(now command.Clock) *cli.App {
 		slurmcmd.Squeue(now),
 		slurmcmd.Sinfo(),
 		slurmcmd.Sacct(now),
+		slurmcmd.Sstat(),
 		slurmcmd.Sprio(),
 		slurmcmd.Sshare(),
 		slurmcmd.Scontrol(),

@@ -92,7 +92,7 @@ func TestSacctHasSlurmsColumns(t *testing.T) {
 			t.Errorf("sacct %s asks for jobs since %v", options, since)
 		}
 	}
-	rowel(t, "sacct", "-o", "averss").fails(t, 64, `"averss" is not known`)
+	rowel(t, "sacct", "-o", "colour").fails(t, 64, `"colour" is not known`)
 	if out := rowel(t, "sacct", "--helpformat").ok(t); !strings.Contains(out, "\nAllocTRES\n") {
 		t.Errorf("sacct --helpformat: %s", out)
 	}
@@ -160,7 +160,7 @@ func TestSlurmLinksMakeTheNamesOfSlurm(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new")
 	rowel(t, "slurm-links", dir).ok(t)
 	rowel(t, "slurm-links", dir).ok(t) // they are there
-	for _, name := range strings.Fields("sbatch srun salloc squeue sinfo scancel scontrol sacct sprio sshare") {
+	for _, name := range strings.Fields("sbatch srun salloc squeue sinfo scancel scontrol sacct sstat sprio sshare") {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			t.Error(err)
 		}

@@ -33,6 +33,9 @@ type optionalValueFlag struct {
 	implied string
 }
 
+// OptionalValue makes the value of a flag optional; without one it is empty.
+func OptionalValue(flag *cli.StringFlag) cli.Flag { return &optionalValueFlag{StringFlag: flag} }
+
 // hiddenAliasFlag is a flag with an alias hidden from urfave/cli, which always treats -h as help.
 type hiddenAliasFlag struct {
 	*cli.BoolFlag

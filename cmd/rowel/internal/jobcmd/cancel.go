@@ -1,7 +1,6 @@
 package jobcmd
 
 import (
-	"context"
 	"strconv"
 	"strings"
 
@@ -10,8 +9,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -21,11 +18,12 @@ func Cancel() *cli.Command {
 		Name:      "cancel",
 		Aliases:   []string{"scancel"},
 		Category:  command.CategoryJobs,
-		Usage:     "cancel jobs",
-		ArgsUsage: "[JOB...]",
+		Usage:     "cancel jobs or job steps",
+		ArgsUsage: "[JOB[.STEP]...]",
 		Description: command.Manual(`Ends jobs: pending ones at once, running ones with SIGTERM and, after a while, SIGKILL. `+selectionHelp+` One that is over already is no error. With
---signal it sends running jobs that signal and nothing else: to what the batch script runs, and not to the script itself.`,
-			`rowel cancel 7 8_3
+--signal it sends running jobs that signal and nothing else: to what the batch script runs, and not to the script itself.
+JOB.STEP cancels or signals one step, and the job continues. JOB.batch is the batch script; cancelling it cancels the job.`,
+			`rowel cancel 7 8_3 9.0
 			rowel cancel --signal USR1 7
 			rowel cancel -u alice -t PENDING`, "0 every job is cancelled or over",
 			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
@@ -35,12 +33,7 @@ func Cancel() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
-				if signal != 0 {
-					return client.Signal(ctx, jobs, int32(signal), scope)
-				}
-				return client.Cancel(ctx, jobs)
-			})
+			return cancellation{int32(signal), scope}.run(c)
 		},
 	}
 }

@@ -2,6 +2,7 @@ package jobcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -56,6 +57,12 @@ func selection(c *cli.Context) (core.JobSelection, error) {
 	if err != nil {
 		return core.JobSelection{}, err
 	}
+	return filteredSelection(c, refs)
+}
+
+// filteredSelection combines references with the filter flags.
+func filteredSelection(c *cli.Context, refs []core.JobRef) (core.JobSelection, error) {
+	var err error
 	jobs := core.JobSelection{Refs: refs}
 	for name, list := range map[string]*[]string{
 		"user": &jobs.Filter.Users, "name": &jobs.Filter.Names, "partition": &jobs.Filter.Partitions,
@@ -130,7 +137,7 @@ func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Co
 	})
 }
 
-func writeControlled(c *cli.Context, refs []core.JobRef, done core.Controlled) error {
+func writeControlled[R fmt.Stringer](c *cli.Context, refs []R, done core.Controlled) error {
 	output := controlOutput{Changed: done.Changed, Results: []controlResult{}}
 	failed := false
 	for i, ref := range refs {

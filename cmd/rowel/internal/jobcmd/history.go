@@ -16,12 +16,15 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // historyOutput is the JSON output of history.
 type historyOutput struct {
 	Jobs      []view.Job `json:"jobs"`      // newest first
 	Truncated bool       `json:"truncated"` // more jobs match than --limit
+
+	Steps []view.Step `json:"steps,omitzero"` // only with --steps; in the order of their jobs
 }
 
 // History returns the command "rowel history".
@@ -43,6 +46,7 @@ func History(now command.Clock) *cli.Command {
 			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only jobs that ended, or still ran, at or after it"},
 			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
 			&cli.UintFlag{Name: "limit", Aliases: []string{"n"}, Value: defaultHistoryLimit, Usage: "`N` at most so many, the newest"},
+			&cli.BoolFlag{Name: "steps", Usage: "also list the batch script and the steps of each job"},
 			&cli.BoolFlag{Name: "noheader", Usage: "print no header"},
 			remote.StaleFlag(), command.JSONFlag(),
 		)...),
@@ -59,7 +63,7 @@ func history(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	var layout *columns.Layout[*core.Job]
+	var layout *columns.Layout[view.Record]
 	if format := c.String("format"); format != "" || c.Bool("parsable") || c.Bool("parsable2") {
 		if layout, err = columns.ParseNames(view.AccountingFields(now), cmp.Or(format, view.AccountingFormat), "%"); err != nil {
 			return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
@@ -70,13 +74,21 @@ func history(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
+		records, err := historyRecords(c, client, jobs, filter)
+		if err != nil {
+			return err
+		}
 		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, historyOutput{view.ToJobs(jobs, now), truncated})
+			output := historyOutput{Jobs: view.ToJobs(jobs, now), Truncated: truncated}
+			if c.Bool("steps") {
+				output.Steps = view.ToSteps(records)
+			}
+			return view.WriteJSON(c.App.Writer, output)
 		}
 		if layout != nil {
-			err = jobflag.WriteRecords(c, layout, jobs)
+			err = jobflag.WriteRecords(c, layout, records)
 		} else {
-			err = writeHistory(c.App.Writer, jobs, now, !c.Bool("noheader"))
+			err = writeHistory(c.App.Writer, records, now, !c.Bool("noheader"))
 		}
 		if err != nil {
 			return err
@@ -87,6 +99,19 @@ func history(c *cli.Context, now time.Time) error {
 		}
 		return nil
 	})
+}
+
+// historyRecords returns the jobs, with --steps each followed by its steps.
+func historyRecords(c *cli.Context, from *api.Client, jobs []*core.Job, f api.HistoryFilter) ([]view.Record, error) {
+	if !c.Bool("steps") {
+		return view.JobRecords(jobs), nil
+	}
+	list, err := remote.Steps(c, from, jobs, client.StepFilter{Archive: f.Archive, Stale: f.Stale})
+	var records []view.Record
+	for _, job := range jobs {
+		records = append(append(records, view.Record{Job: job}), view.StepRecords(job, list.Steps)...)
+	}
+	return records, err
 }
 
 func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
@@ -107,13 +132,20 @@ func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
 	return filter, jobflag.ApplyHistoryFlags(c, &filter)
 }
 
-func writeHistory(w io.Writer, jobs []*core.Job, now time.Time, header bool) error {
+func writeHistory(w io.Writer, records []view.Record, now time.Time, header bool) error {
 	t := view.NewTable(
 		view.Left("JobID"), view.Left("JobName"), view.Left("User"), view.Left("Partition"), view.Left("State"),
 		view.Right("ExitCode"),
 		view.Right("Elapsed"), view.Left("Start"), view.Left("End"), view.Left("NodeList"),
 	)
-	for _, j := range jobs {
+	for _, r := range records {
+		j := r.Job
+		if s := r.Step; s != nil {
+			t.Add(r.ID(), s.Name, j.Spec.User, j.Spec.Partition, s.State.String(),
+				fmt.Sprintf("%d:%d", s.ExitCode, s.Signal), notation.Duration(r.Elapsed(now)),
+				notation.Time(s.StartedAt), notation.Time(s.EndedAt), s.Nodes)
+			continue
+		}
 		where := core.FoldHosts(view.PlacementNodes(j))
 		if where == "" {
 			where = "None assigned"

@@ -69,11 +69,15 @@ func FormatFlags() []cli.Flag {
 	}
 }
 
-// WriteRecords prints jobs in a layout, aligned or delimited according to FormatFlags.
-func WriteRecords(c *cli.Context, layout *columns.Layout[*core.Job], jobs []*core.Job) error {
+// WriteRecords prints records in a layout, aligned or delimited according to FormatFlags.
+func WriteRecords[T any](c *cli.Context, layout *columns.Layout[T], records []T) error {
 	header := !c.Bool("noheader")
 	if c.Bool("parsable") || c.Bool("parsable2") {
-		return layout.WriteSeparated(c.App.Writer, jobs, header, c.String("delimiter"), c.Bool("parsable"))
+		separator := "|"
+		if c.IsSet("delimiter") {
+			separator = c.String("delimiter")
+		}
+		return layout.WriteSeparated(c.App.Writer, records, header, separator, c.Bool("parsable"))
 	}
-	return layout.WriteRuled(c.App.Writer, jobs, header)
+	return layout.WriteRuled(c.App.Writer, records, header)
 }

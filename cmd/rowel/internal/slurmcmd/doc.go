@@ -1,3 +1,3 @@
-// Package slurmcmd implements squeue, sinfo, sacct, sprio, sshare, scontrol and the links with Slurm's names. sbatch,
+// Package slurmcmd implements squeue, sinfo, sacct, sstat, sprio, sshare, scontrol and the links with Slurm's names. sbatch,
 // srun, salloc and scancel are aliases of native commands.
 package slurmcmd

@@ -44,6 +44,8 @@ func TestSlurmManualIsUpToDate(t *testing.T) {
 		"commands":        slurmCommands(),
 		"squeue fields":   fieldTable(jobFields(time.Time{}, nil)),
 		"sacct fields":    fieldTable(view.AccountingFields(time.Time{})),
+		"step fields":     fieldTable(stepFields(time.Time{})),
+		"sstat fields":    fieldTable(sstatFields()),
 		"sinfo fields":    fieldTable(nodeFields(nil)),
 		"sprio fields":    fieldTable(priorityFields(cluster.Factors{})),
 		"sshare fields":   fieldTable(shareFields()),
@@ -166,7 +168,7 @@ func slurmCommands() string {
 	b.WriteString("| command | is | options |\n| --- | --- | --- |\n")
 	app := &cli.App{Commands: []*cli.Command{
 		runcmd.Submit(nil), runcmd.Run(nil), runcmd.Alloc(nil), jobcmd.Cancel(),
-		Squeue(nil), Sinfo(), Scontrol(), Sacct(nil), Sprio(), Sshare(),
+		Squeue(nil), Sinfo(), Scontrol(), Sacct(nil), Sstat(), Sprio(), Sshare(),
 	}}
 	for _, name := range slurmNames {
 		cmd := app.Command(name)

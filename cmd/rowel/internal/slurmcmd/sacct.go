@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // maxSacct bounds how many jobs one call prints.
@@ -28,18 +29,19 @@ func Sacct(now command.Clock) *cli.Command {
 		Category: command.CategorySlurm,
 		Usage:    "list jobs of the past and present as Slurm does",
 		Description: command.Manual(`Lists jobs with sacct's options, columns and formats, oldest first: yours of today, root's and with -a everybody's, or
-those that -j names. A job is one line: what its steps used is in it. docs/slurm.md has the names.`,
+those that -j names. A job with steps is followed by a line for its batch script and one for each step; its own line
+includes what they used. docs/slurm.md lists the columns.`,
 			`rowel sacct -j 7 --format=jobid,state%20,elapsed,nodelist
 			rowel sacct -S now-2days -s FAILED -n -P -o jobid,exitcode`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
-			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`NUMBERS` only these jobs"},
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`LIST` only these jobs or steps, such as 7,8.0,9.batch"},
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u", "uid"}, Usage: "`NAMES` only jobs of these users"},
 			&cli.BoolFlag{Name: "allusers", Aliases: []string{"a"}, Usage: "jobs of all users"},
 			&cli.StringSliceFlag{Name: "state", Aliases: []string{"s"}, Usage: "`STATES` only jobs in these states"},
 			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only jobs that ended, or still ran, at or after it; default: today"},
 			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
 			&cli.BoolFlag{Name: "brief", Aliases: []string{"b"}, Usage: "number, state and exit code alone"},
-			&cli.BoolFlag{Name: "allocations", Aliases: []string{"X"}, Usage: "jobs without their steps, as is always so"},
+			&cli.BoolFlag{Name: "allocations", Aliases: []string{"X"}, Usage: "one line for each job, without its steps"},
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 			&cli.BoolFlag{Name: "helpformat", Aliases: []string{"e"}, Usage: "print what --format knows"},
 		)...),
@@ -63,16 +65,17 @@ func sacct(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
 	}
-	refs, err := jobflag.ParseRefs(c.StringSlice("jobs"))
+	named, err := jobflag.ParseStepRefs(c.StringSlice("jobs"))
 	if err != nil {
 		return err
 	}
+	refs := jobflag.JobsOf(named)
 	filter, err := sacctFilter(c, refs, now)
 	if err != nil {
 		return err
 	}
-	return remote.Do(c, func(client *api.Client) error {
-		jobs, truncated, err := client.History(c.Context, filter)
+	return remote.Do(c, func(from *api.Client) error {
+		jobs, truncated, err := from.History(c.Context, filter)
 		if err != nil {
 			return err
 		}
@@ -84,8 +87,32 @@ func sacct(c *cli.Context, now time.Time) error {
 			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })
 		})
 		slices.Reverse(jobs)
-		return jobflag.WriteRecords(c, layout, jobs)
+		if c.Bool("allocations") {
+			return jobflag.WriteRecords(c, layout, view.JobRecords(jobs))
+		}
+		steps, err := remote.Steps(c, from, jobs, client.StepFilter{Archive: filter.Archive})
+		if err != nil {
+			return err
+		}
+		return jobflag.WriteRecords(c, layout, sacctRecords(jobs, steps, named))
 	})
+}
+
+// sacctRecords returns each job followed by its steps, as far as refs name them. Outside strict mode a job
+// without steps stays one line, unless its batch script is named.
+func sacctRecords(jobs []*core.Job, list client.StepList, refs []jobflag.StepRef) []view.Record {
+	var records []view.Record
+	for _, job := range jobs {
+		steps := view.StepRecords(job, list.Steps)
+		onlyScript := len(steps) == 1 && steps[0].Step.ID == core.BatchStep
+		if onlyScript && !list.Strict && !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool {
+			return ref.Step != nil && namesRecord(ref, steps[0])
+		}) {
+			steps = nil
+		}
+		records = append(append(records, view.Record{Job: job}), steps...)
+	}
+	return selectRecords(records, refs)
 }
 
 // sacctFilter builds the history filter. The default is today's jobs of the caller, or of all users for root.

@@ -34,6 +34,10 @@ func Scontrol() *cli.Command {
 			if len(args) > 1 && strings.EqualFold(args[0], "show") && strings.HasPrefix(strings.ToLower(args[1]), "host") {
 				return showHosts(c, args[1], strings.Join(args[2:], ","))
 			}
+			if len(args) > 1 && strings.EqualFold(args[0], "show") && strings.HasPrefix(strings.ToLower(args[1]), "step") {
+				_, attached, _ := strings.Cut(args[1], "=")
+				return showSteps(c, append(args[2:], attached))
+			}
 			if handled, err := scontrolInCheck(c, args); handled {
 				return err
 			}
@@ -117,7 +121,7 @@ func fromShow(args []string) ([]string, error) {
 		return append([]string{"reservation", "show"}, command.SplitList(which)...), nil
 	}
 	return nil,
-		fmt.Errorf("there are show job [NUMBER], node [NAMES], partition [NAME], reservation [NAME], config, hostnames LIST and hostlist NAMES")
+		fmt.Errorf("there are show job [NUMBER], step [JOB[.STEP]], node [NAMES], partition [NAME], reservation [NAME], config, hostnames LIST and hostlist NAMES")
 }
 
 // fromWrite reads "write batch_script JOB [FILE]".

@@ -49,6 +49,9 @@ func Squeue(now command.Clock) *cli.Command {
 			&cli.StringSliceFlag{Name: "name", Aliases: []string{"n"}, Usage: "`NAMES` only jobs with these names"},
 			&cli.StringFlag{Name: "nodelist", Aliases: []string{"w"}, Usage: "`NODES` only jobs on one of these nodes"},
 			&cli.StringSliceFlag{Name: "reservation", Aliases: []string{"R"}, Usage: "`NAMES` only jobs of these reservations"},
+			command.OptionalValue(&cli.StringFlag{
+				Name: "steps", Aliases: []string{"s"}, Usage: "`LIST` list running steps instead of jobs: all, or those such as 7.0,8.batch",
+			}),
 			&cli.BoolFlag{Name: "start", Usage: "only jobs that wait, with when they are expected to start"},
 			&cli.BoolFlag{Name: "array", Aliases: []string{"r"}, Usage: "a line for each element of an array"},
 			&cli.StringFlag{Name: "sort", Aliases: []string{"S"}, Usage: "`LETTERS` of the columns to sort by, each with - for downwards: P,-Q"},
@@ -59,8 +62,15 @@ func Squeue(now command.Clock) *cli.Command {
 			&cli.StringFlag{Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns by names: jobid:8,state"},
 			command.NoHeaderFlag(),
 		),
-		Before: command.Args(0, 0),
-		Action: func(c *cli.Context) error { return iterate(c, now, squeue) },
+		Action: func(c *cli.Context) error {
+			if c.IsSet("steps") { // as in Slurm, the list may also be a separate argument
+				return iterate(c, now, squeueSteps)
+			}
+			if err := command.Args(0, 0)(c); err != nil {
+				return err
+			}
+			return iterate(c, now, squeue)
+		},
 	}
 }
 
@@ -75,6 +85,28 @@ func squeue(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return command.UsageErrorf("%s: --sort: %w", command.Name(c), err)
 	}
+	return withQueue(c, now, func(client *api.Client, jobs []*core.Job) error {
+		if c.Bool("start") || slices.ContainsFunc(layout.Fields(), func(f *columns.Field[*core.Job]) bool { return f.Letter == "S" || f.Letter == "Y" }) {
+			expected, err := client.Expected(c.Context)
+			if err != nil {
+				return err
+			}
+			waiting, known := view.ExpectedStarts(slices.Clone(jobs), expected)
+			maps.Copy(starts, known)
+			if c.Bool("start") {
+				jobs = waiting
+			}
+		}
+		if c.Bool("array") {
+			jobs = expandArrays(jobs)
+		}
+		slices.SortStableFunc(jobs, order)
+		return layout.Write(c.App.Writer, jobs, !c.Bool("noheader"))
+	})
+}
+
+// withQueue fetches the jobs that pass squeue's filters, and calls list with them.
+func withQueue(c *cli.Context, now time.Time, list func(*api.Client, []*core.Job) error) error {
 	refs, err := jobflag.ParseRefs(c.StringSlice("jobs"))
 	if err != nil {
 		return err
@@ -102,23 +134,7 @@ func squeue(c *cli.Context, now time.Time) error {
 		if c.Bool("long") && !c.Bool("noheader") {
 			fmt.Fprintln(c.App.Writer, now.Local().Format(time.ANSIC))
 		}
-		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !wanted(j) })
-		if c.Bool("start") || slices.ContainsFunc(layout.Fields(), func(f *columns.Field[*core.Job]) bool { return f.Letter == "S" || f.Letter == "Y" }) {
-			expected, err := client.Expected(c.Context)
-			if err != nil {
-				return err
-			}
-			waiting, known := view.ExpectedStarts(slices.Clone(jobs), expected)
-			maps.Copy(starts, known)
-			if c.Bool("start") {
-				jobs = waiting
-			}
-		}
-		if c.Bool("array") {
-			jobs = expandArrays(jobs)
-		}
-		slices.SortStableFunc(jobs, order)
-		return layout.Write(c.App.Writer, jobs, !c.Bool("noheader"))
+		return list(client, slices.DeleteFunc(jobs, func(j *core.Job) bool { return !wanted(j) }))
 	})
 }
 

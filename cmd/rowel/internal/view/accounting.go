@@ -18,8 +18,8 @@ const (
 	BriefAccountingFormat = "jobid,state,exitcode"
 )
 
-// AccountingFields returns the output fields of sacct and history --format, with sacct's widths.
-func AccountingFields(now time.Time) []columns.Field[*core.Job] {
+// jobAccountingFields returns the accounting fields that jobs have.
+func jobAccountingFields(now time.Time) []columns.Field[*core.Job] {
 	type job = *core.Job
 	count := func(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
 	cpuTime := func(j job) time.Duration { return j.Ran(now) * time.Duration(CPUCount(j)) }
@@ -51,6 +51,10 @@ func AccountingFields(now time.Time) []columns.Field[*core.Job] {
 		{Name: "CPUTime", Title: "CPUTime", Width: 10, Value: func(j job) string { return notation.Duration(cpuTime(j)) }},
 		{Name: "CPUTimeRAW", Title: "CPUTimeRAW", Width: 10, Value: func(j job) string { return seconds(cpuTime(j)) }},
 		{Name: "TotalCPU", Title: "TotalCPU", Width: 10, Value: func(j job) string { return notation.CPUTime(j.Usage.CPUTime) }},
+		{Name: "UserCPU", Title: "UserCPU", Width: 10, Value: func(j job) string {
+			return notation.CPUTime(max(j.Usage.CPUTime-j.Usage.SystemTime, 0))
+		}},
+		{Name: "SystemCPU", Title: "SystemCPU", Width: 10, Value: func(j job) string { return notation.CPUTime(j.Usage.SystemTime) }},
 		{Name: "MaxRSS", Title: "MaxRSS", Width: 10, Value: func(j job) string { return notation.Size(j.Usage.MaxRSS) }},
 		{Name: "AllocCPUS", Title: "AllocCPUS", Width: 10, Value: func(j job) string {
 			if len(j.Placements) == 0 {

@@ -1,0 +1,148 @@
+package view
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Record is one line of accounting output: a job, or one of its steps.
+type Record struct {
+	Job  *core.Job
+	Step *core.Step // nil: the job itself
+}
+
+// JobRecords returns one record for each job.
+func JobRecords(jobs []*core.Job) []Record {
+	records := make([]Record, len(jobs))
+	for i, job := range jobs {
+		records[i].Job = job
+	}
+	return records
+}
+
+// ID returns the ID as Slurm prints it: 7, 7.0 or 7_3.batch.
+func (r Record) ID() string {
+	if r.Step == nil {
+		return r.Job.DisplayID()
+	}
+	return r.Job.DisplayID() + "." + r.Step.ID.String()
+}
+
+// StepRecords returns the steps of one attempt of a job, its batch script first. all must be sorted by key.
+func StepRecords(job *core.Job, all []core.Step) []Record {
+	if job.StartedAt.IsZero() || len(job.Placements) == 0 {
+		return nil
+	}
+	first := core.StepKey{Job: job.ID, Attempt: job.Attempt}
+	var records []Record
+	batch := batchStep(job)
+	for _, step := range all[sort.Search(len(all), func(i int) bool { return all[i].Compare(first) >= 0 }):] {
+		if step.Job != job.ID || step.Attempt != job.Attempt {
+			break
+		}
+		switch {
+		case !step.JobSubmittedAt.Equal(job.SubmittedAt):
+		case step.ID == core.BatchStep:
+			batch.Usage = step.Usage
+		default:
+			if step.State == core.JobRunning && job.State == core.JobSuspended {
+				step.State = job.State
+			}
+			batch.Usage.UserTime = max(batch.Usage.UserTime-step.Usage.UserTime, 0)
+			batch.Usage.SystemTime = max(batch.Usage.SystemTime-step.Usage.SystemTime, 0)
+			records = append(records, Record{job, &step})
+		}
+	}
+	if job.Interactive {
+		return records
+	}
+	return slices.Insert(records, 0, Record{job, batch})
+}
+
+// batchStep derives the batch script's record from its job. Its usage still includes that of the steps.
+func batchStep(job *core.Job) *core.Step {
+	on := job.Placements[0]
+	step := &core.Step{
+		StepKey: core.StepKey{Job: job.ID, Attempt: job.Attempt, ID: core.BatchStep}, JobSubmittedAt: job.SubmittedAt,
+		Name: "batch", State: batchState(job), Nodes: on.Node, NodeCount: 1, Tasks: 1,
+		CPUs: on.CPUs, MemoryMiB: on.MemoryMiB, GPUs: on.Gres.Count("gpu"),
+		StartedAt: job.StartedAt, EndedAt: job.EndedAt, ExitCode: job.ExitCode, Signal: job.Signal,
+	}
+	if u := job.Usage; u != (core.Usage{}) && job.State.Terminal() {
+		step.Usage = core.StepUsage{
+			UserTime: max(u.CPUTime-u.SystemTime, 0), SystemTime: u.SystemTime,
+			MaxRSS: u.MaxRSS, MaxRSSNode: on.Node, TotalRSS: u.MaxRSS, Tasks: 1,
+		}
+	}
+	return step
+}
+
+// batchState follows Slurm: a script that was killed is CANCELLED, whatever the reason.
+func batchState(job *core.Job) core.JobState {
+	switch {
+	case job.State == core.JobCompleting:
+		return core.JobRunning
+	case !job.State.Terminal(), job.State == core.JobCompleted, job.State == core.JobOutOfMemory:
+		return job.State
+	case job.Signal == 0 && (job.ExitCode != 0 || job.State == core.JobFailed):
+		return core.JobFailed
+	}
+	return core.JobCancelled
+}
+
+// Elapsed returns the run time at now. That of a batch script, like its job's, excludes suspensions.
+func (r Record) Elapsed(now time.Time) time.Duration {
+	if r.Step == nil || r.Step.ID == core.BatchStep {
+		return r.Job.Ran(now)
+	}
+	return r.Step.Elapsed(now)
+}
+
+// Step is the JSON form of a job step.
+type Step struct {
+	ID               string     `json:"id"` // as in "7.0" or "7_3.batch"
+	Job              core.JobID `json:"job"`
+	Attempt          uint32     `json:"attempt"`
+	Name             string     `json:"name"`
+	State            string     `json:"state"`
+	Message          string     `json:"message"`
+	NodeList         string     `json:"node_list"`
+	Tasks            uint32     `json:"tasks"`
+	CPUs             uint32     `json:"cpus"`
+	MemoryMiB        uint64     `json:"memory_mib"`
+	GPUs             uint32     `json:"gpus"`
+	TimeLimitSeconds int64      `json:"time_limit_seconds"` // 0: only the job's limit applies
+	StartedAt        time.Time  `json:"started_at"`
+	EndedAt          *time.Time `json:"ended_at"` // null while it runs
+	ExitCode         int32      `json:"exit_code"`
+	Signal           int32      `json:"signal"`
+	UserCPUSeconds   float64    `json:"user_cpu_seconds"`
+	SystemCPUSeconds float64    `json:"system_cpu_seconds"`
+	MaxRSSBytes      uint64     `json:"max_rss_bytes"`
+}
+
+// ToSteps returns the JSON form of the steps among records, never nil.
+func ToSteps(records []Record) []Step {
+	steps := []Step{}
+	for _, r := range records {
+		s := r.Step
+		if s == nil {
+			continue
+		}
+		step := Step{
+			ID: r.ID(), Job: s.Job, Attempt: s.Attempt, Name: s.Name, State: s.State.String(), Message: s.Message,
+			NodeList: s.Nodes, Tasks: s.Tasks, CPUs: s.CPUs, MemoryMiB: s.MemoryMiB, GPUs: s.GPUs,
+			TimeLimitSeconds: int64(s.TimeLimit / time.Second), StartedAt: s.StartedAt,
+			ExitCode: s.ExitCode, Signal: s.Signal, MaxRSSBytes: s.Usage.MaxRSS,
+			UserCPUSeconds: s.Usage.UserTime.Seconds(), SystemCPUSeconds: s.Usage.SystemTime.Seconds(),
+		}
+		if !s.EndedAt.IsZero() {
+			step.EndedAt = &s.EndedAt
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
