@@ -39,8 +39,10 @@ help: ## list the targets
 # What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
 deb: REPRODUCIBLE = -trimpath
 
-build: plugins ## build bin/rowel and the shipped plugins (what plain `make` does)
+build: plugins ## build bin/rowel, the shipped plugins and, with libpmix, bin/rowel-pmix (what plain `make` does)
 	go build $(REPRODUCIBLE) -ldflags '-X main.version=$(VERSION)' -o bin/rowel ./cmd/rowel
+	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
+		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 
 # It is a Go module of its own: who builds or runs a controller fetches nothing of Kubernetes.
 operator: ## build bin/rowel-operator, which runs a cluster's jobs as pods

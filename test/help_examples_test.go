@@ -40,6 +40,7 @@ var exampleSteps = []exampleStep{
 	{command: "events", replace: []string{"rowel events -f", "for_a_moment rowel events -f"}},
 	{command: "top", replace: []string{"10s", "100ms"}},
 	{command: "scontrol", before: `export SLURM_JOB_NODELIST='n[1-2]'`},
+	{command: "pmix-helper", replace: []string{"helper .", "helper . || test $? = 69"}}, // libpmix is optional
 	{command: "node drain"},
 	{command: "node resume"},
 

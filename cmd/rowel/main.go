@@ -89,6 +89,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Shim(),
 		runcmd.Host(),
 		daemoncmd.Config(),
+		daemoncmd.PMIxHelper(),
 		authcmd.TLS(now),
 		raftcmd.Raft(now),
 		runcmd.Contain(),

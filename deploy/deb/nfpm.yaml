@@ -15,6 +15,10 @@ description: |
 depends:
   - libc6
   - passwd
+# For "rowel pmix-helper", which builds the PMIx helper against the node's own libpmix.
+suggests:
+  - gcc
+  - libpmix-dev
 scripts:
   postinstall: deploy/deb/postinst
   preremove: deploy/deb/prerm

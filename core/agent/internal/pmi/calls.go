@@ -63,6 +63,8 @@ func (s *Server) Deliver(from uint32, data []byte) {
 
 func (s *Server) answer(operation string, arguments []string, done func(result []string)) {
 	switch {
+	case s.pmix != nil && operation == "modex" && len(arguments) == 1:
+		s.pmix.modex(arguments[0], done)
 	case s.store != nil && len(arguments) == 2:
 		done(s.store.nameService(operation, arguments[0], arguments[1]))
 	default:

@@ -11,15 +11,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/agent/pmix"
 )
 
 // The values of Step.Type.
 const (
-	Auto = "auto" // every protocol for a step of several tasks; none for a step of one task
+	Auto = "auto" // every protocol; in a step of one task, each MPI program is a world of its own
 	None = "none"
 	PMI2 = "pmi2" // PMI-1 and PMI-2
 	PMIx = "pmix"
 )
+
+var types = []string{Auto, None, PMI2, PMIx}
 
 // Step describes a job step to the Server of one node.
 type Step struct {
@@ -48,7 +52,7 @@ type Peers interface {
 
 // ParseType returns the Step.Type for a value of --mpi. Slurm's versioned names, such as pmix_v4, mean PMIx.
 func ParseType(name string) (string, error) {
-	if slices.Contains([]string{Auto, None, PMI2, PMIx}, name) {
+	if slices.Contains(types, name) {
 		return name, nil
 	}
 	if regexp.MustCompile(`^pmix_v[1-9]$`).MatchString(name) {
@@ -57,19 +61,27 @@ func ParseType(name string) (string, error) {
 	return "", fmt.Errorf("unknown MPI type %q: use auto, none, pmi2 or pmix", name)
 }
 
-// Types returns the types that work on this machine for tasks with the given environment.
+// Types returns the types that work on this machine for tasks with the given environment. It may build the PMIx
+// helper.
 func Types(environment []string) []string {
-	return []string{Auto, None, PMI2}
+	if _, err := pmix.Find(context.Background(), environment, ""); err != nil {
+		return []string{Auto, None, PMI2}
+	}
+	return slices.Clone(types)
 }
 
 // WithoutInherited returns the environment without the variables that tie a process to the Server of another step.
 // A task that runs srun would otherwise pass them on to the new step.
 func WithoutInherited(environment []string) []string {
 	return slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
-		name, _, _ := strings.Cut(variable, "=")
+		name, value, _ := strings.Cut(variable, "=")
 		switch name {
-		case "PMI_FD", "PMI_RANK", "PMI_SIZE", "PMI_JOBID", "PMIX_NAMESPACE", "PMIX_RANK", "PMIX_HOSTNAME":
+		case "PMI_FD", "PMI_RANK", "PMI_SIZE", "PMI_JOBID", "PMI_PORT", "PMI_ID",
+			"PMIX_NAMESPACE", "PMIX_RANK", "PMIX_HOSTNAME", "PMIX_SECURITY_MODE", "PMIX_GDS_MODULE",
+			"PMIX_BFROP_BUFFER_TYPE":
 			return true
+		case shmVariable:
+			return strings.HasPrefix(value, "/dev/shm/rowel.")
 		}
 		return strings.HasPrefix(name, "PMIX_SERVER_URI")
 	})

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 )
 
@@ -39,6 +40,8 @@ func (c *session) servePMI1(reader *bufio.Reader) error {
 	s := c.server
 	reply := func(format string, args ...any) { c.write("cmd=" + fmt.Sprintf(format, args...) + "\n") }
 	switch command := request["cmd"]; command {
+	case "initack": // from a client that has connected to PMI_PORT
+		reply("initack\ncmd=set size=%d\ncmd=set rank=%d\ncmd=set debug=0", len(s.nodeOf), c.rank)
 	case "init":
 		c.init(request["pmi_version"])
 	case "get_maxes":
@@ -48,7 +51,7 @@ func (c *session) servePMI1(reader *bufio.Reader) error {
 	case "get_universe_size":
 		reply("universe_size rc=0 size=%d", len(s.nodeOf))
 	case "get_my_kvsname":
-		reply("my_kvsname rc=0 kvsname=%s", s.step.name())
+		reply("my_kvsname rc=0 kvsname=%s", s.kvsName)
 	case "put":
 		if s.store.put(request["key"], request["value"]) {
 			reply("put_result rc=0")
@@ -76,7 +79,10 @@ func (c *session) servePMI1(reader *bufio.Reader) error {
 			}
 		}, operation, request["service"], request["port"])
 	case "abort":
-		c.abort(request["exitcode"], request["message"]+request["error_msg"])
+		s.abortCalled(c.rank, request["exitcode"], request["message"]+request["error_msg"])
+		if s.solo {
+			return io.EOF // nothing kills the program, which waits for the connection to close
+		}
 	case "finalize":
 		s.setActive(c.rank, false)
 		reply("finalize_ack rc=0")

@@ -94,7 +94,7 @@ func (c *session) servePMI2(reader *bufio.Reader) error {
 		r.ok("pmi-version", "2", "pmi-subversion", "0", "rank", fmt.Sprint(c.rank), "size", fmt.Sprint(len(s.nodeOf)),
 			"appnum", fmt.Sprint(s.step.app(c.rank)), "debugged", "FALSE", "pmiverbose", "FALSE")
 	case "job-getid":
-		r.ok("jobid", s.step.name())
+		r.ok("jobid", s.kvsName)
 	case "kvs-put":
 		if s.store.put(request["key"], request["value"]) {
 			r.ok()
@@ -124,7 +124,7 @@ func (c *session) servePMI2(reader *bufio.Reader) error {
 			}
 		}, operation, request["name"], request["port"])
 	case "abort":
-		c.abort(request["exitcode"], request["msg"])
+		s.abortCalled(c.rank, request["exitcode"], request["msg"])
 	case "finalize":
 		s.setActive(c.rank, false)
 		c.inPMI2 = false // the task's next program starts with a PMI-1 line again

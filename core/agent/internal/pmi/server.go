@@ -5,16 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strconv"
 	"sync"
+
+	"github.com/rowelhq/rowel/core/agent/pmix"
 )
 
 // Server serves the tasks of one step on one node. Its methods may be called concurrently.
 type Server struct {
 	step    Step
+	kvsName string // names the world in PMI-1 and PMI-2
 	peers   Peers
 	nodeOf  []uint32 // by rank
 	tasks   map[uint32]*task
-	store   *store // nil unless PMI-1 and PMI-2 are served
+	store   *store      // nil unless PMI-1 and PMI-2 are served
+	pmix    *pmixServer // nil unless PMIx is served
+	solo    bool        // see solo.go
+	shmDir  string      // removed by Close
 	calls   calls
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -29,29 +37,49 @@ type Server struct {
 type task struct {
 	session *session // its PMI-1 or PMI-2 connection
 	active  bool     // between MPI_Init and MPI_Finalize
-	exited  bool
 }
 
 // Start returns the Server of one node. The caller must Close it.
 func Start(step Step, peers Peers) (*Server, error) {
-	var err error
-	if step.Type, err = ParseType(step.Type); err != nil {
+	s, err := newServer(context.Background(), step, peers)
+	if err != nil {
 		return nil, err
 	}
-	s := &Server{step: step, peers: peers, tasks: map[uint32]*task{}}
-	if s.nodeOf, err = step.nodesByRank(); err != nil {
+	auto := step.Type == Auto
+	s.solo = auto && len(s.nodeOf) == 1
+	if step.Type == PMI2 || auto && !s.solo {
+		s.store = newStore(s)
+	}
+	servePMIx := step.Type == PMIx || auto
+	if s.solo {
+		servePMIx = step.hasOpenMPI4() && pmix.Available(step.Environment)
+	}
+	if servePMIx && len(s.tasks) > 0 {
+		// Under Auto, a node without a loopback interface still runs steps.
+		if s.pmix, err = listenPMIx(s); err == nil {
+			s.shmDir = s.pmix.separateSharedMemory()
+			s.spawn(s.pmix.serve)
+		} else if !auto {
+			s.cancel()
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func newServer(ctx context.Context, step Step, peers Peers) (*Server, error) {
+	if !slices.Contains(types, step.Type) {
+		return nil, fmt.Errorf("unknown MPI type %q", step.Type)
+	}
+	nodeOf, err := step.nodesByRank()
+	if err != nil {
 		return nil, err
 	}
-	if step.Type == PMIx {
-		return nil, errors.New("PMIx is not available")
-	}
+	s := &Server{step: step, kvsName: step.name(), peers: peers, nodeOf: nodeOf, tasks: map[uint32]*task{}}
 	for _, rank := range step.Ranks[step.Node] {
 		s.tasks[rank] = &task{}
 	}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
-	if step.Type == PMI2 || step.Type == Auto && len(s.nodeOf) > 1 {
-		s.store = newStore(s)
-	}
+	s.ctx, s.cancel = context.WithCancel(ctx)
 	return s, nil
 }
 
@@ -62,13 +90,11 @@ func (s *Server) Task(rank uint32) (variables []string, fd3 *os.File, err error)
 	if t == nil {
 		return nil, nil, fmt.Errorf("rank %d is not on node %s", rank, s.step.Nodes[s.step.Node])
 	}
-	if s.step.Type == Auto && len(s.nodeOf) == 1 {
-		// A single task needs no server, and without one it can run any number of MPI programs. Open MPI 4 refuses to
-		// start alone in a step unless its Slurm detection is off.
-		return s.unlessSet("OMPI_MCA_schizo", "^slurm"), nil, nil
+	if s.pmix != nil {
+		variables = append(slices.Clip(s.pmix.variables), fmt.Sprint("PMIX_RANK=", rank))
 	}
 	if s.store == nil {
-		return nil, nil, nil
+		return variables, nil, nil
 	}
 	session, fd3, err := newSession(s, rank)
 	if err != nil {
@@ -98,10 +124,13 @@ func (s *Server) Exited(rank uint32) (unfinished bool) {
 		session.drain()
 	}
 	s.mu.Lock()
-	t.exited, unfinished = true, t.active
+	unfinished = t.active
 	s.mu.Unlock()
 	if s.store != nil && !unfinished {
 		s.store.leave(rank)
+	}
+	if s.pmix != nil && !unfinished {
+		s.pmix.leave(rank)
 	}
 	return unfinished
 }
@@ -113,6 +142,9 @@ func (s *Server) Close() {
 	s.mu.Unlock()
 	s.cancel()
 	s.running.Wait()
+	if s.shmDir != "" {
+		_ = os.RemoveAll(s.shmDir)
+	}
 }
 
 // spawn runs f in a goroutine that Close waits for. It reports false after Close.
@@ -134,11 +166,26 @@ func (s *Server) setActive(rank uint32, active bool) {
 // abort ends the step. Only a node's first reason is reported.
 func (s *Server) abort(rank uint32, code int, message string) {
 	s.mu.Lock()
-	first := !s.aborted && !s.closed
+	first := !s.aborted && s.ctx.Err() == nil
 	s.aborted = true
 	s.mu.Unlock()
 	if first {
 		s.peers.Abort(rank, code, message)
+	}
+}
+
+// abortCalled handles MPI_Abort. The detail may be empty.
+func (s *Server) abortCalled(rank uint32, exitCode, detail string) {
+	code, err := strconv.Atoi(exitCode)
+	if err != nil {
+		code = 1
+	}
+	message := fmt.Sprintf("task %d called MPI_Abort with code %d", rank, code)
+	if detail != "" && detail != "N/A" { // Open MPI's placeholder
+		message += ": " + detail
+	}
+	if !s.solo {
+		s.abort(rank, code, message)
 	}
 }
 
@@ -154,12 +201,4 @@ func (s *Server) gather(key string, nodes []uint32, data []byte) ([][]byte, erro
 		return [][]byte{data}, nil
 	}
 	return s.peers.AllGather(s.ctx, key, nodes, data)
-}
-
-// unlessSet returns a variable for the tasks, or nothing if the user has set it.
-func (s *Server) unlessSet(name, value string) []string {
-	if _, set := lookupEnv(s.step.Environment, name); set {
-		return nil
-	}
-	return []string{name + "=" + value}
 }

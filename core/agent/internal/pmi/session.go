@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"syscall"
 	"time"
 )
@@ -34,13 +33,21 @@ type session struct {
 }
 
 func newSession(s *Server, rank uint32) (*session, *os.File, error) {
-	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	ours, theirs, err := socketPair(syscall.SOCK_STREAM)
 	if err != nil {
 		return nil, nil, fmt.Errorf("create the PMI socket of task %d: %w", rank, err)
 	}
-	_ = syscall.SetNonblock(pair[0], true) // cannot fail on a new socket
-	ours, theirs := os.NewFile(uintptr(pair[0]), "pmi"), os.NewFile(uintptr(pair[1]), "pmi")
 	return &session{server: s, rank: rank, conn: ours, done: make(chan struct{})}, theirs, nil
+}
+
+// socketPair returns a socket for this process, and its blocking peer for a child.
+func socketPair(kind int) (ours, theirs *os.File, err error) {
+	pair, err := syscall.Socketpair(syscall.AF_UNIX, kind|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	_ = syscall.SetNonblock(pair[0], true) // cannot fail on a new socket
+	return os.NewFile(uintptr(pair[0]), "pmi"), os.NewFile(uintptr(pair[1]), "pmi"), nil
 }
 
 func (c *session) serve() {
@@ -55,9 +62,11 @@ func (c *session) serve() {
 		} else {
 			err = c.servePMI1(reader)
 		}
-		// A program that writes something else to descriptor 3 is not an MPI program, and must not end the step.
 		if errors.Is(err, errProtocol) && used {
 			c.server.abort(c.rank, 1, err.Error())
+		} else if errors.Is(err, errProtocol) {
+			// Not an MPI program: it uses descriptor 3 for something else, and must not die of SIGPIPE.
+			_, _ = io.Copy(io.Discard, reader)
 		}
 		if err != nil {
 			return
@@ -76,20 +85,3 @@ func (c *session) drain() {
 
 // write ignores errors: they mean that the task has gone, which the reader sees too.
 func (c *session) write(reply string) { _, _ = io.WriteString(c.conn, reply) }
-
-// abort handles MPI_Abort. The message may be empty.
-func (c *session) abort(exitCode, message string) {
-	code, err := strconv.Atoi(exitCode)
-	if err != nil {
-		code = 1
-	}
-	c.server.abort(c.rank, code, abortMessage(c.rank, code, message))
-}
-
-func abortMessage(rank uint32, code int, detail string) string {
-	message := fmt.Sprintf("task %d called MPI_Abort with code %d", rank, code)
-	if detail != "" && detail != "N/A" {
-		message += ": " + detail
-	}
-	return message
-}
