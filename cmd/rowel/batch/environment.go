@@ -57,7 +57,7 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	}
 	if !r.step {
 		chosen["SLURM_SUBMIT_DIR"], chosen["SLURM_SUBMIT_HOST"] = by.Directory, by.Host
-		maps.Copy(chosen, r.binding.variables(r.terms.Layout))
+		maps.Copy(chosen, r.optionVariables())
 	}
 	maps.Copy(chosen, r.passedOn(by.Limits))
 	maps.Copy(chosen, r.contained)
@@ -137,23 +137,6 @@ func variableMap(environment []string) map[string]string {
 	for _, entry := range environment {
 		if name, value, ok := strings.Cut(entry, "="); ok && name != "" {
 			variables[name] = value
-		}
-	}
-	return variables
-}
-
-// withoutOuterJob drops what describes the job that a submission comes out of: its
-// numbers of tasks and GPUs are not the new one's. Agents set each of those twice, as
-// SLURM_ and as ROWEL_.
-func withoutOuterJob(variables map[string]string) map[string]string {
-	if variables["TMPDIR"] == variables["ROWEL_TMPDIR"] {
-		delete(variables, "TMPDIR") // it goes with that job
-	}
-	for name := range variables {
-		twin, ours := strings.CutPrefix(name, "ROWEL_")
-		if _, both := variables["SLURM_"+twin]; ours && both {
-			delete(variables, name)
-			delete(variables, "SLURM_"+twin)
 		}
 	}
 	return variables

@@ -1,10 +1,12 @@
 package batch
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"reflect"
 	"time"
+	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -52,7 +54,8 @@ func NewStep(now time.Time, environment []string) *Request {
 	r := New(now)
 	r.step = true
 	r.binding.environment = environment
-	_ = setCount(&r.tasks, variableMap(environment)["SLURM_NTASKS"], core.MaxTasksPerJob) // without: one
+	job := variableMap(environment)
+	_ = setCount(&r.tasks, cmp.Or(job["SLURM_NTASKS"], job["ROWEL_NTASKS"]), core.MaxTasksPerJob) // without: one
 	r.nodes, r.mostNodes = 1, 1
 	return r
 }
@@ -117,6 +120,9 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	variables, more, err := r.environment(by)
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "%w", err)
+	}
+	if len(payload.Script) > 0 && r.export != "ALL" && utf8.ValidString(r.export) {
+		variables = append(variables, exportVariable+"="+r.export)
 	}
 	payload.Environment = variables
 	if err := payload.Validate(); err != nil {

@@ -2,7 +2,6 @@ package shim
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -27,17 +26,25 @@ type place struct {
 	account account
 	share   *wire.Share
 	peers   []string // addresses of the job's nodes
+	threads []uint32 // per core on the job's nodes
+	slurm   *wire.SlurmSettings
 	hooks   hook.Tasks
+	script  bool // the process is a batch script
+	host    bool // the process runs tasks for callers
 }
 
 // jobEnvironment returns what the job's first process sees: defaults for what a login
 // would have set, then what was submitted, then what describes the job, which wins.
 func jobEnvironment(job *core.Job, submitted []string, at place) []string {
-	described := append(describeJob(job, at.node), bind.JobVariables(at.share)...)
-	if len(at.peers) > 0 { // a host has them from who calls it
-		described = append(described, addressVariable(at.peers))
+	d := Description{Job: job, Submitted: submitted, Addresses: at.peers, Threads: at.threads, Slurm: at.slurm}
+	described := append(describeJob(d, at.node, at.host), bind.JobVariables(at.share)...)
+	if at.script && at.slurm.GetStrict() {
+		described = append(described, strictScriptVariables(submitted, at.node)...)
 	}
-	directory := submitDirectory(job, submitted)
+	directory, known := lookupVariable(submitted, "SLURM_SUBMIT_DIR")
+	if !known {
+		directory = job.Spec.WorkDir
+	}
 	described = append(described, "SLURM_SUBMIT_DIR="+directory, "ROWEL_SUBMIT_DIR="+directory, recordVariable+"="+at.record, "SLURM_TMPDIR="+at.tmp, "ROWEL_TMPDIR="+at.tmp)
 	described = append(described, at.hooks.Variables()...)
 
@@ -45,6 +52,9 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	for _, variable := range described {
 		name, _, _ := strings.Cut(variable, "=")
 		ours[name] = true
+		if twin, found := strings.CutPrefix(name, "ROWEL_"); found {
+			ours["SLURM_"+twin] = true // strict mode leaves some unset
+		}
 	}
 	environment := make([]string, 0, len(submitted)+len(described)+5)
 	given := make(map[string]bool, len(submitted))
@@ -70,31 +80,36 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	return append(environment, described...)
 }
 
-// addressVariable names the job's nodes as its processes reach them. Slurm has no such variable.
-func addressVariable(addresses []string) string {
-	return "ROWEL_NODE_ADDRESSES=" + strings.Join(addresses, ",")
-}
-
-// Variables returns what a process outside of a job's nodes must know to start tasks on them.
-func Variables(job *core.Job, addresses []string) []string {
-	return append(describe(job).list, addressVariable(addresses))
-}
-
-// variables are Slurm's, each with its twin of Rowel's: SLURM_JOB_ID and ROWEL_JOB_ID.
-type variables struct{ list []string }
-
-func (v *variables) set(name, value string) {
-	v.list = append(v.list, "SLURM_"+name+"="+value, "ROWEL_"+name+"="+value)
-}
-
-// describeJob returns the variables about a job and a node of it.
-func describeJob(job *core.Job, node string) []string {
-	v := describe(job)
-	v.set("CPUS_ON_NODE", number(uint64(job.ShareOf(node).CPUs)))
-	v.set("NODEID", number(nodeIndex(job, node)))
+// describeJob returns the variables about a job and one of its nodes. A host gets only those that its callers cannot
+// give it: its own would replace theirs, and it does not know the job's request.
+func describeJob(d Description, node string, host bool) []string {
+	v := identify(d.Job)
+	if host {
+		var nodes variables // the host reads them itself
+		d.describeNodes(&nodes)
+		v = append(v, slices.DeleteFunc(nodes, func(s string) bool { return strings.HasPrefix(s, "SLURM_") })...)
+		v = append(v, "ROWEL_RESTART_COUNT="+number(uint64(core.RestartCount(d.Job.Attempt))))
+	} else {
+		v = d.Variables()
+		v.set("GTIDS", "0")
+	}
+	v.set("CPUS_ON_NODE", number(uint64(d.Job.ShareOf(node).CPUs)))
+	v.set("NODEID", number(nodeIndex(d.Job, node)))
 	v.set("PROCID", "0") // the script is the first process, of the first node
 	v.set("LOCALID", "0")
-	return append(v.list, "SLURMD_NODENAME="+node, "ROWEL_NODENAME="+node)
+	v.set("TOPOLOGY_ADDR", node)
+	v.set("TOPOLOGY_ADDR_PATTERN", "node")
+	return append(v, "SLURMD_NODENAME="+node, "ROWEL_NODENAME="+node)
+}
+
+// strictScriptVariables returns what only a batch script gets, and only in strict mode: it changes how srun and other
+// programs behave.
+func strictScriptVariables(submitted []string, node string) []string {
+	list := []string{"ENVIRONMENT=BATCH", "HOSTNAME=" + node}
+	if export, given := lookupVariable(submitted, "ROWEL_EXPORT_ENV"); given {
+		list = append(list, "SLURM_EXPORT_ENV="+export)
+	}
+	return list
 }
 
 // nodeIndex counts a job's nodes from 0, where its script runs.
@@ -102,55 +117,11 @@ func nodeIndex(job *core.Job, node string) uint64 {
 	return uint64(max(0, slices.IndexFunc(job.Placements, func(p core.Placement) bool { return p.Node == node })))
 }
 
-// describe returns the variables that are the same on all nodes of a job.
-func describe(job *core.Job) (v variables) {
-	spec := job.Spec
-	tasks := number(uint64(spec.Tasks))
-	nodes := nodeNames(job)
-	set := v.set
-	set("JOB_ID", job.ID.String())
-	set("JOBID", job.ID.String())
-	set("JOB_NAME", spec.Name)
-	set("JOB_USER", spec.User)
-	set("JOB_UID", number(uint64(spec.UID)))
-	set("JOB_PARTITION", spec.Partition)
-	set("JOB_NODELIST", nodes)
-	set("NODELIST", nodes)
-	set("JOB_NUM_NODES", number(uint64(len(job.Placements))))
-	set("NNODES", number(uint64(len(job.Placements))))
-	set("NTASKS", tasks)
-	set("NPROCS", tasks)
-	set("CPUS_PER_TASK", number(uint64(spec.CPUsPerTask)))
-	if spec.MemoryMiB > 0 {
-		set("MEM_PER_NODE", number(spec.MemoryMiB))
-	}
-	if spec.MemPerCPU > 0 {
-		set("MEM_PER_CPU", number(spec.MemPerCPU))
-	}
-	for _, v := range describeShape(job) {
-		set(v[0], v[1])
-	}
-	if job.ArrayID != 0 {
-		set("ARRAY_JOB_ID", job.ArrayID.String())
-		set("ARRAY_TASK_ID", number(uint64(job.ArrayIndex)))
-		if spec.Array != nil && !spec.Array.Indices.Empty() {
-			ranges := spec.Array.Indices.Ranges()
-			set("ARRAY_TASK_COUNT", number(uint64(spec.Array.Indices.Len())))
-			set("ARRAY_TASK_MIN", number(uint64(spec.Array.Indices.First())))
-			set("ARRAY_TASK_MAX", number(uint64(ranges[len(ranges)-1].Last)))
+func lookupVariable(environment []string, name string) (value string, set bool) {
+	for _, variable := range slices.Backward(environment) {
+		if value, set = strings.CutPrefix(variable, name+"="); set {
+			return value, true
 		}
 	}
-	return v
-}
-
-func number(n uint64) string { return strconv.FormatUint(n, 10) }
-
-// nodeNames returns the job's nodes in rank order, separated by commas: a host list as
-// scontrol reads it.
-func nodeNames(job *core.Job) string {
-	names := make([]string, len(job.Placements))
-	for i, placement := range job.Placements {
-		names[i] = placement.Node
-	}
-	return strings.Join(names, ",")
+	return "", false
 }

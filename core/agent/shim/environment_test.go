@@ -1,10 +1,14 @@
 package shim
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestJobEnvironmentDescribesTheJob(t *testing.T) {
@@ -25,6 +29,7 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	})
 	want := []string{
 		"A=1", "PATH=/opt/bin", "TMPDIR=/scratch", "HOME=/home/alice", "USER=alice", "LOGNAME=alice", "SHELL=/bin/sh",
+		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=",
 		"ROWEL_JOB_RECORD=/spool/jobs/45.1", "SLURM_TMPDIR=/spool/tmp/x", "ROWEL_TMPDIR=/spool/tmp/x", "SLURMD_NODENAME=n1", "ROWEL_NODENAME=n1",
 	}
 	for name, value := range map[string]string{
@@ -34,6 +39,7 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 		"SUBMIT_DIR": "/home/alice/runs", "JOB_CPUS_PER_NODE": "6,0", "TASKS_PER_NODE": "2(x2)", "JOB_GID": "0", "RESTART_COUNT": "0",
 		"JOB_ACCOUNT": "physics", "NTASKS_PER_NODE": "2", "NODEID": "0", "PROCID": "0", "LOCALID": "0", "ARRAY_JOB_ID": "42",
 		"ARRAY_TASK_ID": "3", "ARRAY_TASK_COUNT": "5", "ARRAY_TASK_MIN": "1", "ARRAY_TASK_MAX": "9",
+		"ARRAY_TASK_STEP": "2", "GTIDS": "0", "TOPOLOGY_ADDR": "n1", "TOPOLOGY_ADDR_PATTERN": "node",
 	} {
 		want = append(want, "SLURM_"+name+"="+value, "ROWEL_"+name+"="+value)
 	}
@@ -44,5 +50,67 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	}
 	if len(got) != len(want) {
 		t.Errorf("%d variables, want %d: %v", len(got), len(want), got)
+	}
+}
+
+func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
+	strict := &wire.SlurmSettings{Strict: true, ClusterName: "alps"}
+	tests := map[string]struct {
+		spec      core.JobSpec // on two nodes with 8 CPUs each
+		submitted string
+		at        place
+		want      string // NAME=value, or NAME for one that is unset
+	}{
+		"only nodes": {
+			want: "SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=1 SLURM_RESTART_COUNT=0 SLURM_TASKS_PER_NODE=8(x2) " +
+				"ROWEL_IMPLIED=NTASKS,CPUS_PER_TASK SLURM_JOB_NODELIST=n1,n2 SLURM_JOB_START_TIME=1000",
+		},
+		"only nodes, strict": {
+			submitted: "SLURM_NTASKS=7 ROWEL_EXPORT_ENV=NONE", at: place{slurm: strict, script: true},
+			want: "SLURM_NTASKS SLURM_NPROCS SLURM_CPUS_PER_TASK SLURM_RESTART_COUNT ROWEL_NTASKS=2 " +
+				"ROWEL_RESTART_COUNT=0 SLURM_CLUSTER_NAME=alps SLURM_JOB_NODELIST=n[1-2] ROWEL_JOB_NODELIST=n1,n2 " +
+				"SLURM_EXPORT_ENV=NONE ENVIRONMENT=BATCH",
+		},
+		"default values asked for": {
+			submitted: "SLURM_NTASKS=2 ROWEL_NTASKS=2 SLURM_CPUS_PER_TASK=1 ROWEL_CPUS_PER_TASK=1",
+			at:        place{slurm: strict},
+			want:      "SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=1 SLURM_TASKS_PER_NODE=1(x2) ROWEL_IMPLIED=",
+		},
+		"through the API": {
+			spec: core.JobSpec{Tasks: 3, CPUsPerTask: 2, TimeLimit: time.Minute, Terms: &core.Terms{
+				GresPerJob: "gpu:a100:4", CPUsPerGPU: 2, MemPerGPU: 1024, Overcommit: true,
+			}},
+			submitted: "ROWEL_IMPLIED=NTASKS", at: place{slurm: strict},
+			want: "SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 SLURM_TASKS_PER_NODE=2,1 ROWEL_IMPLIED= SLURM_GPUS=a100:4 " +
+				"SLURM_CPUS_PER_GPU=2 SLURM_MEM_PER_GPU=1024 SLURM_OVERCOMMIT=1 SLURM_JOB_END_TIME=1060",
+		},
+		"one thread of each core": {
+			spec: core.JobSpec{CPUsPerTask: 2, Terms: &core.Terms{Layout: core.CPULayout{ThreadsPerCore: 1}}},
+			at:   place{threads: []uint32{2, 1}}, want: "SLURM_TASKS_PER_NODE=2,4 ROWEL_IMPLIED=NTASKS",
+		},
+		"more nodes than the least": {spec: core.JobSpec{Nodes: 1, Tasks: 1}, want: "SLURM_NTASKS=2"},
+		"more nodes, with tasks per node": {
+			spec: core.JobSpec{Nodes: 1, Tasks: 3, Terms: &core.Terms{Spread: true, TasksPerNode: 3}},
+			want: "SLURM_NTASKS=6 SLURM_TASKS_PER_NODE=3(x2)",
+		},
+		"host": {at: place{host: true}, want: "SLURM_JOB_ID=7 SLURM_NTASKS ROWEL_IMPLIED SLURM_JOB_END_TIME"},
+	}
+	for name, test := range tests {
+		spec := &test.spec
+		spec.Nodes, spec.Tasks = cmp.Or(spec.Nodes, 2), cmp.Or(spec.Tasks, 2)
+		spec.CPUsPerTask = cmp.Or(spec.CPUsPerTask, 1)
+		eight := core.Resources{CPUs: 8}
+		job := &core.Job{
+			ID: 7, Attempt: 1, Spec: spec, StartedAt: time.Unix(1000, 0),
+			Placements: []core.Placement{{Node: "n1", Resources: eight}, {Node: "n2", Resources: eight}},
+		}
+		test.at.node = "n1"
+		got := jobEnvironment(job, strings.Fields(test.submitted), test.at)
+		for want := range strings.FieldsSeq(test.want) {
+			variable, wantValue, wantSet := strings.Cut(want, "=")
+			if value, set := lookupVariable(got, variable); set != wantSet || value != wantValue {
+				t.Errorf("%s: %s is %q (set: %v), want %s", name, variable, value, set, want)
+			}
+		}
 	}
 }

@@ -61,9 +61,10 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 // nodeHook returns how prolog and epilog run: as the agent's user, and told about the job
 // but with nothing of its own environment, which they must not trust.
 func (j *job) nodeHook(more ...string) command {
-	environment := append(describeJob(j.info, j.node), bind.JobVariables(j.order.GetShare())...)
+	d := Description{Job: j.info, Slurm: &wire.SlurmSettings{ClusterName: j.order.GetLaunch().GetSlurm().GetClusterName()}}
+	environment := append(describeJob(d, j.node, false), bind.JobVariables(j.order.GetShare())...)
 	environment = append(environment, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-		"SLURM_JOB_GID="+number(uint64(j.info.Spec.GID)), "SLURM_JOB_WORK_DIR="+j.info.Spec.WorkDir)
+		"SLURM_JOB_WORK_DIR="+j.info.Spec.WorkDir)
 	return command{directory: "/", environment: append(environment, more...)}
 }
 

@@ -23,6 +23,8 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		environment: jobEnvironment(j.info, j.payload.Environment, place{
 			node: j.node, record: j.spool.RecordPath(j.attempt), tmp: tmp, account: acc, share: j.order.GetShare(),
 			peers: j.order.GetLaunch().GetAddresses(), hooks: taskHooks(j.order.GetHooks()),
+			threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
+			script: len(j.payload.Script) > 0, host: j.order.GetHost(),
 		}),
 		credential: acc.credential,
 		group:      group,

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -20,7 +21,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
@@ -60,20 +60,20 @@ func alloc(c *cli.Context, now time.Time) error {
 		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
 	}
 	return withAllocation(c, r, "interactive", func(ctx context.Context, submission *core.Submission, _ *core.Job, variables []string) (int, error) {
-		for _, variable := range submission.Payload.Environment { // steps inherit the container settings
-			if strings.HasPrefix(variable, "ROWEL_CONTAINER_") {
-				variables = append(variables, variable)
+		for _, variable := range submission.Payload.Environment {
+			if rest, found := strings.CutPrefix(variable, "SLURM_SUBMIT_"); found {
+				variables = append(variables, variable, "ROWEL_SUBMIT_"+rest)
 			}
 		}
-		return runLocal(ctx, c, argv, variables)
+		return runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), r.JobVariables(), variables))
 	})
 }
 
 // runLocal runs a command on this machine and returns its exit code. The command gets SIGHUP when ctx is done.
-func runLocal(ctx context.Context, c *cli.Context, argv, variables []string) (int, error) {
+func runLocal(ctx context.Context, c *cli.Context, argv, environment []string) (int, error) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGHUP) }
-	cmd.Env = append(os.Environ(), variables...)
+	cmd.Env = environment
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.App.Reader, c.App.Writer, c.App.ErrWriter
 	ignored := make(chan os.Signal, 1) // caught, because the shell would inherit SIG_IGN
 	signal.Notify(ignored, unix.SIGINT, unix.SIGQUIT)
@@ -131,11 +131,11 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 				cancel(errJobFinished)
 			}
 		}()
-		addresses, err := nodeAddresses(ctx, client, job)
+		variables, err := jobVariables(ctx, client, job, submission.Payload.Environment)
 		if err != nil {
 			return errors.Join(err, cancelJob(client, job.ID))
 		}
-		code, err := use(ctx, submission, job, shim.Variables(job, addresses))
+		code, err := use(ctx, submission, job, variables)
 		if context.Cause(ctx) == errJobFinished {
 			return command.ExitWith(max(code, core.ExitFailure))
 		}
@@ -238,21 +238,4 @@ func cancelJob(client *api.Client, id core.JobID) error {
 		err = done.Errors[0]
 	}
 	return err
-}
-
-// nodeAddresses returns the addresses of a job's nodes in rank order.
-func nodeAddresses(ctx context.Context, client *api.Client, job *core.Job) ([]string, error) {
-	nodes, err := client.Nodes(ctx, false)
-	if err != nil {
-		return nil, err
-	}
-	at := map[string]string{}
-	for _, node := range nodes {
-		at[node.Name] = node.Address
-	}
-	var addresses []string
-	for _, placement := range job.Placements {
-		addresses = append(addresses, at[placement.Node])
-	}
-	return addresses, nil
 }

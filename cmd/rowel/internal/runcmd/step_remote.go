@@ -12,7 +12,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/api"
 )
@@ -56,11 +55,11 @@ func runInJob(c *cli.Context, now time.Time, argv []string, sender batch.Submitt
 		if len(jobs) != 1 || jobs[0].State != core.JobRunning {
 			return core.Errorf(core.Conflict, "job %s does not run: tasks can be started in one that does", c.String("jobid"))
 		}
-		addresses, err := nodeAddresses(c.Context, client, jobs[0])
+		variables, err := jobVariables(c.Context, client, jobs[0], nil)
 		if err != nil {
 			return err
 		}
-		sender.Environment = append(sender.Environment, shim.Variables(jobs[0], addresses)...)
+		sender.Environment = append(batch.WithoutOuterJob(sender.Environment), variables...)
 		r := batch.NewStep(now, sender.Environment)
 		if err := r.Apply(command.OptionSettings(c, batch.OnRun)); err != nil {
 			return command.UsageErrorf("%s: %w", command.Name(c), err)

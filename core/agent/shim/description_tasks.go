@@ -1,0 +1,81 @@
+package shim
+
+import (
+	"fmt"
+	"strings"
+)
+
+// describeTasks adds the number and size of the job's tasks. ROWEL_IMPLIED lists those of the two that the submission
+// did not ask for, so that srun does not inherit them. Without word from the client, as from older ones and the API,
+// a default value counts as not asked for.
+func (d Description) describeTasks(v *variables) {
+	spec := d.Job.Spec
+	impliedTasks := spec.Tasks == spec.Nodes && spec.On().TasksPerNode == 0 && !d.submitted("NTASKS")
+	impliedCPUs := spec.CPUsPerTask == 1 && !d.submitted("CPUS_PER_TASK")
+	tasks := d.taskCount(impliedTasks)
+	d.setDefaulted(v, "NTASKS", number(uint64(tasks)), impliedTasks)
+	d.setDefaulted(v, "NPROCS", number(uint64(tasks)), impliedTasks)
+	d.setDefaulted(v, "CPUS_PER_TASK", number(uint64(spec.CPUsPerTask)), impliedCPUs)
+
+	perNode := make([]uint32, len(d.Job.Placements))
+	for i := range perNode {
+		if impliedTasks {
+			perNode[i] = d.taskSlots(i)
+		} else if perNode[i] = tasks / uint32(len(perNode)); uint32(i) < tasks%uint32(len(perNode)) {
+			perNode[i]++
+		}
+	}
+	v.set("TASKS_PER_NODE", repeated(perNode))
+
+	var implied []string
+	if impliedTasks {
+		implied = append(implied, "NTASKS")
+	}
+	if impliedCPUs {
+		implied = append(implied, "CPUS_PER_TASK")
+	}
+	*v = append(*v, "ROWEL_IMPLIED="+strings.Join(implied, ","))
+}
+
+// taskCount returns the job's number of tasks. It grows with the nodes where the request counts tasks by node.
+func (d Description) taskCount(implied bool) uint32 {
+	spec, on, nodes := d.Job.Spec, d.Job.Spec.On(), uint32(len(d.Job.Placements))
+	switch {
+	case implied:
+		return max(spec.Tasks, nodes)
+	case on.Spread && spec.Tasks == spec.Nodes*on.TasksPerNode && !d.submitted("NTASKS"):
+		for i := range d.Job.Placements {
+			if !on.Overcommit && d.taskSlots(i) < on.TasksPerNode {
+				return spec.Tasks
+			}
+		}
+		return nodes * on.TasksPerNode
+	}
+	return spec.Tasks
+}
+
+// taskSlots returns how many tasks fit in the job's CPUs on one of its nodes. mpirun starts that many ranks there.
+func (d Description) taskSlots(node int) uint32 {
+	cpus, used := d.Job.Placements[node].CPUs, d.Job.Spec.On().Layout.ThreadsPerCore
+	if node < len(d.Threads) && used > 0 && used < d.Threads[node] {
+		cpus = cpus / d.Threads[node] * used
+	}
+	return max(1, cpus/max(1, d.Job.Spec.CPUsPerTask))
+}
+
+// repeated writes a number for each node, equal neighbours together: "4(x2),3".
+func repeated(counts []uint32) string {
+	var parts []string
+	for i := 0; i < len(counts); {
+		end := i + 1
+		for end < len(counts) && counts[end] == counts[i] {
+			end++
+		}
+		part := number(uint64(counts[i]))
+		if end-i > 1 {
+			part += fmt.Sprintf("(x%d)", end-i)
+		}
+		parts, i = append(parts, part), end
+	}
+	return strings.Join(parts, ",")
+}
