@@ -69,6 +69,9 @@ func (l CPULayout) minimums() [3]labelMinimum {
 
 // fits reports whether a node with these features has enough sockets, cores and threads.
 func (l CPULayout) fits(features []string) bool {
+	if !l.Selective() {
+		return true
+	}
 	for _, least := range l.minimums() {
 		has := uint32(1)
 		for _, feature := range features {

@@ -21,14 +21,15 @@ type Where struct {
 	excluded   map[string]struct{}
 	tmpMiB     uint64
 	contiguous bool
+	layout     CPULayout
 }
 
 // Where returns what valid terms ask of nodes, nil if that is nothing.
 func (t *Terms) Where() *Where {
-	if t.Constraint == "" && t.NodeList == "" && t.Exclude == "" && t.TmpMiB == 0 && !t.Contiguous {
+	if t.Constraint == "" && t.NodeList == "" && t.Exclude == "" && t.TmpMiB == 0 && !t.Contiguous && !t.Layout.Selective() {
 		return nil
 	}
-	w := &Where{tmpMiB: t.TmpMiB, contiguous: t.Contiguous}
+	w := &Where{tmpMiB: t.TmpMiB, contiguous: t.Contiguous, layout: t.Layout}
 	w.constraint, _ = ParseConstraint(t.Constraint)
 	if t.NodeList != "" {
 		w.listed, _ = ExpandHosts(t.NodeList)
@@ -71,8 +72,11 @@ func (w *Where) Counts() []FeatureCount {
 // Contiguous reports whether the names of the job's nodes must follow one another.
 func (w *Where) Contiguous() bool { return w != nil && w.contiguous }
 
-// Lacks reports whether a node is too small for the temporary files of the job.
+// Lacks reports whether a node has too few sockets, cores or threads, or too little room for temporary files.
 func (w *Where) Lacks(features []string) bool {
+	if w != nil && !w.layout.fits(features) {
+		return true
+	}
 	if w == nil || w.tmpMiB == 0 {
 		return false
 	}
@@ -115,6 +119,9 @@ func (w *Where) Refuses(sites []Site) error {
 		given[site.Name] = struct{}{}
 		if w.Excludes(site.Name) {
 			return Errorf(Conflict, "node %s is excluded", site.Name)
+		}
+		if !w.layout.fits(site.Features) {
+			return Errorf(Conflict, "node %s does not have %s", site.Name, w.layout.Minimum())
 		}
 		if w.Lacks(site.Features) {
 			return Errorf(Conflict, "node %s has less than %d MiB for temporary files", site.Name, w.tmpMiB)

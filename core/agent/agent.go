@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -65,11 +66,11 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	capacity, devices, err := measureCapacity(cfg)
+	machine, err := inspect(cfg)
 	if err != nil {
 		return nil, err
 	}
-	cfg.Labels = measureLabels(cfg.Labels)
+	cfg.Labels = machine.labels
 	dir, err := spool.Open(cfg.SpoolDir)
 	if err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	}
 	a := &Agent{
 		cfg:         cfg,
-		capacity:    capacity,
+		capacity:    machine.capacity,
 		killWait:    killWait,
 		incarnation: rand.Text(),
 		boot:        shim.BootID(),
@@ -98,7 +99,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		pace:        defaultPace(),
 		spool:       dir,
 		shims:       &pool{command: cfg.Shim, spool: dir},
-		shares:      newShares(capacity, devices),
+		shares:      newShares(machine),
 		registry:    newRegistry(),
 		outbox:      newOutbox(),
 		records:     newStepOutbox(dir, logger),
@@ -118,6 +119,10 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	if err := a.tryGroups(); err != nil {
 		return nil, err
 	}
+	if err := a.tryIsolation(); err != nil {
+		return nil, err
+	}
+	a.lacks = append(a.lacks, machine.lacks...)
 	if err := shim.TryWay(a.spool.Dir(), a.tmpDir); err != nil {
 		a.lacks = append(a.lacks, fmt.Sprintf("users other than root cannot run jobs: %v", err))
 	}
@@ -140,6 +145,7 @@ func (a *Agent) tryGroups() error {
 		a.lacks = []string{"jobs are not limited in what this machine has no control groups for: " + strings.Join(missing, ", ")}
 	}
 	a.groups = err == nil
+	a.shares.confined = a.groups && !slices.Contains(host.Lacks(), "cpuset")
 	if len(a.lacks) > 0 && a.cfg.Groups == GroupsRequired {
 		return core.Errorf(core.Invalid, "control groups are required: %s", a.lacks[0])
 	}

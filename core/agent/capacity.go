@@ -4,65 +4,27 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
-	"maps"
 	"os"
 	"runtime"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
-// measureCapacity fills in what was not configured: the CPUs this process may use (its
-// affinity mask, so that a container's cpuset counts), the machine's memory and its GPUs.
-func measureCapacity(cfg Config) (core.Resources, []*wire.Device, error) {
-	capacity := cfg.Capacity
-	devices := findGPUs("/")
-	if found := gresOf(devices); capacity.Gres == "" && !cfg.NoGres {
-		capacity.Gres = found
-	} else if capacity.Gres != found {
-		devices = devicesOf(capacity.Gres)
+func measureMemory() (mib uint64, err error) {
+	meminfo, err := os.ReadFile("/proc/meminfo")
+	if err != nil {
+		return 0, err
 	}
-	if capacity.CPUs == 0 {
-		capacity.CPUs = uint32(runtime.NumCPU())
-	}
-	if capacity.MemoryMiB == 0 {
-		meminfo, err := os.ReadFile("/proc/meminfo")
-		if err != nil {
-			return core.Resources{}, nil, fmt.Errorf("measure memory: %w", err)
-		}
-		if capacity.MemoryMiB, err = memTotalMiB(meminfo); err != nil {
-			return core.Resources{}, nil, fmt.Errorf("measure memory: %w", err)
-		}
-	}
-	return capacity, devices, nil
+	return memTotalMiB(meminfo)
 }
 
-// siblingsFile lists the CPUs that are one core with the first.
-const siblingsFile = "/sys/devices/system/cpu/cpu0/topology/thread_siblings_list"
-
-// measureLabels adds what is known of the node's CPUs and of /tmp to the labels of its configuration, which wins.
-func measureLabels(configured map[string]string) map[string]string {
-	labels := maps.Clone(configured)
-	if labels == nil {
-		labels = map[string]string{}
-	}
+// tmpMiB returns the size of the file system of /tmp.
+func tmpMiB() (mib uint64, known bool) {
 	var tmp unix.Statfs_t
-	if _, given := labels[core.LabelTmp]; !given && unix.Statfs("/tmp", &tmp) == nil {
-		labels[core.LabelTmp] = strconv.FormatUint(tmp.Blocks*uint64(tmp.Bsize)>>20, 10)
-	}
-	list, err := os.ReadFile(siblingsFile)
-	if err != nil {
-		return labels // not every machine tells
-	}
-	siblings, err := core.ParseArray(strings.TrimSpace(string(list)))
-	if _, given := labels[core.LabelThreads]; err == nil && !given {
-		labels[core.LabelThreads] = strconv.FormatUint(uint64(siblings.Indices.Len()), 10)
-	}
-	return labels
+	err := unix.Statfs("/tmp", &tmp)
+	return tmp.Blocks * uint64(tmp.Bsize) >> 20, err == nil
 }
 
 func memTotalMiB(meminfo []byte) (uint64, error) {

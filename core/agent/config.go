@@ -43,6 +43,8 @@ type Config struct {
 	// UnkillableTimeout is how long processes may survive SIGKILL before the node is drained; 0: a minute.
 	UnkillableTimeout time.Duration
 
+	Hardware Hardware
+
 	Commands []checkup.Command // that health checks can be granted
 
 	Limits  plugin.Limits // of the checks that are asked here

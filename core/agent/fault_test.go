@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/topology"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -40,7 +41,7 @@ func TestCgroupThatCannotBeMadeIsTheNodesFault(t *testing.T) {
 		if len(a.lacks) > 0 {
 			testenv.Missing(t, "writable cgroups: %v", a.lacks)
 		}
-		a.shares.cpus = []uint32{100000, 100001} // as if they went offline
+		a.shares.cpus = topology.CPUs{{ID: 100000}, {ID: 100001}} // as if they went offline
 	})
 	s.launch(testJob(t, 1), script("true"))
 	if report := s.report(); !report.Unstarted || !strings.Contains(report.Drain, "control group") {

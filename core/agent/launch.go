@@ -26,6 +26,7 @@ type job struct {
 	stopped *core.JobReport  // what to report of a job that was told to end
 	left    bool             // this agent goes; the next one will ask after the job
 	paused  *wire.SuspendJob // the last order to suspend it or let it run on; nil: none came
+	moved   *wire.Share      // its share after a change of CPUs; nil: unchanged
 	steps   jobSteps
 }
 
@@ -33,7 +34,7 @@ func newJob(attempt spool.Attempt) *job { return &job{attempt: attempt, done: ma
 
 // checkLaunch tells whether a launch can be run, and what it holds on this node. The
 // attempt is good if the message has one, even when the rest is not.
-func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here core.Resources, err error) {
+func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here demand, err error) {
 	attempt = spool.Attempt{Job: core.JobID(launch.GetJob().GetId()), Number: launch.GetJob().GetAttempt()}
 	info, err := wire.ToJob(launch.GetJob())
 	if err != nil {
@@ -42,7 +43,7 @@ func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here 
 	if info.Spec.Nodes == 0 || info.ArrayMaster() {
 		return attempt, here, core.Errorf(core.Invalid, "job %s is not one that can run", attempt)
 	}
-	return attempt, info.ShareOf(node), wire.ToPayload(launch.GetPayload()).Validate()
+	return attempt, demandOf(info, node), wire.ToPayload(launch.GetPayload()).Validate()
 }
 
 // launch takes a job on, unless it was taken on before, and returns at once.
@@ -83,9 +84,10 @@ func (a *Agent) launch(launch *wire.Launch) {
 }
 
 // orderOf says what a shim is to do, and gives the attempt its share of the node.
-func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here core.Resources) *wire.RunJob {
+func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here demand) *wire.RunJob {
+	here.strict = launch.GetSlurm().GetStrict()
 	return &wire.RunJob{
-		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.shares.take(attempt, here),
+		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.takeShare(attempt, here),
 		TmpDir: a.tmpDir, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),
 		HostCommand: a.cfg.Host,
 		MaxOutput:   a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
@@ -168,6 +170,9 @@ func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	}
 	j.shim = c
 	_ = c.Run(order) // that a shim is dead, who awaits it finds out
+	if j.moved != nil {
+		_ = c.Move(j.attempt, j.moved)
+	}
 	if j.paused != nil {
 		_ = c.Suspend(j.paused)
 	}

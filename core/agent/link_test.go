@@ -253,11 +253,11 @@ func TestMemTotal(t *testing.T) {
 
 func TestCapacityIsMeasuredWhereNotConfigured(t *testing.T) {
 	t.Parallel()
-	got, _, err := measureCapacity(Config{Capacity: core.Resources{MemoryMiB: 5}})
-	if err != nil || got.CPUs == 0 || got.MemoryMiB != 5 {
+	got, err := inspect(Config{Capacity: core.Resources{MemoryMiB: 5}})
+	if err != nil || got.capacity.CPUs == 0 || got.capacity.MemoryMiB != 5 {
 		t.Errorf("got %v, %v, want some CPUs and 5 MiB", got, err)
 	}
-	if got, _, err = measureCapacity(Config{Capacity: core.Resources{CPUs: 3}}); err != nil || got.CPUs != 3 || got.MemoryMiB == 0 {
+	if got, err = inspect(Config{Capacity: core.Resources{CPUs: 3}}); err != nil || got.capacity.CPUs != 3 || got.capacity.MemoryMiB == 0 {
 		t.Errorf("got %v, %v, want 3 CPUs and some memory", got, err)
 	}
 }

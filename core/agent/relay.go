@@ -242,7 +242,7 @@ func (a *Agent) hostOf(info *core.Job) *core.JobReport {
 	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
 	host := *info
 	host.Spec = &spec
-	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, info.ShareOf(a.cfg.NodeName))
+	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
 	order.Host = true
 	report, over := a.run(j, order)
 	if !over {

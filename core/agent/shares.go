@@ -2,73 +2,164 @@ package agent
 
 import (
 	"cmp"
-	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
-	"golang.org/x/sys/unix"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/gpu"
+	"github.com/rowelhq/rowel/core/agent/internal/topology"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// shares says which of the node's CPUs and devices each job has, so that no two meet on
-// one. The controller only counts them.
+// shares assigns the node's CPUs and devices to jobs. The controller only counts them.
 type shares struct {
-	cpus    []uint32       // neighbours stand beside each other; none: jobs are not bound
-	devices []*wire.Device // the same
+	*machine
+	confined bool // jobs get a cpuset
 
-	mu   sync.Mutex // guards held
-	held map[spool.Attempt]*wire.Share
+	mu   sync.Mutex                    // guards held
+	held map[spool.Attempt]*wire.Share // each is immutable
 }
 
-// newShares binds jobs to CPUs unless the node offers more of them than it has.
-func newShares(capacity core.Resources, devices []*wire.Device) *shares {
-	s := &shares{devices: devices, held: map[spool.Attempt]*wire.Share{}}
-	if cpus := orderedCPUs(); int(capacity.CPUs) <= len(cpus) {
-		s.cpus = cpus
-	}
-	return s
+func newShares(m *machine) *shares { return &shares{machine: m, held: map[spool.Attempt]*wire.Share{}} }
+
+// demand is what a job was granted on this node, and how it wants that arranged.
+type demand struct {
+	core.Resources
+	layout      core.CPULayout
+	cpusPerTask uint32
+	strict      bool
 }
 
-// take gives a job what it was counted. If there is less, as when a node was given other
-// figures while jobs ran, it gets no CPUs of its own and the devices that are free.
-func (s *shares) take(attempt spool.Attempt, need core.Resources) *wire.Share {
+func demandOf(job *core.Job, node string) demand {
+	return demand{Resources: job.ShareOf(node), layout: job.Spec.On().Layout, cpusPerTask: job.Spec.CPUsPerTask}
+}
+
+// take assigns a job its share, and returns the other jobs whose CPUs changed to make room. If less is free than
+// was granted, as after a change of the node's capacity, the job gets no CPUs of its own and the free devices.
+func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved []spool.Attempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	share := &wire.Share{}
-	taken := map[uint32]bool{}
-	used := map[*wire.Device]bool{}
-	for _, other := range s.held {
-		for _, cpu := range other.GetCpus() {
-			taken[cpu] = true
-		}
-		for _, d := range s.devices {
-			if slices.ContainsFunc(other.GetDevices(), func(o *wire.Device) bool { return sameDevice(o, d) }) {
-				used[d] = true
-			}
-		}
+	share = &wire.Share{
+		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
+		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
 	}
-	share.Cpus = pickCPUs(s.cpus, taken, int(need.CPUs))
-	for _, item := range need.Gres.Items() {
-		left := item.Count
-		for _, d := range s.devices {
-			if left > 0 && !used[d] && d.GetName() == item.Name && d.GetType() == item.Type {
-				share.Devices = append(share.Devices, d)
-				left--
-			}
-		}
+	if s.IsolateGPUs {
+		share.DeniedDevices = s.devices.Denied(share.Devices)
 	}
-	share.HidesGpus = slices.ContainsFunc(s.devices, func(d *wire.Device) bool { return d.GetName() == "gpu" })
+	if s.ReservedMemoryMiB > 0 {
+		share.DefaultMemoryMib = s.capacity.MemoryMiB
+	}
+	cpus, moved := s.pickCPUs(d, share.Devices)
+	setCPUs(share, cpus)
 	s.held[attempt] = share
-	return share
+	return share, moved
 }
 
-// keep notes what a job has that another agent process gave it.
+func (s *shares) pickDevices(d demand) (chosen []*wire.Device) {
+	for _, item := range d.Gres.Items() {
+		free := slices.DeleteFunc(slices.Clone(s.devices.Devices), func(device *wire.Device) bool {
+			return device.GetName() != item.Name || device.GetType() != item.Type || s.isHeld(device)
+		})
+		chosen = append(chosen, gpu.Pick(free, int(item.Count), d.layout.Sockets > 1)...)
+	}
+	slices.SortFunc(chosen, compareDevices)
+	return chosen
+}
+
+func (s *shares) isHeld(device *wire.Device) bool {
+	for _, share := range s.held {
+		if slices.ContainsFunc(share.GetDevices(), func(d *wire.Device) bool { return compareDevices(d, device) == 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+func compareDevices(a, b *wire.Device) int {
+	return cmp.Or(strings.Compare(a.GetName(), b.GetName()), cmp.Compare(a.GetIndex(), b.GetIndex()))
+}
+
+func (s *shares) pickCPUs(d demand, devices []*wire.Device) (cpus topology.CPUs, moved []spool.Attempt) {
+	if len(s.cpus) == 0 {
+		return nil, nil
+	}
+	request := topology.Request{Count: int(d.CPUs), PerSocket: int(d.layout.TasksPerSocket) * int(d.cpusPerTask)}
+	for _, device := range devices {
+		if !d.layout.IgnoreGPUs {
+			request.Near = append(request.Near, device.GetNumaNodes()...)
+		}
+	}
+	whole := d.layout.ThreadsPerCore > 0 && s.threads > 1 && d.CPUs%s.threads == 0
+	if used := int(d.layout.ThreadsPerCore); whole {
+		request.Count, request.PerSocket = int(d.CPUs/s.threads), (request.PerSocket+used-1)/used
+	}
+	if sockets := int(d.layout.Sockets); sockets > 1 && request.PerSocket == 0 {
+		request.PerSocket = (request.Count + sockets - 1) / sockets
+	}
+	if whole && int(d.CPUs) < len(s.cpus) {
+		if moves, possible := s.cpus.Defragment(s.taken(), request.Count); possible {
+			moved = s.move(moves)
+			for _, threads := range s.cpus.PickCores(s.taken(), request) {
+				// The step manager expects equally wide cores, so a narrower one repeats its last thread.
+				for i := range int(s.threads) {
+					cpus = append(cpus, threads[min(i, len(threads)-1)])
+				}
+			}
+			return cpus, moved
+		}
+	}
+	request.Count = int(d.CPUs)
+	return s.cpus.Pick(s.taken(), request), nil
+}
+
+func (s *shares) taken() map[uint32]bool {
+	taken := map[uint32]bool{}
+	for _, share := range s.held {
+		for _, id := range share.GetCpus() {
+			taken[id] = true
+		}
+	}
+	return taken
+}
+
+// move replaces CPUs in the shares that have them, and returns those shares' jobs.
+func (s *shares) move(moves map[uint32]topology.CPU) (moved []spool.Attempt) {
+	for attempt, share := range s.held {
+		ids := slices.Clone(share.GetCpus())
+		for i, id := range ids {
+			if to, isMoved := moves[id]; isMoved {
+				ids[i] = to.ID
+			}
+		}
+		if !slices.Equal(ids, share.GetCpus()) {
+			share = proto.CloneOf(share)
+			setCPUs(share, s.cpus.Filter(func(c topology.CPU) bool { return slices.Contains(ids, c.ID) }))
+			s.held[attempt], moved = share, append(moved, attempt)
+		}
+	}
+	return moved
+}
+
+func setCPUs(share *wire.Share, cpus topology.CPUs) {
+	share.Cpus, share.Cores, share.Sockets, share.NumaNodes = nil, nil, nil, nil
+	for _, c := range cpus {
+		share.Cpus, share.Cores = append(share.Cpus, c.ID), append(share.Cores, c.Core)
+		share.Sockets, share.NumaNodes = append(share.Sockets, c.Socket), append(share.NumaNodes, c.NUMA)
+	}
+}
+
+// of returns a job's current share, nil if it has none.
+func (s *shares) of(attempt spool.Attempt) *wire.Share {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.held[attempt]
+}
+
+// keep records the share that an earlier agent process gave a job.
 func (s *shares) keep(attempt spool.Attempt, share *wire.Share) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,61 +172,20 @@ func (s *shares) release(attempt spool.Attempt) {
 	delete(s.held, attempt)
 }
 
-func sameDevice(a, b *wire.Device) bool {
-	return a.GetName() == b.GetName() && a.GetIndex() == b.GetIndex()
-}
-
-// pickCPUs takes the smallest run of free neighbours that is long enough, so that the
-// large ones stay whole, or else the first that are free. Without enough it takes none.
-func pickCPUs(all []uint32, taken map[uint32]bool, count int) []uint32 {
-	var free, best, run []uint32
-	for i, cpu := range all {
-		if !taken[cpu] {
-			free, run = append(free, cpu), append(run, cpu)
+// takeShare assigns a job its share, and tells the shims of the jobs that had to move.
+func (a *Agent) takeShare(attempt spool.Attempt, d demand) *wire.Share {
+	share, moved := a.shares.take(attempt, d)
+	for _, other := range moved {
+		j := a.registry.find(other)
+		if j == nil {
+			continue
 		}
-		if taken[cpu] || i == len(all)-1 {
-			if len(run) >= count && (best == nil || len(run) < len(best)) {
-				best = run
-			}
-			run = nil
+		j.mu.Lock() // reading the share under it keeps concurrent moves in order
+		if j.moved = a.shares.of(other); j.moved != nil && j.shim != nil {
+			_ = j.shim.Move(other, j.moved)
 		}
+		j.mu.Unlock()
+		a.logger.Debug("job moved to other CPUs to free a core", "job", other.Job)
 	}
-	if best == nil {
-		best = free
-	}
-	if len(best) < count {
-		return nil
-	}
-	return best[:count]
-}
-
-// orderedCPUs returns the CPUs that this process may use: hyper-threads of a core, and
-// cores of a socket, beside each other.
-func orderedCPUs() []uint32 {
-	var may unix.CPUSet
-	if err := unix.SchedGetaffinity(0, &may); err != nil {
-		return nil
-	}
-	type place struct{ cpu, socket, core uint32 }
-	var places []place
-	for cpu := range uint32(len(may) * 64) {
-		if may.IsSet(int(cpu)) {
-			places = append(places, place{cpu, topology(cpu, "physical_package_id"), topology(cpu, "core_id")})
-		}
-	}
-	slices.SortFunc(places, func(a, b place) int {
-		return cmp.Or(cmp.Compare(a.socket, b.socket), cmp.Compare(a.core, b.core), cmp.Compare(a.cpu, b.cpu))
-	})
-	cpus := make([]uint32, len(places))
-	for i, p := range places {
-		cpus[i] = p.cpu
-	}
-	return cpus
-}
-
-// topology returns a number that the kernel tells of a CPU, 0 if it does not.
-func topology(cpu uint32, what string) uint32 {
-	text, _ := os.ReadFile(fmt.Sprintf("/sys/devices/system/cpu/cpu%d/topology/%s", cpu, what))
-	number, _ := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
-	return uint32(number)
+	return share
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/checkup"
 	"github.com/rowelhq/rowel/core/agent/facts"
+	"github.com/rowelhq/rowel/core/agent/internal/gpu"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -63,7 +64,7 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 		return v.last
 	}
 	measured := v.gauge.Measure(ctx)
-	gpus := uint32(len(findGPUs("/")))
+	gpus := uint32(len(gpu.Cards(a.shares.Root, a.shares.GPUVendor)))
 	measured.GPUs, measured.CPUs, measured.Jobs = &gpus, a.capacity.CPUs, uint32(len(a.registry.jobs()))
 	measured.BootID, measured.Version, measured.Labels = a.boot, a.cfg.Version, a.cfg.Labels
 	v.mu.Lock()

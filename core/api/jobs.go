@@ -147,6 +147,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if s.config.View().Rules().Spec().Slurm.Strict {
 			preferMostNodes(&job)
 		}
+		if s.config.View().Level() < levelOfCPULayout {
+			restrictToPlainCores(&job.Spec)
+		}
 		if size := len(job.Payload.Script); size > s.config.MaxScriptBytes {
 			return command, nil, core.Errorf(core.Exhausted, "the script has %d bytes, this cluster takes %d: put data in files", size, s.config.MaxScriptBytes)
 		}

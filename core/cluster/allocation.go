@@ -9,8 +9,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// An allocation can count for more than its request: an exclusive job holds whole nodes, and a generic
-// resource requested without a type gets the type of its node. This file checks limits against allocations.
+// An allocation can count for more than its request: an exclusive job holds whole nodes, whole cores count with all
+// their threads, and a generic resource requested without a type gets the type of its node. This file checks limits
+// against allocations.
 
 // Exceeds returns the per-job limit that an allocation breaks, or the zero Verdict.
 func (c *Class) Exceeds(held *Demand) Verdict {
@@ -32,6 +33,9 @@ func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
 	if job.Exclusive {
 		return l.Measure == CPUs || l.Measure == MemoryMiB || l.Measure == GPUs || l.Measure == Gres
 	}
+	if l.Measure == CPUs {
+		return job.On().Layout.ThreadsPerCore > 0
+	}
 	return l.item.Type != "" && (job.Gres != "" || job.On().GresPerTask != "" || job.On().GresPerJob != "")
 }
 
@@ -48,14 +52,14 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 		if !limit.perJob {
 			left -= min(left, used(&limit.Count))
 		}
-		amounts := limit.amountsByCapacity(need, job.Exclusive, nodes)
+		amounts := limit.amountsBySize(job, need, nodes)
 		if largest := slices.Max(slices.Collect(maps.Values(amounts))); largest*uint64(count) <= left {
 			continue
 		}
-		slices.SortFunc(nodes, func(a, b *core.Node) int { return cmp.Compare(amounts[a.Capacity], amounts[b.Capacity]) })
+		slices.SortFunc(nodes, func(a, b *core.Node) int { return cmp.Compare(amounts[sizeOf(job, a)], amounts[sizeOf(job, b)]) })
 		var sum uint64 // of the count largest nodes in nodes[:end]
 		for _, node := range nodes[:count] {
-			sum += amounts[node.Capacity]
+			sum += amounts[sizeOf(job, node)]
 		}
 		switch {
 		case sum > limit.Most:
@@ -64,7 +68,7 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 			return nil, limit.Verdict()
 		}
 		for end := int(count); end < len(nodes); end++ {
-			if sum += amounts[nodes[end].Capacity] - amounts[nodes[end-int(count)].Capacity]; sum > left {
+			if sum += amounts[sizeOf(job, nodes[end])] - amounts[sizeOf(job, nodes[end-int(count)])]; sum > left {
 				nodes = nodes[:end]
 			}
 		}
@@ -72,21 +76,37 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 	return nodes, Verdict{}
 }
 
-// amountsByCapacity returns how much of the limit a job takes on each size of node.
-func (l *Limit) amountsByCapacity(need core.Resources, exclusive bool, nodes []*core.Node) map[core.Resources]uint64 {
-	amounts := map[core.Resources]uint64{}
-	for i, node := range nodes {
-		share := node.Capacity
-		if i > 0 && share == nodes[i-1].Capacity {
+// nodeSize is what decides how much a job takes of a node.
+type nodeSize struct {
+	capacity core.Resources
+	threads  uint32
+}
+
+func sizeOf(job *core.JobSpec, node *core.Node) nodeSize {
+	if job.On().Layout.ThreadsPerCore == 0 {
+		return nodeSize{node.Capacity, 1}
+	}
+	return nodeSize{node.Capacity, node.ThreadsPerCore()}
+}
+
+// amountsBySize returns how much of the limit a job takes on each size of node.
+func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, nodes []*core.Node) map[nodeSize]uint64 {
+	amounts := map[nodeSize]uint64{}
+	var last nodeSize
+	for _, node := range nodes {
+		size := sizeOf(job, node)
+		if size == last {
 			continue
 		}
-		if _, known := amounts[share]; known {
+		last = size
+		if _, known := amounts[size]; known {
 			continue
 		}
-		if !exclusive {
-			share = need.From(share)
+		share := size.capacity
+		if !job.Exclusive {
+			share = job.On().Layout.Charge(need, size.threads).From(share)
 		}
-		amounts[node.Capacity] = l.amount(&Demand{CPUs: uint64(share.CPUs), MemoryMiB: share.MemoryMiB, Gres: share.Gres})
+		amounts[size] = l.amount(&Demand{CPUs: uint64(share.CPUs), MemoryMiB: share.MemoryMiB, Gres: share.Gres})
 	}
 	return amounts
 }
@@ -95,6 +115,8 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 	v := l.exceeded(amount)
 	if job.Exclusive {
 		v.Message += ": --exclusive counts whole nodes"
+	} else if l.Measure == CPUs {
+		v.Message += ": a whole core counts as all its threads"
 	}
 	return v
 }
@@ -102,7 +124,9 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 // CheckAllocation returns a Denied error if a job would exceed a limit by itself on any of the registered
 // nodes that could hold it, in each of its partitions. Every other check is left to Class.Admit.
 func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) error {
-	if !job.Exclusive && job.Gres == "" && job.On().GresPerTask == "" && job.On().GresPerJob == "" || job.Validate() != nil {
+	on := job.On()
+	plain := !job.Exclusive && job.Gres == "" && on.GresPerTask == "" && on.GresPerJob == "" && on.Layout.ThreadsPerCore == 0
+	if plain || job.Validate() != nil {
 		return nil
 	}
 	var refusal Verdict
@@ -115,7 +139,7 @@ func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) er
 		smallest := job.PerNode(job.MostNodes())
 		var able []*core.Node
 		for node := range r.Candidates(&job, nodes) {
-			if smallest.FitsIn(node.Capacity) {
+			if on.Layout.On(node, smallest).FitsIn(node.Capacity) {
 				able = append(able, node)
 			}
 		}

@@ -199,6 +199,15 @@ func (k *checker) agent() {
 	if _, err := core.ParseGres(k.Agent.Gres); err != nil {
 		k.addf("agent.gres", "%v", err)
 	}
+	if _, err := core.ParseCPUList(k.Agent.ReservedCPUs); err != nil {
+		k.addf("agent.reserved_cpus", "%v", err)
+	}
+	if k.Agent.GPUVendor != "" {
+		k.oneOf("agent.gpu_vendor", k.Agent.GPUVendor, "nvidia", "amd", "intel")
+	}
+	if k.Agent.IsolateGPUs && k.Agent.Groups == GroupsOff {
+		k.addf("agent.isolate_gpus", "requires cgroups, but agent.control_groups is off")
+	}
 	k.oneOf("agent.control_groups", k.Agent.Groups, GroupsAuto, GroupsOff, GroupsRequired)
 	if k.Agent.MaxProcs < 0 {
 		k.addf("agent.max_processes", "must be positive, or 0 for any number, not %d", k.Agent.MaxProcs)

@@ -138,6 +138,12 @@ type Agent struct {
 	MaxOutput   Size              `hcl:"max_output"`    // in the spool; 0: any
 
 	UnkillableTimeout time.Duration `hcl:"unkillable_timeout"` // from SIGKILL to draining the node
+
+	ReservedCPUs   string `hcl:"reserved_cpus"` // a list such as "0-1"
+	ReservedMemory Size   `hcl:"reserved_memory"`
+	GPUVendor      string `hcl:"gpu_vendor"` // empty: detected
+	IsolateGPUs    bool   `hcl:"isolate_gpus"`
+	HardwareRoot   string `hcl:"hardware_root"` // contains sys and proc; empty: /
 }
 
 // Hooks are programs that a node's operator has run around jobs, each an absolute path or

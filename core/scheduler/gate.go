@@ -30,12 +30,15 @@ func (g *gate) reset(of scene) {
 }
 
 // limits returns what starting a job takes of each limit. The next call reuses the result.
-func (g *gate) limits(job *core.JobSpec, nodes uint32) []cluster.Take {
+func (g *gate) limits(job *core.JobSpec, nodes, cpusPerNode uint32) []cluster.Take {
 	class := g.classes.Of(g.rules, job)
 	if !class.Limited(job) {
 		return nil
 	}
 	demand := cluster.Asked(job, nodes)
+	if job.On().Layout.ThreadsPerCore > 0 {
+		demand.CPUs = uint64(nodes) * uint64(cpusPerNode)
+	}
 	g.takes = class.Takes(g.takes[:0], &demand)
 	for i := range g.takes {
 		g.note(g.takes[i].Limit)

@@ -91,6 +91,7 @@ func (p *picture) forget() {
 	p.regions.reset(p.gate.rules, p.nodes, &p.sites)
 	p.shapes.reset(p.nodes, &p.regions)
 	p.reasons.reset(p.nodes, &p.regions)
+	p.threads = threadKinds{}
 	p.kin.reset()
 	p.gate.classes = cluster.Classes{Unbounded: true}
 	p.vacancy = newVacancy()

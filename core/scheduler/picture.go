@@ -33,6 +33,7 @@ type picture struct {
 	sites   sites
 	regions regions
 	shapes  shapes
+	threads threadKinds
 	outlook outlook
 	choices map[ask]choice
 	reasons reasons
@@ -164,7 +165,7 @@ func (p *picture) candidate(spec *core.JobSpec, form shape, region uint32) candi
 	c := candidate{
 		spec: spec, nodes: form.nodes, need: form.need, set: form.set, region: region, alone: spec.Exclusive,
 		tier: p.regions.all[region].partition.Tier, limit: limitSeconds(spec.LimitAt(p.now)),
-		takes: slices.Clone(p.gate.limits(spec, form.nodes)),
+		takes: slices.Clone(p.gate.limits(spec, form.nodes, form.need.CPUs)),
 	}
 	c.count, c.reached = p.gate.room(c.takes)
 	return c
@@ -182,8 +183,10 @@ type shape struct {
 func (p *picture) shape(spec *core.JobSpec, region uint32) (form shape) {
 	at := p.sites.of(askedBy(spec.On()))
 	p.passing = p.passing || p.particular(at) || spec.On().Spread
+	layout := spec.On().Layout
+	threads := p.chargedThreads(layout, region)
 	fits := func(n uint32) bool {
-		form.nodes, form.need = n, spec.PerNode(n)
+		form.nodes, form.need = n, layout.Charge(spec.PerNode(n), threads)
 		if p.particular(at) {
 			form.set, form.size = p.choose(ask{request{form.need, region}, n, spec.Exclusive}, at)
 		} else {

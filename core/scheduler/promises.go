@@ -105,13 +105,18 @@ func (p *picture) promised(chosen *candidate, specs []*core.JobSpec, told *core.
 	if barred != (verdict{}) {
 		return c, false
 	}
-	need, rows := spec.PerNode(nodes), make([]int, 0, nodes)
+	plain, rows := spec.PerNode(nodes), make([]int, 0, nodes)
+	need := plain
 	for _, name := range told.Nodes {
 		row, known := p.rows[name]
-		if !known || !p.nodes[row].Schedulable() || !p.regions.has(region, int(row)) || !need.FitsIn(p.nodes[row].Capacity) {
+		if !known || !p.nodes[row].Schedulable() || !p.regions.has(region, int(row)) {
 			return c, false
 		}
+		need.CPUs = max(need.CPUs, spec.On().Layout.On(p.nodes[row], plain).CPUs)
 		rows = append(rows, int(row))
+	}
+	if slices.ContainsFunc(rows, func(row int) bool { return !need.FitsIn(p.nodes[row].Capacity) }) {
+		return c, false
 	}
 	c, _ = p.limitedCandidate(chosen.job.Spec, spec, shape{nodes: nodes, need: need, set: p.shapes.addRows(rows), size: nodes}, region)
 	c.job = chosen.job

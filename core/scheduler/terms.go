@@ -13,10 +13,15 @@ type asked struct {
 
 	tmpMiB     uint64
 	contiguous bool
+	layout     core.CPULayout // only if it rules out nodes
 }
 
 func askedBy(t *core.Terms) asked {
-	return asked{t.Constraint, t.NodeList, t.Exclude, t.TmpMiB, t.Contiguous}
+	a := asked{t.Constraint, t.NodeList, t.Exclude, t.TmpMiB, t.Contiguous, core.CPULayout{}}
+	if t.Layout.Selective() {
+		a.layout = t.Layout
+	}
+	return a
 }
 
 // String names it in a sentence, behind a set of nodes; empty: nothing is asked.
@@ -31,6 +36,9 @@ func (a asked) String() string {
 	}
 	if a.tmpMiB > 0 {
 		fmt.Fprintf(&b, " with %d MiB for temporary files", a.tmpMiB)
+	}
+	if a.layout.Selective() {
+		b.WriteString(" with " + a.layout.Minimum())
 	}
 	if a.contiguous {
 		b.WriteString(" whose names follow one another")
@@ -68,7 +76,10 @@ func (s *sites) of(a asked) *site {
 	if known != nil {
 		return known
 	}
-	terms := core.Terms{Constraint: a.constraint, NodeList: a.nodeList, Exclude: a.exclude, TmpMiB: a.tmpMiB, Contiguous: a.contiguous}
+	terms := core.Terms{
+		Constraint: a.constraint, NodeList: a.nodeList, Exclude: a.exclude, TmpMiB: a.tmpMiB, Contiguous: a.contiguous,
+		Layout: a.layout,
+	}
 	known = &site{where: terms.Where()}
 	if names := known.where.Listed(); len(names) > 0 {
 		set := make(map[string]struct{}, len(names))

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -17,13 +18,15 @@ import (
 type variant struct {
 	of        *core.JobSpec
 	partition string
-	preferred bool // only on nodes that it prefers
+	preferred bool   // only on nodes that it prefers
+	threads   uint32 // only on nodes with so many per core; 0: any
 }
 
 // variantsOf returns the specs with which a job could run: most have one, their own.
 func (p *picture) variantsOf(spec *core.JobSpec) []*core.JobSpec {
 	on := spec.On()
-	if on.Partitions == "" && on.MinTime == 0 && on.Prefer == "" {
+	lesser := p.lesserThreads(on.Layout)
+	if on.Partitions == "" && on.MinTime == 0 && on.Prefer == "" && len(lesser) == 0 {
 		p.single[0] = spec
 		return p.single[:]
 	}
@@ -32,10 +35,16 @@ func (p *picture) variantsOf(spec *core.JobSpec) []*core.JobSpec {
 		if len(p.section) > 0 && !slices.Contains(p.section, name) {
 			continue
 		}
-		if on.Prefer != "" {
-			specs = append(specs, p.vary(variant{spec, name, true}))
+		add := func(preferred bool) {
+			specs = append(specs, p.vary(variant{spec, name, preferred, 0}))
+			for _, threads := range lesser {
+				specs = append(specs, p.vary(variant{spec, name, preferred, threads}))
+			}
 		}
-		specs = append(specs, p.vary(variant{spec, name, false}))
+		if on.Prefer != "" {
+			add(true)
+		}
+		add(false)
 	}
 	return specs
 }
@@ -51,6 +60,11 @@ func (p *picture) vary(as variant) *core.JobSpec {
 		}
 		if as.preferred {
 			made.Terms = on.Preferred()
+		}
+		if as.threads > 0 {
+			terms := *made.On()
+			terms.Constraint = core.JoinConstraints(terms.Constraint, fmt.Sprintf("%s=%d", core.LabelThreads, as.threads))
+			made.Terms = &terms
 		}
 		known = &made
 	}

@@ -59,7 +59,7 @@ func (e *entry) admits(start core.Start) error {
 	job := e.job(start.Job)
 	need := job.Spec.PerNode(uint32(len(start.Nodes)))
 	for _, name := range start.Nodes {
-		if err := e.nodeAdmits(name, need, job.Spec.Exclusive); err != nil {
+		if err := e.nodeAdmits(name, e.needOn(name, job.Spec, need), job.Spec.Exclusive); err != nil {
 			return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 		}
 	}
@@ -113,6 +113,14 @@ func (e *entry) arrayFull(job *core.Job) bool {
 		}
 	}
 	return running >= job.Spec.Array.MaxAtOnce
+}
+
+// needOn returns what a job's request for each node takes on one of them.
+func (e *entry) needOn(name string, spec *core.JobSpec, need core.Resources) core.Resources {
+	if layout := spec.On().Layout; layout.ThreadsPerCore > 0 && e.node(name) != nil {
+		return layout.On(e.node(name), need)
+	}
+	return need
 }
 
 func (e *entry) nodeAdmits(name string, need core.Resources, alone bool) error {
@@ -181,7 +189,7 @@ func (e *entry) placements(spec *core.JobSpec, nodes []string) []core.Placement 
 		free := e.node(name).Free()
 		placements[i] = core.Placement{Node: name, Resources: free}
 		if !spec.Exclusive {
-			placements[i].Resources = need.From(free)
+			placements[i].Resources = e.needOn(name, spec, need).From(free)
 		}
 	}
 	return placements

@@ -38,6 +38,7 @@ type ShimRequest struct {
 	//	*ShimRequest_Step
 	//	*ShimRequest_StepQuery
 	//	*ShimRequest_StartHost
+	//	*ShimRequest_Move
 	Kind          isShimRequest_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -143,6 +144,15 @@ func (x *ShimRequest) GetStartHost() *RunningJob {
 	return nil
 }
 
+func (x *ShimRequest) GetMove() *MoveJob {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimRequest_Move); ok {
+			return x.Move
+		}
+	}
+	return nil
+}
+
 type isShimRequest_Kind interface {
 	isShimRequest_Kind()
 }
@@ -175,6 +185,10 @@ type ShimRequest_StartHost struct {
 	StartHost *RunningJob `protobuf:"bytes,7,opt,name=start_host,json=startHost,proto3,oneof"` // start a host beside the job's script, unless one runs
 }
 
+type ShimRequest_Move struct {
+	Move *MoveJob `protobuf:"bytes,12,opt,name=move,proto3,oneof"`
+}
+
 func (*ShimRequest_Run) isShimRequest_Kind() {}
 
 func (*ShimRequest_End) isShimRequest_Kind() {}
@@ -188,6 +202,8 @@ func (*ShimRequest_Step) isShimRequest_Kind() {}
 func (*ShimRequest_StepQuery) isShimRequest_Kind() {}
 
 func (*ShimRequest_StartHost) isShimRequest_Kind() {}
+
+func (*ShimRequest_Move) isShimRequest_Kind() {}
 
 type RunJob struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -409,20 +425,22 @@ func (x *Hooks) GetTimeout() *durationpb.Duration {
 // What a job has of its node, by number. It is set when the node binds jobs to CPUs, or
 // has devices.
 type Share struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cpus          []uint32               `protobuf:"varint,1,rep,packed,name=cpus,proto3" json:"cpus,omitempty"` // none: any
-	Devices       []*Device              `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
-	HidesGpus     bool                   `protobuf:"varint,3,opt,name=hides_gpus,json=hidesGpus,proto3" json:"hides_gpus,omitempty"`        // the node has GPUs, and those not listed are not for this job
-	Cores         []uint32               `protobuf:"varint,4,rep,packed,name=cores,proto3" json:"cores,omitempty"`                          // of each CPU, numbered across the node; the threads of a core are adjacent in cpus
-	Sockets       []uint32               `protobuf:"varint,5,rep,packed,name=sockets,proto3" json:"sockets,omitempty"`                      // of each CPU
-	NumaNodes     []uint32               `protobuf:"varint,6,rep,packed,name=numa_nodes,json=numaNodes,proto3" json:"numa_nodes,omitempty"` // of each CPU
-	Confined      bool                   `protobuf:"varint,7,opt,name=confined,proto3" json:"confined,omitempty"`                           // a cpuset restricts the job to cpus
-	Simulated     bool                   `protobuf:"varint,8,opt,name=simulated,proto3" json:"simulated,omitempty"`                         // cpus come from a sysfs tree that is not this machine's: nothing is bound
-	GpuVendors    []string               `protobuf:"bytes,9,rep,name=gpu_vendors,json=gpuVendors,proto3" json:"gpu_vendors,omitempty"`      // of the node's GPUs; none: unknown
-	DeniedFiles   []string               `protobuf:"bytes,10,rep,name=denied_files,json=deniedFiles,proto3" json:"denied_files,omitempty"`  // device files that the job's cgroup must block
-	Strict        bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                              // the specification's slurm.strict
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Cpus             []uint32               `protobuf:"varint,1,rep,packed,name=cpus,proto3" json:"cpus,omitempty"` // none: any
+	Devices          []*Device              `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
+	HidesGpus        bool                   `protobuf:"varint,3,opt,name=hides_gpus,json=hidesGpus,proto3" json:"hides_gpus,omitempty"`                         // the node has GPUs, and those not listed are not for this job
+	Cores            []uint32               `protobuf:"varint,4,rep,packed,name=cores,proto3" json:"cores,omitempty"`                                           // of each CPU, numbered across the node; the threads of a core are adjacent in cpus
+	Sockets          []uint32               `protobuf:"varint,5,rep,packed,name=sockets,proto3" json:"sockets,omitempty"`                                       // of each CPU
+	NumaNodes        []uint32               `protobuf:"varint,6,rep,packed,name=numa_nodes,json=numaNodes,proto3" json:"numa_nodes,omitempty"`                  // of each CPU
+	Confined         bool                   `protobuf:"varint,7,opt,name=confined,proto3" json:"confined,omitempty"`                                            // a cpuset restricts the job to cpus
+	Simulated        bool                   `protobuf:"varint,8,opt,name=simulated,proto3" json:"simulated,omitempty"`                                          // cpus come from a sysfs tree that is not this machine's: nothing is bound
+	GpuVendors       []string               `protobuf:"bytes,9,rep,name=gpu_vendors,json=gpuVendors,proto3" json:"gpu_vendors,omitempty"`                       // of the node's GPUs; none: unknown
+	DeniedDevices    []string               `protobuf:"bytes,10,rep,name=denied_devices,json=deniedDevices,proto3" json:"denied_devices,omitempty"`             // MAJOR:MINOR of the character devices that the job's cgroup blocks
+	Strict           bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                               // the specification's slurm.strict
+	Isolated         bool                   `protobuf:"varint,12,opt,name=isolated,proto3" json:"isolated,omitempty"`                                           // the job can open only its own GPUs, which its libraries therefore number from 0
+	DefaultMemoryMib uint64                 `protobuf:"varint,13,opt,name=default_memory_mib,json=defaultMemoryMib,proto3" json:"default_memory_mib,omitempty"` // limit of a job that asked for no memory; 0: none
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Share) Reset() {
@@ -518,9 +536,9 @@ func (x *Share) GetGpuVendors() []string {
 	return nil
 }
 
-func (x *Share) GetDeniedFiles() []string {
+func (x *Share) GetDeniedDevices() []string {
 	if x != nil {
-		return x.DeniedFiles
+		return x.DeniedDevices
 	}
 	return nil
 }
@@ -530,6 +548,73 @@ func (x *Share) GetStrict() bool {
 		return x.Strict
 	}
 	return false
+}
+
+func (x *Share) GetIsolated() bool {
+	if x != nil {
+		return x.Isolated
+	}
+	return false
+}
+
+func (x *Share) GetDefaultMemoryMib() uint64 {
+	if x != nil {
+		return x.DefaultMemoryMib
+	}
+	return 0
+}
+
+// Gives a running job other CPUs, so that another job can have whole cores.
+type MoveJob struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           *RunningJob            `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveJob) Reset() {
+	*x = MoveJob{}
+	mi := &file_core_wire_shim_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveJob) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveJob) ProtoMessage() {}
+
+func (x *MoveJob) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_shim_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveJob.ProtoReflect.Descriptor instead.
+func (*MoveJob) Descriptor() ([]byte, []int) {
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *MoveJob) GetJob() *RunningJob {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *MoveJob) GetShare() *Share {
+	if x != nil {
+		return x.Share
+	}
+	return nil
 }
 
 type Device struct {
@@ -546,7 +631,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_core_wire_shim_proto_msgTypes[4]
+	mi := &file_core_wire_shim_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -558,7 +643,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[4]
+	mi := &file_core_wire_shim_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -571,7 +656,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Device) GetName() string {
@@ -627,7 +712,7 @@ type EndJob struct {
 
 func (x *EndJob) Reset() {
 	*x = EndJob{}
-	mi := &file_core_wire_shim_proto_msgTypes[5]
+	mi := &file_core_wire_shim_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +724,7 @@ func (x *EndJob) String() string {
 func (*EndJob) ProtoMessage() {}
 
 func (x *EndJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[5]
+	mi := &file_core_wire_shim_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +737,7 @@ func (x *EndJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJob.ProtoReflect.Descriptor instead.
 func (*EndJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EndJob) GetReport() *JobReport {
@@ -677,7 +762,7 @@ type ShimNews struct {
 
 func (x *ShimNews) Reset() {
 	*x = ShimNews{}
-	mi := &file_core_wire_shim_proto_msgTypes[6]
+	mi := &file_core_wire_shim_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +774,7 @@ func (x *ShimNews) String() string {
 func (*ShimNews) ProtoMessage() {}
 
 func (x *ShimNews) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[6]
+	mi := &file_core_wire_shim_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +787,7 @@ func (x *ShimNews) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShimNews.ProtoReflect.Descriptor instead.
 func (*ShimNews) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ShimNews) GetKind() isShimNews_Kind {
@@ -788,7 +873,7 @@ type ShimHello struct {
 
 func (x *ShimHello) Reset() {
 	*x = ShimHello{}
-	mi := &file_core_wire_shim_proto_msgTypes[7]
+	mi := &file_core_wire_shim_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +885,7 @@ func (x *ShimHello) String() string {
 func (*ShimHello) ProtoMessage() {}
 
 func (x *ShimHello) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[7]
+	mi := &file_core_wire_shim_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +898,7 @@ func (x *ShimHello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShimHello.ProtoReflect.Descriptor instead.
 func (*ShimHello) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ShimHello) GetRunning() *RunningJob {
@@ -848,7 +933,7 @@ var File_core_wire_shim_proto protoreflect.FileDescriptor
 
 const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\"\xdc\x02\n" +
+	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\"\x85\x03\n" +
 	"\vShimRequest\x12$\n" +
 	"\x03run\x18\x01 \x01(\v2\x10.rowel.v1.RunJobH\x00R\x03run\x12$\n" +
 	"\x03end\x18\x02 \x01(\v2\x10.rowel.v1.EndJobH\x00R\x03end\x120\n" +
@@ -858,7 +943,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
 	"step_query\x18\x06 \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x125\n" +
 	"\n" +
-	"start_host\x18\a \x01(\v2\x14.rowel.v1.RunningJobH\x00R\tstartHostB\x06\n" +
+	"start_host\x18\a \x01(\v2\x14.rowel.v1.RunningJobH\x00R\tstartHost\x12'\n" +
+	"\x04move\x18\f \x01(\v2\x11.rowel.v1.MoveJobH\x00R\x04moveB\x06\n" +
 	"\x04kind\"\xef\x03\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
@@ -883,7 +969,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"taskProlog\x12\x1f\n" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xcb\x02\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\x99\x03\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
@@ -896,10 +982,15 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\bconfined\x18\a \x01(\bR\bconfined\x12\x1c\n" +
 	"\tsimulated\x18\b \x01(\bR\tsimulated\x12\x1f\n" +
 	"\vgpu_vendors\x18\t \x03(\tR\n" +
-	"gpuVendors\x12!\n" +
-	"\fdenied_files\x18\n" +
-	" \x03(\tR\vdeniedFiles\x12\x16\n" +
-	"\x06strict\x18\v \x01(\bR\x06strict\"\x9c\x01\n" +
+	"gpuVendors\x12%\n" +
+	"\x0edenied_devices\x18\n" +
+	" \x03(\tR\rdeniedDevices\x12\x16\n" +
+	"\x06strict\x18\v \x01(\bR\x06strict\x12\x1a\n" +
+	"\bisolated\x18\f \x01(\bR\bisolated\x12,\n" +
+	"\x12default_memory_mib\x18\r \x01(\x04R\x10defaultMemoryMib\"X\n" +
+	"\aMoveJob\x12&\n" +
+	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12%\n" +
+	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\"\x9c\x01\n" +
 	"\x06Device\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -937,55 +1028,59 @@ func file_core_wire_shim_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 	file_core_wire_shim_proto_goTypes  = []any{
 		(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
 		(*RunJob)(nil),              // 1: rowel.v1.RunJob
 		(*Hooks)(nil),               // 2: rowel.v1.Hooks
 		(*Share)(nil),               // 3: rowel.v1.Share
-		(*Device)(nil),              // 4: rowel.v1.Device
-		(*EndJob)(nil),              // 5: rowel.v1.EndJob
-		(*ShimNews)(nil),            // 6: rowel.v1.ShimNews
-		(*ShimHello)(nil),           // 7: rowel.v1.ShimHello
-		(*SuspendJob)(nil),          // 8: rowel.v1.SuspendJob
-		(*SignalJob)(nil),           // 9: rowel.v1.SignalJob
-		(*StepMessage)(nil),         // 10: rowel.v1.StepMessage
-		(*StepQuery)(nil),           // 11: rowel.v1.StepQuery
-		(*RunningJob)(nil),          // 12: rowel.v1.RunningJob
-		(*Launch)(nil),              // 13: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 14: google.protobuf.Duration
-		(*JobReport)(nil),           // 15: rowel.v1.JobReport
-		(*StepAnswer)(nil),          // 16: rowel.v1.StepAnswer
+		(*MoveJob)(nil),             // 4: rowel.v1.MoveJob
+		(*Device)(nil),              // 5: rowel.v1.Device
+		(*EndJob)(nil),              // 6: rowel.v1.EndJob
+		(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
+		(*ShimHello)(nil),           // 8: rowel.v1.ShimHello
+		(*SuspendJob)(nil),          // 9: rowel.v1.SuspendJob
+		(*SignalJob)(nil),           // 10: rowel.v1.SignalJob
+		(*StepMessage)(nil),         // 11: rowel.v1.StepMessage
+		(*StepQuery)(nil),           // 12: rowel.v1.StepQuery
+		(*RunningJob)(nil),          // 13: rowel.v1.RunningJob
+		(*Launch)(nil),              // 14: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 15: google.protobuf.Duration
+		(*JobReport)(nil),           // 16: rowel.v1.JobReport
+		(*StepAnswer)(nil),          // 17: rowel.v1.StepAnswer
 	}
 )
 
 var file_core_wire_shim_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.ShimRequest.run:type_name -> rowel.v1.RunJob
-	5,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
-	8,  // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
-	9,  // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
-	10, // 4: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
-	11, // 5: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
-	12, // 6: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
-	13, // 7: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
-	14, // 8: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
-	3,  // 9: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
-	2,  // 10: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	14, // 11: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	14, // 12: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	4,  // 13: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	15, // 14: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	7,  // 15: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	15, // 16: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	10, // 17: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
-	16, // 18: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	12, // 19: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 20: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	6,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
+	9,  // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
+	10, // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
+	11, // 4: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
+	12, // 5: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
+	13, // 6: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
+	4,  // 7: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
+	14, // 8: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
+	15, // 9: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
+	3,  // 10: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
+	2,  // 11: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
+	15, // 12: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	15, // 13: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	5,  // 14: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	13, // 15: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
+	3,  // 16: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
+	16, // 17: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	8,  // 18: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	16, // 19: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	11, // 20: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	17, // 21: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	13, // 22: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 23: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1005,8 +1100,9 @@ func file_core_wire_shim_proto_init() {
 		(*ShimRequest_Step)(nil),
 		(*ShimRequest_StepQuery)(nil),
 		(*ShimRequest_StartHost)(nil),
+		(*ShimRequest_Move)(nil),
 	}
-	file_core_wire_shim_proto_msgTypes[6].OneofWrappers = []any{
+	file_core_wire_shim_proto_msgTypes[7].OneofWrappers = []any{
 		(*ShimNews_Hello)(nil),
 		(*ShimNews_Ended)(nil),
 		(*ShimNews_Step)(nil),
@@ -1018,7 +1114,7 @@ func file_core_wire_shim_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_shim_proto_rawDesc), len(file_core_wire_shim_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -99,14 +99,16 @@ func (d *distributor) take(count int) (own []cpu) {
 // open returns the free CPUs within the limits on tasks per core and socket. It drops limits that leave too few.
 func (d *distributor) open(count int) []cpu {
 	open := slices.Clone(d.free)
-	for _, full := range []func(cpu) bool{
-		func(c cpu) bool { return d.tasksPerCore > 0 && d.coreTasks[c.core] >= d.tasksPerCore },
-		func(c cpu) bool { return d.tasksPerDomain > 0 && d.domainTasks[d.domainOf(c)] >= d.tasksPerDomain },
-	} {
-		if within := slices.DeleteFunc(slices.Clone(open), full); len(within) >= count {
+	limit := func(most int, tasks map[int]int, of func(cpu) int) {
+		if most == 0 {
+			return
+		}
+		if within := slices.DeleteFunc(slices.Clone(open), func(c cpu) bool { return tasks[of(c)] >= most }); len(within) >= count {
 			open = within
 		}
 	}
+	limit(d.tasksPerCore, d.coreTasks, coreOf)
+	limit(d.tasksPerDomain, d.domainTasks, d.domainOf)
 	return open
 }
 
@@ -136,6 +138,9 @@ func (d *distributor) nextCPU(candidates, own []cpu) cpu {
 		if i := slices.IndexFunc(candidates, func(c cpu) bool { return c.core == own[len(own)-1].core }); i >= 0 {
 			return candidates[i]
 		}
+	}
+	if i := slices.IndexFunc(candidates, func(c cpu) bool { return d.coreThreads[c.core] == 0 }); i >= 0 {
+		return candidates[i]
 	}
 	return slices.MinFunc(candidates, func(a, b cpu) int { return d.coreThreads[a.core] - d.coreThreads[b.core] })
 }

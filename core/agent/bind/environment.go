@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -23,19 +24,24 @@ const (
 
 // JobVariables returns the variables that describe a job's CPUs and GPUs on one node.
 func JobVariables(share *wire.Share) []string {
-	brief := proto.CloneOf(share)
-	if brief != nil {
-		brief.DeniedFiles = nil
-	}
-	encoded, _ := proto.Marshal(brief) // its strings were valid when it was received
-	variables := []string{shareVariable + "=" + base64.StdEncoding.EncodeToString(encoded)}
+	encoded, _ := proto.Marshal(share) // its strings were valid when it was received
+	return append(gpuVariables(share), shareVariable+"="+base64.StdEncoding.EncodeToString(encoded))
+}
+
+// HookVariables returns the job's GPU variables for the prolog and epilog, which run outside its cgroup.
+func HookVariables(share *wire.Share) []string {
+	return gpuVariables(&wire.Share{
+		Devices: share.GetDevices(), HidesGpus: share.GetHidesGpus(), GpuVendors: share.GetGpuVendors(),
+	})
+}
+
+func gpuVariables(share *wire.Share) (variables []string) {
 	if !share.GetHidesGpus() {
-		return variables
+		return nil
 	}
 	gpus := gpusOf(share)
 	if len(gpus) > 0 {
-		variables = slices.Concat(variables,
-			twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
+		variables = slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
 	}
 	return append(variables, recorded(vendorVariables(share, gpus))...)
 }
@@ -75,12 +81,8 @@ func vendorVariables(share *wire.Share, gpus []*wire.Device) (variables []string
 	for _, vendor := range vendors {
 		var ids []string
 		for _, gpu := range gpus {
-			switch {
-			case gpu.GetVendor() != vendor:
-			case gpu.GetVisibleId() != "":
-				ids = append(ids, gpu.GetVisibleId())
-			default:
-				ids = append(ids, strconv.Itoa(int(gpu.GetIndex())))
+			if gpu.GetVendor() == vendor {
+				ids = append(ids, visibleID(share, gpu))
 			}
 		}
 		if len(ids) == 0 {
@@ -91,6 +93,16 @@ func vendorVariables(share *wire.Share, gpus []*wire.Device) (variables []string
 		}
 	}
 	return variables
+}
+
+// visibleID returns how a process of the job names one of its GPUs.
+func visibleID(share *wire.Share, gpu *wire.Device) string {
+	id := cmp.Or(gpu.GetVisibleId(), strconv.Itoa(int(gpu.GetIndex())))
+	if _, isUUID := strconv.Atoi(id); isUUID != nil || !share.GetIsolated() {
+		return id
+	}
+	own := slices.DeleteFunc(gpusOf(share), func(d *wire.Device) bool { return d.GetVendor() != gpu.GetVendor() })
+	return strconv.Itoa(slices.Index(own, gpu))
 }
 
 // recorded completes a list of vendor variables.

@@ -53,6 +53,7 @@ func plan(h host, environment []string, share *wire.StepShare, options *wire.Tas
 	if len(share.GetCpus()) > 0 {
 		p.cpus = at(p.cpus, share.GetCpus())
 	}
+	p.cpus = slices.Compact(p.cpus) // the agent pads narrow cores
 	if share != nil {
 		gpus = at(gpus, share.GetGpus())
 	}
@@ -148,8 +149,13 @@ func distinct(cpus []cpu, of func(cpu) int) (values []int) {
 }
 
 // having returns the CPUs whose attribute is one of the values.
-func having(cpus []cpu, of func(cpu) int, values []int) []cpu {
-	return slices.DeleteFunc(slices.Clone(cpus), func(c cpu) bool { return !slices.Contains(values, of(c)) })
+func having(cpus []cpu, of func(cpu) int, values []int) (chosen []cpu) {
+	for _, c := range cpus {
+		if slices.Contains(values, of(c)) {
+			chosen = append(chosen, c)
+		}
+	}
+	return chosen
 }
 
 func idOf(c cpu) int     { return c.id }

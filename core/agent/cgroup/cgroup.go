@@ -29,6 +29,8 @@ type Limits struct {
 	MemoryMiB uint64
 	CPUs      string // a list such as "0-3,8"
 	Processes uint64 // and threads
+
+	DeniedDevices string // character devices that cannot be opened, such as "195:0,195:1"
 }
 
 // minMemoryMiB is the least limit that is set: below it not even a shell starts.
@@ -56,6 +58,7 @@ type hierarchy interface {
 type group interface {
 	// start calls fork so that the process which that starts with attr is in the group.
 	start(attr *syscall.SysProcAttr, fork func() error) error
+	setCPUs(list string) error
 	outOfMemory() bool
 	memory() uint64
 	remove() error
@@ -77,8 +80,11 @@ func Open(spoolDir string) (*Host, error) {
 }
 
 // Try makes a group and removes it. The error says why this process cannot.
-func (h *Host) Try() error {
-	trial, err := h.Create("trial", Limits{})
+func (h *Host) Try() error { return h.TryLimits(Limits{}) }
+
+// TryLimits is Try for a group with these limits.
+func (h *Host) TryLimits(limits Limits) error {
+	trial, err := h.Create("trial", limits)
 	if err != nil {
 		return err
 	}
@@ -132,6 +138,9 @@ func (h *Host) Sweep(held func(name string) bool) error {
 func (g *Group) Start(attr *syscall.SysProcAttr, fork func() error) error {
 	return g.group.start(attr, fork)
 }
+
+// SetCPUs moves the group's processes to other CPUs. The kernel may reset their affinity.
+func (g *Group) SetCPUs(list string) error { return g.group.setCPUs(list) }
 
 // OutOfMemory reports whether the kernel has killed a process of the group because the
 // group had used up its memory.

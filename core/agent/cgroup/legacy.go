@@ -94,6 +94,11 @@ func (l *legacy) path(name string) cgroup1.Path {
 }
 
 func (l *legacy) create(name string, limits Limits) (group, error) {
+	if limits.DeniedDevices != "" {
+		if err := l.useDevices(); err != nil {
+			return nil, err
+		}
+	}
 	if g := l.spare; g != nil {
 		l.spare = nil
 		if err := g.limit(limits); err == nil {
@@ -136,6 +141,7 @@ func (l *legacy) drop(name string) error {
 }
 
 func (l *legacy) names() (names []string, err error) {
+	_ = l.useDevices() // where it is unusable, no group was made in it
 	for _, s := range l.subsystems {
 		dir, err := l.dir(s.Name())
 		if err != nil {
@@ -171,6 +177,7 @@ type legacyGroup struct {
 	parent *legacy
 	dir    string // in the tree of the memory controller
 	limits *Limits
+	denied string // devices
 	killed uint64 // by earlier jobs' lack of memory
 }
 
@@ -202,8 +209,16 @@ func (g *legacyGroup) limit(limits Limits) error {
 			return err
 		}
 	}
+	if err := g.deny(limits.DeniedDevices); err != nil {
+		return err
+	}
 	g.limits = &limits
 	return nil
+}
+
+func (g *legacyGroup) setCPUs(list string) error {
+	g.limits = nil
+	return g.Update(&specs.LinuxResources{CPU: &specs.LinuxCPU{Cpus: list}})
 }
 
 // outOfMemory is asked once a job, when that is over.

@@ -1,6 +1,7 @@
 package cgroup
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -61,7 +62,11 @@ func (u *unified) create(name string, limits Limits) (group, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &unifiedGroup{made, filepath.Join(u.mount, u.path(name))}, nil
+	g := &unifiedGroup{made, filepath.Join(u.mount, u.path(name))}
+	if err := denyUnified(g.dir, limits.DeniedDevices); err != nil {
+		return nil, errors.Join(err, g.remove())
+	}
+	return g, nil
 }
 
 func (u *unified) drop(name string) error {
@@ -98,6 +103,14 @@ func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error
 	defer unix.Close(fd)
 	attr.UseCgroupFD, attr.CgroupFD = true, fd
 	return fork()
+}
+
+func (g *unifiedGroup) setCPUs(list string) error {
+	path := filepath.Join(g.dir, "cpuset.cpus")
+	if _, err := os.Stat(path); err != nil {
+		return nil // no cpuset controller
+	}
+	return os.WriteFile(path, []byte(list), 0)
 }
 
 func (g *unifiedGroup) outOfMemory() bool {

@@ -62,7 +62,7 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 // but with nothing of its own environment, which they must not trust.
 func (j *job) nodeHook(more ...string) command {
 	d := Description{Job: j.info, Slurm: &wire.SlurmSettings{ClusterName: j.order.GetLaunch().GetSlurm().GetClusterName()}}
-	environment := append(describeJob(d, j.node, false), bind.JobVariables(j.order.GetShare())...)
+	environment := append(describeJob(d, j.node, false), bind.HookVariables(j.order.GetShare())...)
 	environment = append(environment, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 		"SLURM_JOB_WORK_DIR="+j.info.Spec.WorkDir)
 	return command{directory: "/", environment: append(environment, more...)}

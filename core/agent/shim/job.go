@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
@@ -37,6 +36,8 @@ type job struct {
 	group    func(cgroup.Limits) (*cgroup.Group, error)
 	logger   hclog.Logger
 	steps    *steps // nil: the job has no step manager here
+
+	confinement confinement
 
 	mu        sync.Mutex // guards all below
 	stopped   *core.JobReport
@@ -116,7 +117,7 @@ func (j *job) work(acc account) core.JobReport {
 		if group, err = j.makeGroup(); err != nil {
 			return NodeFault(j.node, err)
 		}
-		defer j.clear("control group", group.Remove)
+		defer j.clear("control group", j.removeGroup)
 	}
 	c, err := j.prepare(acc, tmp, group)
 	if err != nil {
@@ -170,18 +171,6 @@ func mostMemory(group *cgroup.Group, over <-chan struct{}) (most uint64) {
 			most = max(most, group.Memory())
 		}
 	}
-}
-
-func (j *job) makeGroup() (*cgroup.Group, error) {
-	var cpus []string
-	for _, cpu := range j.order.GetShare().GetCpus() {
-		cpus = append(cpus, number(uint64(cpu)))
-	}
-	return j.group(cgroup.Limits{
-		MemoryMiB: j.info.ShareOf(j.node).MemoryMiB,
-		CPUs:      strings.Join(cpus, ","),
-		Processes: j.order.GetMaxProcesses(),
-	})
 }
 
 // clear removes what a job had, and says so if it cannot: the job is over all the same.
@@ -280,7 +269,7 @@ func (j *job) ending(status unix.WaitStatus, outOfMemory bool) core.JobReport {
 }
 
 func (j *job) outOfMemory() string {
-	if limit := j.info.ShareOf(j.node).MemoryMiB; limit > 0 {
+	if limit := j.memoryLimitMiB(); limit > 0 {
 		return fmt.Sprintf("it used up its %d MiB of memory on %s, and the kernel killed a process of it", limit, j.node)
 	}
 	return fmt.Sprintf("%s had no memory left, and the kernel killed a process of the job", j.node)

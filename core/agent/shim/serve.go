@@ -114,7 +114,7 @@ func (s *server) converse(conn *net.UnixConn) (busy bool) {
 	s.conn = conn
 	hello := &wire.ShimHello{}
 	if s.job != nil {
-		hello.Running, hello.Share = s.job.attempt.Message(), s.job.order.GetShare()
+		hello.Running, hello.Share = s.job.attempt.Message(), s.job.share()
 		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
 	}
 	s.tell(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
@@ -184,6 +184,10 @@ func (s *server) obey(request *wire.ShimRequest) error {
 	case *wire.ShimRequest_Suspend:
 		if j := s.job; j != nil && j.is(kind.Suspend.GetJob(), kind.Suspend.GetAttempt()) {
 			j.suspend(kind.Suspend.GetSuspended())
+		}
+	case *wire.ShimRequest_Move:
+		if j := s.job; j != nil && j.is(kind.Move.GetJob().GetJob(), kind.Move.GetJob().GetAttempt()) {
+			j.move(kind.Move.GetShare())
 		}
 	case *wire.ShimRequest_Signal:
 		if j := s.job; j != nil && j.is(kind.Signal.GetJob(), kind.Signal.GetAttempt()) {

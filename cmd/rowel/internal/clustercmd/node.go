@@ -133,6 +133,10 @@ func writeNode(w io.Writer, detail *api.NodeDetail) error {
 		fmt.Sprintf("RegisterTime=%s LastHeard=%s ClockSkew=%.3fs",
 			notation.Time(n.RegisteredAt), notation.Time(detail.HeardAt), detail.ClockSkew.Seconds()),
 	}
+	if n.Labels[core.LabelSockets] != "" {
+		lines = append(lines,
+			fmt.Sprintf("Sockets=%d CoresPerSocket=%d ThreadsPerCore=%d", n.Sockets(), n.CoresPerSocket(), n.ThreadsPerCore()))
+	}
 	if n.Capacity.Gres != "" {
 		lines = append(lines, fmt.Sprintf("Gres=%s GresUsed=%s", n.Capacity.Gres, n.Allocated.Gres))
 	}

@@ -139,6 +139,10 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 		Feeds:       feeds,
 
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
+		Hardware: agent.Hardware{
+			Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs,
+			ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
+		},
 	}, api.AgentDialer(options...), logger.Named("agent"))
 }
 

@@ -175,6 +175,12 @@ func nodeFields(rules *cluster.Rules) []columns.Field[nodeGroup] {
 			}
 			return notation.Elapsed(time.Duration(g.partition.MaxTime))
 		}},
+		{Letter: "X", Name: "Sockets", Title: "SOCKETS", Value: first(func(n *core.Node) string { return fmt.Sprint(n.Sockets()) })},
+		{Letter: "Y", Name: "Cores", Title: "CORES", Value: first(func(n *core.Node) string { return fmt.Sprint(n.CoresPerSocket()) })},
+		{Letter: "Z", Name: "Threads", Title: "THREADS", Value: first(func(n *core.Node) string { return fmt.Sprint(n.ThreadsPerCore()) })},
+		{Letter: "z", Name: "SocketCoreThread", Title: "S:C:T", Value: first(func(n *core.Node) string {
+			return fmt.Sprintf("%d:%d:%d", n.Sockets(), n.CoresPerSocket(), n.ThreadsPerCore())
+		})},
 		{Letter: "D", Name: "Nodes", Title: "NODES", Value: func(g nodeGroup) string { return strconv.Itoa(len(g.nodes)) }},
 		{Letter: "t", Name: "StateCompact", Title: "STATE", Value: first(func(n *core.Node) string { return nodeStateCodes[n.State()] })},
 		{Letter: "T", Name: "StateLong", Title: "STATE", Value: first(func(n *core.Node) string { return strings.ToLower(string(n.State())) })},

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -33,6 +34,8 @@ type termsOutput struct {
 
 	PolicyHints []string `json:"policy_hints"` // KEY=VALUE
 
+	CPULayout core.CPULayout `json:"cpu_layout,omitzero"`
+
 	BeginAt        *time.Time `json:"begin_at"`
 	DeadlineAt     *time.Time `json:"deadline_at"`
 	MinTimeSeconds *int64     `json:"min_time_seconds"` // shortest acceptable time limit
@@ -56,7 +59,7 @@ func toTermsOutput(j *core.Job) termsOutput {
 		BeginAt: TimeOrNull(on.Begin), DeadlineAt: TimeOrNull(on.End), MinTimeSeconds: OrNull(int64(on.MinTime / time.Second)),
 		Dependencies: dependencyNames(on.Dependencies), AnyDependency: on.AnyOf, WaitsFor: []string{},
 		Input: OrNull(on.Input), MailType: on.MailOn, MailUser: OrNull(on.MailTo),
-		PolicyHints: append([]string{}, on.Hints...),
+		PolicyHints: append([]string{}, on.Hints...), CPULayout: on.Layout,
 	}
 	if j.Awaits != nil {
 		for _, awaited := range j.Awaits.List {
@@ -100,6 +103,16 @@ func ConstraintLines(s *core.JobSpec) []string {
 		tmp = notation.Memory(on.TmpMiB)
 	}
 	flag := func(set bool) string { return map[bool]string{true: "1"}[set] }
+	count := func(n uint32, none string) string {
+		if n == 0 {
+			return none
+		}
+		return strconv.FormatUint(uint64(n), 10)
+	}
+	shape := ""
+	if l := on.Layout; max(l.Sockets, l.CoresPerSocket, l.ThreadsPerCore) > 0 {
+		shape = "0:" + count(l.Sockets, "*") + ":" + count(l.CoresPerSocket, "*") + ":" + count(l.ThreadsPerCore, "*")
+	}
 	var lines []string
 	for _, group := range [][][2]string{
 		{{"Account", s.Account}, {"QOS", s.QOS}, {"WCKey", on.WCKey}},
@@ -120,6 +133,7 @@ func ConstraintLines(s *core.JobSpec) []string {
 			{"SpreadJob", flag(on.Spread)},
 			{"NoKill", flag(on.NoKill)},
 		},
+		{{"ReqB:S:C:T", shape}, {"NtasksPerSocket", count(on.Layout.TasksPerSocket, "")}},
 		{{"PolicyHints", strings.Join(on.Hints, ",")}},
 		{{"MailUser", on.MailTo}, {"MailType", on.MailOn}},
 	} {
