@@ -44,6 +44,14 @@ func (l CPULayout) Charge(need Resources, threads uint32) Resources {
 	return need
 }
 
+// Usable returns how many of the CPUs that a job holds on a node with this many threads per core it uses.
+func (l CPULayout) Usable(cpus, threads uint32) uint32 {
+	if l.ThreadsPerCore == 0 || threads <= l.ThreadsPerCore {
+		return cpus
+	}
+	return max(1, cpus/threads) * l.ThreadsPerCore
+}
+
 // Selective reports whether the layout rules out some nodes.
 func (l CPULayout) Selective() bool { return max(l.ThreadsPerCore, l.Sockets, l.CoresPerSocket) > 1 }
 
