@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -106,10 +107,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		unreadable:  map[spool.Attempt]bool{},
 	}
 	a.cluster.Store(cluster)
-	a.relay = &relay{
-		up: make(chan *wire.StepTransit, bufferedSteps), host: a.hostOf, logger: logger, ends: map[endName]*end{},
-		runs: func(attempt spool.Attempt) bool { return a.registry.find(attempt) != nil }, ended: a.outbox.holds,
-	}
+	a.relay = newRelay(cfg.NodeName, a.localJobs(), logger)
 	if a.tmpDir = cfg.TmpDir; a.tmpDir == "" {
 		a.tmpDir = dir.TmpDir()
 	}
@@ -181,6 +179,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := a.openLinks(ctx); err != nil {
+		return errors.Join(err, steps.Close())
+	}
 	// The link outlives ctx: the last ends go out over it.
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx))
 	var tasks sync.WaitGroup
@@ -190,6 +191,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}}
 	tasks.Go(func() { link.keep(linked, a.pace) })
 	tasks.Go(func() { a.relay.serve(linked, steps) })
+	tasks.Go(func() { a.relay.serveLinks(linked) })
 	tasks.Go(func() { a.records.run(ctx, func(key spool.Attempt) bool { return a.registry.find(key) != nil }) })
 	tasks.Go(func() { a.keepSwept(ctx) })
 	tasks.Go(func() { a.keepMeasured(ctx) })

@@ -43,7 +43,8 @@ type Config struct {
 	// UnkillableTimeout is how long processes may survive SIGKILL before the node is drained; 0: a minute.
 	UnkillableTimeout time.Duration
 
-	Hardware Hardware
+	DirectLinks DirectLinks
+	Hardware    Hardware
 
 	Commands []checkup.Command // that health checks can be granted
 
@@ -53,6 +54,15 @@ type Config struct {
 	Feeds checkup.FeedSource
 	// FetchModule returns the module of a check from some controller; nil: it cannot be had.
 	FetchModule func(ctx context.Context, a *core.Activation) ([]byte, error)
+}
+
+// DirectLinks configures the listener for step traffic from other nodes and from srun.
+type DirectLinks struct {
+	Enabled bool // false: all step traffic uses the relay through the leader
+	// Listen is a host:port. Port 0 is chosen automatically and kept across restarts. Empty: such a port on the address
+	// from which the node reaches its controllers.
+	Listen    string
+	Advertise string // host:port at which others reach the listener; empty: its own address
 }
 
 // Hooks are the operator's programs around jobs, each an absolute path or empty.

@@ -1,264 +1,281 @@
 package agent
 
 import (
-	"bufio"
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"net"
-	"slices"
 	"sync"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/direct"
+	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
-	"github.com/rowelhq/rowel/core/agent/step"
-	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// bufferedSteps is how many messages wait for one process, or for the leader. More are lost, and
-// said again by who sent them.
-const bufferedSteps = 256
-
-// Bounds on the processes that connect: every user of the node can.
-const (
-	maxStrangers = 256  // connections that have not said what they are
-	maxEnds      = 1024 // of one user
-)
-
-// relay passes messages between the processes of jobs on this node that are callers or hosts of
-// steps, and the leader.
+// relay routes step messages between this node's callers, hosts and step managers, the direct links to other nodes,
+// and the leader. The leader gets a message only if no direct link can carry it.
 type relay struct {
-	up     chan *wire.StepTransit          // to the leader
-	host   func(*core.Job) *core.JobReport // runs a host for a job to its end
-	runs   func(spool.Attempt) bool        // whether an attempt runs here, or its host
-	ended  func(spool.Attempt) bool        // whether the leader has yet to acknowledge the end of one
+	node   string
+	local  localJobs
+	up     *frame.Queue  // to the leader
+	links  *linkEndpoint // nil: direct links are off; set before the relay is used
 	logger hclog.Logger
 
-	mu   sync.Mutex
-	ends map[endName]*end // guarded by mu
+	mu          sync.Mutex
+	ends        map[endName]*end             // guarded by mu, like all below
+	jobs        map[spool.Attempt]*linkedJob // with their content
+	jobsChanged chan struct{}                // closed and replaced when the leader has sent news of a job
+	unreachable map[string]bool              // nodes whose fallback to the leader has been logged
 }
 
-// endName names a caller, or without one the host of a job.
-type endName struct {
-	attempt spool.Attempt
-	caller  string
+// localJobs is the relay's access to the jobs of this node.
+type localJobs struct {
+	// running returns a channel that closes when the attempt, or its host, is finished here; nil: it does not run.
+	running func(spool.Attempt) <-chan struct{}
+	// ended reports whether the leader has yet to acknowledge the end of the attempt or of its host.
+	ended     func(spool.Attempt) bool
+	admitHost func(*core.Job) (run func() *core.JobReport)
+	// startHost starts a host beside the script of a running attempt, unless it has one.
+	startHost func(spool.Attempt)
+	// postStep gives a message to the step manager of a running attempt, and returns false if it has none.
+	postStep func(spool.Attempt, *wire.StepMessage) bool
 }
 
-// end is a process on this node, or a host that is expected.
-type end struct {
-	uid      uint32
-	down     chan *wire.StepMessage
-	replaced chan struct{} // closes when its place is another's: places are bounded, and so connections are
-}
-
-func newEnd(uid uint32) *end {
-	return &end{uid: uid, down: make(chan *wire.StepMessage, bufferedSteps), replaced: make(chan struct{})}
-}
-
-// serve takes in callers and hosts until ctx is done.
-func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
-	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	listener := lobby.New(socket, maxStrangers)
-	var connections sync.WaitGroup
-	defer connections.Wait()
-	for {
-		conn, err := listener.Accept()
-		if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
-			return
-		}
-		if err != nil { // out of file descriptors, say
-			r.logger.Warn("cannot take in processes of steps, retrying", "error", err)
-			time.Sleep(100 * time.Millisecond)
-			continue
-		}
-		connections.Go(func() {
-			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-			defer conn.Close()
-			r.converse(conn.(*lobby.Guest))
-		})
+func newRelay(node string, local localJobs, logger hclog.Logger) *relay {
+	return &relay{
+		node: node, local: local, up: frame.NewQueue(), logger: logger, ends: map[endName]*end{},
+		jobs: map[spool.Attempt]*linkedJob{}, jobsChanged: make(chan struct{}), unreachable: map[string]bool{},
 	}
 }
 
-// converse passes on what one process says and is told, until it is gone.
-func (r *relay) converse(conn *lobby.Guest) {
-	in := bufio.NewReader(conn)
-	hello := &wire.StepMessage{}
-	uid, err := step.UserOf(conn.Conn.(*net.UnixConn))
-	if err != nil || protodelim.UnmarshalFrom(in, hello) != nil {
-		return
-	}
-	name := endName{spool.Attempt{Job: core.JobID(hello.GetJob()), Number: hello.GetAttempt()}, hello.GetCaller()}
-	this := r.enter(name, uid)
-	if this == nil {
-		return
-	}
-	defer r.leave(name, this)
-	conn.LetIn(nil)
-	gone := make(chan struct{})
-	defer close(gone)
-	go func() {
-		for {
-			select {
-			case <-gone:
-				return
-			case <-this.replaced:
-				_ = conn.Close()
-				return
-			case m := <-this.down:
-				_, _ = protodelim.MarshalTo(conn, m) // that it is gone, who reads finds out
-			}
-		}
-	}()
-	for {
-		m := &wire.StepMessage{}
-		if err := protodelim.UnmarshalFrom(in, m); err != nil {
-			return
-		}
-		m.Job, m.Attempt, m.ToCaller = hello.GetJob(), hello.GetAttempt(), name.caller == ""
-		if name.caller != "" {
-			m.Caller = name.caller
-		}
-		r.send(&wire.StepTransit{Message: m, Uid: uid})
-	}
+func attemptOf(m *wire.StepMessage) spool.Attempt {
+	return spool.Attempt{Job: core.JobID(m.GetJob()), Number: m.GetAttempt()}
 }
 
+// send routes a message from a process of the given user on this node. It takes ownership of the message.
 func (r *relay) send(transit *wire.StepTransit) {
-	select {
-	case r.up <- transit:
-	default:
-	}
+	p := frame.Of(transit.GetMessage())
+	p.UID = transit.GetUid()
+	r.sendPacket(p)
 }
 
-// enter gives a process its place, nil if that is another user's or they have too many. A host
-// finds there what came before it.
-func (r *relay) enter(name endName, uid uint32) *end {
+func (r *relay) sendPacket(p *frame.Packet) {
+	m := p.Header
+	if m.GetToCaller() {
+		m.Node = r.node
+	} else {
+		m.CallerNode = r.node
+	}
+	r.route(p, true)
+}
+
+// route passes on a packet whose sender is filled in. With wait it may block for back pressure.
+func (r *relay) route(p *frame.Packet, wait bool) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	theirs := 0
-	for _, other := range r.ends {
-		if other.uid == uid {
-			theirs++
+	next := r.nextHop(p)
+	r.mu.Unlock()
+	switch {
+	case next.refusal != "":
+		if answer := refusalOf(p, next.refusal); answer != nil {
+			r.deliver(answer, nil, false)
 		}
-	}
-	before := r.ends[name]
-	if before != nil && before.uid != uid || theirs >= maxEnds {
-		return nil
-	}
-	this := newEnd(uid)
-	if before != nil {
-		this.down = before.down
-		close(before.replaced)
-	}
-	r.ends[name] = this
-	return this
-}
-
-func (r *relay) leave(name endName, this *end) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.ends[name] == this {
-		delete(r.ends, name)
+	case next.local:
+		r.deliver(p, nil, wait)
+	case next.route != nil:
+		next.route.Send(p)
+	case next.queue != nil:
+		enqueue(next.queue, p, wait)
+	default:
+		p.Release()
 	}
 }
 
-// take passes on what the leader sends. What begins a step starts a host if there is none.
+// hop is where a packet goes next. The zero value drops it.
+type hop struct {
+	refusal string // return it to its sender for this reason
+	local   bool
+	route   *direct.Route
+	queue   *frame.Queue
+}
+
+// nextHop requires mu.
+func (r *relay) nextHop(p *frame.Packet) hop {
+	m, j := p.Header, r.jobs[attemptOf(p.Header)]
+	if j == nil || j.job.Spec.UID != p.UID {
+		return hop{queue: r.up} // the leader also refuses what has to be refused
+	}
+	to := j.destination(m)
+	switch {
+	case j.finished() && m.GetUndelivered() == "":
+		return hop{refusal: j.refusal(p)}
+	case to == r.node:
+		return hop{local: true}
+	case to == "" && m.GetToCaller():
+		return j.hopToCaller(m.GetCaller(), r.up)
+	case j.peer(to) == nil:
+		return hop{refusal: fmt.Sprintf("node %.80s is none of job %s's", to, j.job.DisplayID())}
+	case j.peer(to).GetAddress() == "":
+		return hop{queue: r.up}
+	}
+	return hop{route: r.routeTo(j, to)}
+}
+
+func enqueue(queue *frame.Queue, p *frame.Packet, wait bool) {
+	if wait {
+		queue.Put(p)
+	} else {
+		queue.Offer(p)
+	}
+}
+
+// take delivers a message from the leader. It does not block.
 func (r *relay) take(order *wire.StepTransit) {
 	m := order.GetMessage()
-	name := endName{attempt: spool.Attempt{Job: core.JobID(m.GetJob()), Number: m.GetAttempt()}}
+	if m == nil {
+		return
+	}
+	if !m.GetToCaller() && m.GetCallerNode() == "" && m.GetUndelivered() == "" {
+		r.mu.Lock()
+		if j := r.jobs[attemptOf(m)]; j != nil {
+			delete(j.callers, m.GetCaller()) // answers go the same way
+		}
+		r.mu.Unlock()
+	}
+	var job *core.Job
+	if order.GetJob() != nil {
+		var err error
+		if job, err = wire.ToJob(order.GetJob()); err != nil {
+			r.logger.Error("host of a job not started", "job", m.GetJob(), "error", err)
+			return
+		}
+	}
+	p := frame.Of(m)
+	p.UID = order.GetUid()
+	r.deliver(p, job, false)
+}
+
+// deliver gives a packet to its process on this node. A packet that starts tasks also starts their host. starts is the
+// job if the leader has permitted that; otherwise the job's phase decides.
+func (r *relay) deliver(p *frame.Packet, starts *core.Job, wait bool) {
+	m := p.Header
+	if m.GetManager() && !m.GetToCaller() {
+		r.deliverToManager(p)
+		return
+	}
+	r.mu.Lock() // also excludes a change of phase, so that the order to end a job finds every host
+	var next hop
+	if j := r.jobs[attemptOf(m)]; j == nil || starts != nil || m.GetToCaller() || !p.Starts() {
+		next = r.localHop(p, starts)
+	} else if j.phase == wire.StepJobPhase_STEP_JOB_PHASE_RUNNING {
+		next = r.localHop(p, j.job)
+	} else {
+		next.refusal = j.refusal(p) // none while it is suspended: the caller repeats the message
+	}
+	r.mu.Unlock()
+	switch {
+	case next.queue != nil:
+		enqueue(next.queue, p, wait)
+	case next.refusal != "":
+		r.refuse(p, next.refusal)
+	default:
+		p.Release()
+	}
+}
+
+// localHop finds the process for a packet. If starts is not nil, it starts a host if there is none. It requires mu.
+func (r *relay) localHop(p *frame.Packet, starts *core.Job) hop {
+	m := p.Header
+	name := endName{attempt: attemptOf(m)}
 	if m.GetToCaller() {
 		name.caller = m.GetCaller()
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	to := r.ends[name]
 	switch {
-	case to != nil && to.uid == order.GetUid(): // else somebody has taken a name that is not theirs
-	case !m.GetToCaller() && r.ended(name.attempt):
-		return // the acknowledgement removes the record of a host, which must not be the next one's by then; it is said again
-	case order.GetJob() != nil:
-		if to != nil {
-			close(to.replaced)
+	case to != nil && to.uid == p.UID: // otherwise another user has taken the name
+		if to.expected && starts != nil { // the last attempt may have found a host that was about to exit
+			go r.local.startHost(name.attempt)
 		}
-		to = newEnd(order.GetUid())
-		r.ends[name] = to
-		if !r.runs(name.attempt) {
-			go r.startHost(name, to, order.GetJob())
-		}
-	case !m.GetToCaller() && r.runs(name.attempt): // it will connect again
-		return
-	default:
-		r.refuse(m, order.GetUid(), "nobody is there")
-		return
+		return hop{queue: to.down}
+	case m.GetToCaller():
+	case r.local.ended(name.attempt):
+		return hop{} // the acknowledgement removes the host's record, which must not be the next host's by then
+	case starts != nil:
+		return hop{queue: r.expectHost(name, starts)}
+	case r.local.running(name.attempt) != nil: // the host will reconnect
+		return hop{}
 	}
-	select {
-	case to.down <- m:
-	default:
-	}
+	return hop{refusal: "node " + m.GetNode() + ": nobody is there"}
 }
 
-// startHost runs a host, and tells who waits for it if it ends without having come.
-func (r *relay) startHost(name endName, expected *end, message *wire.Job) {
-	job, err := wire.ToJob(message)
-	if err != nil {
-		r.logger.Error("host of a job not started", "job", name.attempt.Job, "error", err)
+// expectHost starts a host and returns the queue in which packets wait for it, or nil if it cannot start now. It
+// requires mu.
+func (r *relay) expectHost(name endName, job *core.Job) *frame.Queue {
+	var run func() *core.JobReport
+	if done := r.local.running(name.attempt); done != nil {
+		run = func() *core.JobReport {
+			r.local.startHost(name.attempt)
+			<-done
+			return nil
+		}
+	} else if len(job.Placements) > 0 && job.Placements[0].Node != r.node { // the first node gets a launch instead
+		run = r.local.admitHost(job)
+	}
+	if run == nil {
+		return nil
+	}
+	if squatter := r.ends[name]; squatter != nil {
+		close(squatter.replaced)
+	}
+	expected := newEnd(job.Spec.UID)
+	expected.expected, r.ends[name] = true, expected
+	go func() { r.abandon(name, expected, run()) }()
+	return expected.down
+}
+
+// abandon stops waiting for a host that has ended. If it never connected, the report tells its callers why.
+func (r *relay) abandon(name endName, expected *end, report *core.JobReport) {
+	if !r.leave(name, expected) || report == nil {
 		return
 	}
-	report := r.host(job)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.ends[name] != expected || report == nil {
-		return
-	}
-	delete(r.ends, name)
 	why := cmp.Or(report.Message, fmt.Sprintf("what starts them ended with exit code %d", report.ExitCode))
-	for len(expected.down) > 0 {
-		r.refuse(<-expected.down, expected.uid, "it cannot run tasks: "+why)
+	for _, p := range expected.down.Close() {
+		r.refuse(p, "node "+r.node+": it cannot run tasks: "+why)
 	}
 }
 
-// refuse answers a message in the place of who should have it.
-func (r *relay) refuse(m *wire.StepMessage, uid uint32, why string) {
-	r.send(&wire.StepTransit{Message: &wire.StepMessage{
-		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(),
-		ToCaller: !m.GetToCaller(), Undelivered: "node " + m.GetNode() + ": " + why,
-	}, Uid: uid})
-}
-
-// hostOf runs a host for a job whose script, if it has one, runs on another node. It has what the
-// job has of this node. It returns how that ended, nil if an earlier one still runs.
-func (a *Agent) hostOf(info *core.Job) *core.JobReport {
-	j := newJob(spool.Attempt{Job: info.ID, Number: info.Attempt})
-	if !a.registry.admitHost(j) {
-		return nil
-	}
-	defer a.registry.over(j)
-	spec := *info.Spec // its files and signals are for the script
-	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
-	host := *info
-	host.Spec = &spec
-	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
-	order.Host = true
-	report, over := a.run(j, order)
-	if !over {
-		return nil
-	}
-	a.finish(j.attempt, report)
-	if report.FaultyNode != "" || report.UnknownUser {
-		// The leader must hear of the fault first, or the step fails and the job ends as FAILED.
-		for late := time.Now().Add(a.pace.resend); a.outbox.holds(j.attempt) && !j.isLeft() && time.Now().Before(late); {
-			time.Sleep(a.pace.outputPoll)
+func (r *relay) deliverToManager(p *frame.Packet) {
+	m, err := p.Decode()
+	switch attempt := attemptOf(p.Header); {
+	case err != nil:
+	case r.local.running(attempt) != nil:
+		if !r.local.postStep(attempt, m) {
+			r.refuse(p, "no step manager")
 		}
+	case r.local.ended(attempt):
+		r.refuse(p, "job "+attempt.Job.String()+" does not run any more")
 	}
-	return &report
 }
 
-// holds reports whether a job runs nothing but a host on its first node.
-func holds(launch *wire.Launch) bool {
-	return slices.Equal(launch.GetPayload().GetArgv(), []string{core.HoldCommand}) && len(launch.GetPayload().GetScript()) == 0
+// refuse answers a packet in the place of its recipient on this node.
+func (r *relay) refuse(p *frame.Packet, why string) {
+	if answer := refusalOf(p, why); answer != nil {
+		r.route(answer, false)
+	}
+}
+
+// refusalOf releases a packet and returns the answer that it was not delivered, or nil if it is such an answer itself.
+func refusalOf(p *frame.Packet, why string) *frame.Packet {
+	p.Release()
+	m := p.Header
+	if m.GetUndelivered() != "" {
+		return nil
+	}
+	answer := frame.Of(&wire.StepMessage{
+		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(),
+		ToCaller: !m.GetToCaller(), Manager: m.GetManager(), Undelivered: wire.ValidText(why),
+	})
+	answer.UID = p.UID
+	return answer
 }

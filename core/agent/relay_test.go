@@ -15,20 +15,27 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// hostingRelay returns the relay of a node that runs nothing yet. Its hosts report their start and never connect.
+func hostingRelay(t *testing.T, started chan<- core.JobID, ended func(spool.Attempt) bool) *relay {
+	return newRelay("other", localJobs{
+		running: func(spool.Attempt) <-chan struct{} { return nil }, ended: ended,
+		admitHost: func(job *core.Job) func() *core.JobReport {
+			return func() *core.JobReport {
+				started <- job.ID
+				<-t.Context().Done()
+				return nil
+			}
+		},
+	}, hclog.NewNullLogger())
+}
+
 // TestNobodyTakesThePlaceOfAnothersHost: a user who waits under the number of the next job gets
 // nothing of it, and does not keep its own host out.
 func TestNobodyTakesThePlaceOfAnothersHost(t *testing.T) {
 	t.Parallel()
 	const bob, eve = 1001, 1002
 	started := make(chan core.JobID, 1)
-	r := &relay{
-		up: make(chan *wire.StepTransit, bufferedSteps), ends: map[endName]*end{}, logger: hclog.NewNullLogger(),
-		runs: func(spool.Attempt) bool { return false }, ended: func(spool.Attempt) bool { return false },
-		host: func(job *core.Job) *core.JobReport {
-			started <- job.ID
-			return nil
-		},
-	}
+	r := hostingRelay(t, started, func(spool.Attempt) bool { return false })
 	name := endName{attempt: spool.Attempt{Job: 7, Number: 1}}
 	hers := r.enter(name, eve)
 	job := testJob(t, 7)
@@ -41,8 +48,8 @@ func TestNobodyTakesThePlaceOfAnothersHost(t *testing.T) {
 		t.Error("eve gets a place that is bob's")
 	}
 	his := r.enter(name, bob)
-	if his == nil || len(his.down) != 1 || len(hers.down) != 0 {
-		t.Errorf("bob's host is %+v, eve has %d messages", his, len(hers.down))
+	if his == nil || len(his.down.Take()) != 1 || len(hers.down.Take()) != 0 {
+		t.Errorf("bob's host is %+v, and the message is not for it alone", his)
 	}
 	r.leave(name, hers)
 	if r.ends[name] != his {
@@ -59,7 +66,7 @@ func TestNobodyTakesThePlaceOfAnothersHost(t *testing.T) {
 // as many as the agent has files.
 func TestWhoComesUnderTheSameNameTakesThePlace(t *testing.T) {
 	t.Parallel()
-	r := &relay{up: make(chan *wire.StepTransit, bufferedSteps), ends: map[endName]*end{}, logger: hclog.NewNullLogger()}
+	r := newRelay("n1", localJobs{}, hclog.NewNullLogger())
 	spoolDir := t.TempDir()
 	socket, err := step.Listen(spoolDir)
 	if err != nil {
@@ -100,19 +107,12 @@ func TestWhoComesUnderTheSameNameTakesThePlace(t *testing.T) {
 func TestNextHostWaitsForTheAcknowledgementOfTheLast(t *testing.T) {
 	t.Parallel()
 	ended, started := true, make(chan core.JobID, 1)
-	r := &relay{
-		up: make(chan *wire.StepTransit, bufferedSteps), ends: map[endName]*end{}, logger: hclog.NewNullLogger(),
-		runs: func(spool.Attempt) bool { return false }, ended: func(spool.Attempt) bool { return ended },
-		host: func(job *core.Job) *core.JobReport {
-			started <- job.ID
-			return nil
-		},
-	}
+	r := hostingRelay(t, started, func(spool.Attempt) bool { return ended })
 	begin := &wire.StepTransit{Job: wire.FromJob(testJob(t, 7)), Message: &wire.StepMessage{Job: 7, Attempt: 1, Number: 1}}
 	r.take(begin)
 	r.take(&wire.StepTransit{Message: &wire.StepMessage{Job: 7, Attempt: 1, Number: 2}})
-	if len(r.ends) != 0 || len(r.up) != 0 {
-		t.Errorf("before it, %d hosts are expected and %d messages refused", len(r.ends), len(r.up))
+	if refused := len(r.up.Take()); len(r.ends) != 0 || refused != 0 {
+		t.Errorf("before it, %d hosts are expected and %d messages refused", len(r.ends), refused)
 	}
 	ended = false
 	r.take(begin)

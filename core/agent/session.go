@@ -124,6 +124,7 @@ func (a *Agent) hello() *wire.AgentHello {
 		}),
 		Running: running,
 		Cluster: a.cluster.Load(),
+		Steps:   a.relay.support(),
 
 		StepQueries: true,
 	}
@@ -158,8 +159,8 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 				err = c.sendHeartbeat()
 			case <-c.agent.vitals.checkup.News():
 				err = c.sendHeartbeat()
-			case transit := <-c.agent.relay.up:
-				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Step{Step: transit}})
+			case <-c.agent.relay.up.Ready():
+				err = c.sendSteps()
 			case <-c.agent.records.wake:
 				err = c.sendEnds(c.agent.records.takeDue(), nil)
 			case answer := <-c.answers:
@@ -172,6 +173,21 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 			return err
 		}
 	}
+}
+
+// sendSteps sends one batch of the step messages that no direct link can carry.
+func (c *conversation) sendSteps() error {
+	for _, p := range c.agent.relay.up.Take() {
+		m, err := p.Decode()
+		if err != nil {
+			continue // a process sent an invalid body
+		}
+		transit := &wire.StepTransit{Message: m, Uid: p.UID}
+		if err := c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Step{Step: transit}}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *conversation) sendReports() error {
@@ -232,6 +248,9 @@ func (c *conversation) receive(ctx context.Context) (err error) {
 				return err
 			}
 			welcomed = true
+			if !welcome.GetStepJobs() {
+				c.agent.relay.forgetJobs()
+			}
 			interval := time.Duration(welcome.GetHeartbeatSeconds()) * time.Second
 			if interval <= 0 {
 				interval = defaultHeartbeat
@@ -273,6 +292,8 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 		c.readers.start(ctx, kind.ReadOutput)
 	case *wire.ControllerMessage_Step:
 		a.relay.take(kind.Step)
+	case *wire.ControllerMessage_StepJob:
+		a.relay.updateJob(kind.StepJob)
 	case *wire.ControllerMessage_Checks:
 		a.useChecks(kind.Checks)
 	case *wire.ControllerMessage_LeaderTime:

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -117,6 +118,7 @@ func (k *checker) listeners() {
 		{"raft.listen", k.ListenRaft(), true},
 		{"probes.listen", k.Probes.Listen, k.Probes.Enabled},
 		{"metrics.listen", k.Metrics.Listen, k.Metrics.Enabled},
+		{"agent.listen", cmp.Or(k.Agent.Listen, ":0"), k.Agent.DirectLinks},
 	} {
 		if err := checkListen(l.address); err != nil {
 			k.addf(l.key, "%v", err)
@@ -131,6 +133,7 @@ func (k *checker) listeners() {
 	}
 	k.address("api.advertise", k.API.Advertise)
 	k.address("raft.advertise", k.Raft.Advertise)
+	k.address("agent.advertise", k.Agent.Advertise)
 }
 
 // address checks where somebody else connects to; empty means not set.

@@ -144,6 +144,10 @@ type Agent struct {
 	GPUVendor      string `hcl:"gpu_vendor"` // empty: detected
 	IsolateGPUs    bool   `hcl:"isolate_gpus"`
 	HardwareRoot   string `hcl:"hardware_root"` // contains sys and proc; empty: /
+
+	DirectLinks bool   `hcl:"direct_links"` // false: step traffic uses the relay through the leader
+	Listen      string `hcl:"listen"`       // for direct links; empty: automatic
+	Advertise   string `hcl:"advertise"`    // empty: the listener's address
 }
 
 // Hooks are programs that a node's operator has run around jobs, each an absolute path or
@@ -262,7 +266,7 @@ func Default() *Config {
 		Probes:    Listener{Enabled: true, Listen: ":6823"},
 		Metrics:   Listener{Enabled: true, Listen: "127.0.0.1:6822"},
 		Log:       Log{Level: "info", Format: "text"},
-		Agent:     Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB},
+		Agent:     Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB, DirectLinks: true},
 		Hooks:     Hooks{Timeout: time.Minute},
 		Plugins:   Plugins{Memory: 256 * MiB, Fuel: 20_000, Deadline: 5 * time.Second, Answer: 32 * MiB, Verdict: 64 * KiB, LogLines: 600, LogBurst: 100, Strikes: 3},
 		Scheduler: Scheduler{MaxJobsPerCycle: 10_000},

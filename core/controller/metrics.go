@@ -123,6 +123,14 @@ func newMetrics(c *Controller) *metrics {
 	gauge("disk_free_bytes", "Room under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
 	gauge("agents_connected", "Agents with a stream to this controller.", "", func(c *Controller) map[string]float64 { return one(float64(c.dispatch.Sessions())) })
+	counter("step_relay_messages", "Job step messages that this controller relayed.", "", func(c *Controller) map[string]float64 {
+		messages, _ := c.dispatch.RelayedSteps()
+		return one(float64(messages))
+	})
+	counter("step_relay_bytes", "Size of the job step messages that this controller relayed.", "", func(c *Controller) map[string]float64 {
+		_, bytes := c.dispatch.RelayedSteps()
+		return one(float64(bytes))
+	})
 	gauge("history_index", "Raft index up to which job history is on disk.", "", func(c *Controller) map[string]float64 { return one(float64(c.history.Index())) })
 	gauge("history_lag", "Entries of the state that job history has not seen.", "", func(c *Controller) map[string]float64 {
 		index := c.store.View().Index()

@@ -15,6 +15,7 @@ package dispatch
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -77,6 +78,8 @@ type Dispatch struct {
 	proposer Proposer
 	heart    Heart
 	logger   hclog.Logger
+
+	relayed struct{ messages, bytes atomic.Uint64 } // of steps
 
 	mu     sync.Mutex
 	tenure *tenure // guarded by mu; nil unless Run is running

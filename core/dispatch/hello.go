@@ -69,7 +69,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.checks = checksFor(s.tenure.view(), s.node)
 	s.push(welcome(s.tenure.config, s.tenure.binding(), s.checks))
 	s.welcomed.Store(true)
-	join := joining{session: s, known: make(chan struct{})}
+	join := joining{session: s, stepJobs: hello.GetSteps().GetJobs(), known: make(chan struct{})}
 	for _, run := range hello.GetRunning() {
 		join.running = append(join.running, attempt{core.JobID(run.GetJob()), run.GetAttempt()})
 	}
@@ -99,7 +99,7 @@ func (s *session) enter(ctx context.Context, join joining) error {
 func welcome(config Config, cluster *wire.ClusterBinding, checks *wire.Checks) *wire.ControllerMessage {
 	seconds := max(1, (config.Heartbeat+time.Second-1)/time.Second)
 	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_Welcome{Welcome: &wire.Welcome{
-		Leader: config.Leader, HeartbeatSeconds: uint32(seconds), Cluster: cluster, Checks: checks,
+		Leader: config.Leader, HeartbeatSeconds: uint32(seconds), Cluster: cluster, Checks: checks, StepJobs: true,
 	}}}
 }
 

@@ -9,8 +9,12 @@ import (
 // maxOutbox bounds what waits to be sent to one agent: more than any node runs at once.
 const maxOutbox = 16_384
 
-// maxOffered is how much may wait for a message that can be lost to join it.
-const maxOffered = 512
+// Limits on the step messages that wait for one agent or caller. Further ones are dropped, and their senders repeat
+// them.
+const (
+	maxOffered      = 4096
+	maxOfferedBytes = 16 << 20
+)
 
 // outbox is what waits to be sent to one agent, in order. Whoever fills it never waits.
 type outbox struct {
@@ -18,6 +22,7 @@ type outbox struct {
 
 	mu      sync.Mutex
 	waiting []*wire.ControllerMessage // guarded by mu
+	offered int                       // guarded by mu; bytes reserved for step messages
 }
 
 func newOutbox() *outbox { return &outbox{ready: make(chan struct{}, 1)} }
@@ -37,10 +42,15 @@ func (o *outbox) push(message *wire.ControllerMessage) bool {
 	return !full
 }
 
-func (o *outbox) length() int {
+// reserve reports whether there is room for a step message of the given size, and counts it.
+func (o *outbox) reserve(size int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return len(o.waiting)
+	if len(o.waiting) >= maxOffered || o.offered >= maxOfferedBytes {
+		return false
+	}
+	o.offered += size
+	return true
 }
 
 // take returns all that waits.
@@ -48,6 +58,6 @@ func (o *outbox) take() []*wire.ControllerMessage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	messages := o.waiting
-	o.waiting = nil
+	o.waiting, o.offered = nil, 0
 	return messages
 }

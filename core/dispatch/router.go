@@ -49,6 +49,7 @@ func (r *router) follow(view *state.View) {
 		r.tenure.endAll(core.Errorf(core.Unavailable, "the cluster's state was restored from a backup: connect again"))
 		clear(r.joined)
 		clear(r.holders)
+		r.tenure.steps.jobs.clear()
 	} else {
 		for job := range view.JobsModifiedSince(r.index) {
 			r.observe(view, job)
@@ -71,6 +72,7 @@ func (r *router) reconcile(join joining) {
 	view := r.tenure.view()
 	r.joined[s.node] = s
 	s.tellChecks(view) // they may have changed since the welcome
+	r.tenure.steps.jobs.join(view, s, join.stepJobs)
 	for _, run := range join.running {
 		job := view.Job(run.job)
 		if job != nil && r.tenure.steps.keep(s, job, run) {
@@ -92,6 +94,7 @@ func (r *router) reconcile(join joining) {
 
 // observe compares one job with what agents were told about it, and tells them the rest.
 func (r *router) observe(view *state.View, job *core.Job) {
+	r.tenure.steps.jobs.observe(view, job)
 	r.settle(job)
 	r.tenure.steps.settle(job)
 	s := r.joined[firstNode(job)]

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
@@ -33,6 +34,7 @@ type session struct {
 	checks  *wire.Checks // that the agent was told of last; once it has joined the router's alone
 
 	welcomed     atomic.Bool  // the outbox begins with Welcome
+	joined       atomic.Bool  // the jobs that its hello lists for direct links are reconciled
 	heard        atomic.Int64 // of began: when the last message came, as a time.Duration
 	sendingSince atomic.Int64 // of began: when the Send under way began; 0: none is
 
@@ -87,7 +89,7 @@ func (s *session) push(message *wire.ControllerMessage) {
 
 // offer queues a message that may be lost, and loses it if much waits already.
 func (s *session) offer(message *wire.ControllerMessage) {
-	if s.outbox.length() < maxOffered {
+	if s.outbox.reserve(proto.Size(message)) {
 		s.push(message)
 	}
 }

@@ -4,19 +4,20 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// bufferedSteps is how many messages wait for one caller; more are lost, and said again.
-const bufferedSteps = 256
 
 // steps passes messages between callers and hosts of steps. It keeps none of them: both ends
 // repeat what was lost. What it knows of hosts is for ending them with their job.
 type steps struct {
 	tenure *tenure
 	nodes  stepNodes
+	jobs   stepJobs
 
 	mu      sync.Mutex
 	callers map[string]*caller               // guarded by mu; those that follow this controller, by name
@@ -27,10 +28,18 @@ type steps struct {
 type caller struct {
 	uid      uint32
 	messages chan *wire.StepMessage
+	bytes    atomic.Int64 // in messages
 }
 
 func newSteps(t *tenure) *steps {
-	return &steps{tenure: t, callers: make(map[string]*caller), hosts: make(map[core.JobID]map[*session]told)}
+	s := &steps{tenure: t, callers: make(map[string]*caller), hosts: make(map[core.JobID]map[*session]told)}
+	s.jobs.steps, s.jobs.jobs = s, make(map[core.JobID]*stepJob)
+	return s
+}
+
+// RelayedSteps returns how many step messages this controller has relayed as the leader, and their size in bytes.
+func (d *Dispatch) RelayedSteps() (messages, bytes uint64) {
+	return d.relayed.messages.Load(), d.relayed.bytes.Load()
 }
 
 // PostStep passes a message of a caller that follows this controller to the host that it names.
@@ -56,7 +65,7 @@ func (d *Dispatch) FollowSteps(ctx context.Context, name string, uid uint32, eac
 	if t == nil {
 		return errNotLeading()
 	}
-	this := &caller{uid: uid, messages: make(chan *wire.StepMessage, bufferedSteps)}
+	this := &caller{uid: uid, messages: make(chan *wire.StepMessage, maxOffered)}
 	t.steps.enter(name, this)
 	defer t.steps.leave(name, this)
 	if err := each(&wire.StepMessage{}); err != nil {
@@ -69,6 +78,7 @@ func (d *Dispatch) FollowSteps(ctx context.Context, name string, uid uint32, eac
 		case <-t.done:
 			return errNotLeading()
 		case m := <-this.messages:
+			this.bytes.Add(-int64(proto.Size(m)))
 			if err := each(m); err != nil {
 				return err
 			}
@@ -93,6 +103,11 @@ func (s *steps) leave(name string, this *caller) {
 // pass sends a message on, or tells its sender why there is nobody to have it. node is whose agent
 // it comes from, empty for a caller that follows this controller.
 func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
+	s.tenure.relayed.messages.Add(1)
+	s.tenure.relayed.bytes.Add(uint64(proto.Size(m)))
+	if m == nil {
+		return
+	}
 	if m.GetToCaller() {
 		m.Node = node
 	} else {
@@ -146,6 +161,9 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	case job.State == core.JobSuspended:
 		return "" // it is said again until the job runs on
 	}
+	if from == "" && s.nodes.firstFallback(m.GetNode()) {
+		s.tenure.logger.Warn("a client reaches the node through the relay instead of a direct link", "node", m.GetNode(), "job", job.ID)
+	}
 	if m.GetNode() == firstNode(job) {
 		payload := view.Payload(job.ID)
 		holds := payload != nil && slices.Equal(payload.Argv, []string{core.HoldCommand})
@@ -187,9 +205,9 @@ func (s *steps) tell(m *wire.StepMessage, uid uint32) (why string) {
 	if to == nil || to.uid != uid {
 		return "nobody follows"
 	}
-	select {
-	case to.messages <- m:
-	default:
+	if len(to.messages) < cap(to.messages) && to.bytes.Load() < maxOfferedBytes { // mu excludes other senders
+		to.bytes.Add(int64(proto.Size(m)))
+		to.messages <- m
 	}
 	return ""
 }

@@ -2,18 +2,23 @@ package dispatch
 
 import (
 	"context"
+	"crypto/ed25519"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// OpenStepLinks tells the owner of a running job how to reach its nodes. uid is the caller's.
+// OpenStepLinks tells the owner of a running job how to reach its nodes, and has their agents admit the key in the
+// request. uid is the caller's.
 func (d *Dispatch) OpenStepLinks(
 	ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32,
 ) (*wire.OpenStepLinksResponse, error) {
 	t := d.current()
 	if t == nil {
 		return nil, errNotLeading()
+	}
+	if n := len(q.GetKey()); n != 0 && n != ed25519.PublicKeySize {
+		return nil, core.Errorf(core.Invalid, "invalid key: %d bytes, but an Ed25519 public key has %d", n, ed25519.PublicKeySize)
 	}
 	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
 		return nil, err
@@ -31,5 +36,9 @@ func (d *Dispatch) OpenStepLinks(
 		return nil, core.Errorf(core.Unavailable, "the agent of node %s, where job %s runs, is not connected: try again",
 			firstNode(job), job.DisplayID())
 	}
-	return &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job)}, nil
+	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job)}
+	if len(q.GetKey()) > 0 {
+		response.Peers = t.steps.jobs.grant(attempt{job.ID, job.Attempt}, q.GetKey())
+	}
+	return response, nil
 }

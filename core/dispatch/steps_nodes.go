@@ -21,6 +21,7 @@ type stepNodes struct {
 
 type stepNode struct {
 	managed bool
+	relayed bool           // a client has used the relay although the node has direct links
 	peer    *wire.StepPeer // without an address if the node has no direct links
 }
 
@@ -46,6 +47,19 @@ func (n *stepNodes) find(name string) (node stepNode, known bool) {
 	defer n.mu.RUnlock()
 	node, known = n.known[name]
 	return node, known
+}
+
+// firstFallback reports whether a node has direct links and this is the first call since its hello.
+func (n *stepNodes) firstFallback(name string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	node := n.known[name]
+	if node.relayed || node.peer.GetAddress() == "" {
+		return false
+	}
+	node.relayed = true
+	n.known[name] = node
+	return true
 }
 
 // supportsManaged is false only for a node whose hello says so. Nothing is delivered to an unknown one anyway.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // A session that was not heard for this many heartbeats is given up, or earlier if a
@@ -37,9 +38,10 @@ type tenure struct {
 
 // joining is a session that has been welcomed and what its agent says it has.
 type joining struct {
-	session *session
-	running []attempt
-	known   chan struct{} // closed once the router has taken note of them
+	session  *session
+	running  []attempt
+	stepJobs []*wire.StepJob
+	known    chan struct{} // closed once the router has taken note of them
 }
 
 // attempt names one start of a job.

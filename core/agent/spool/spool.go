@@ -7,6 +7,7 @@
 //	output/JOB.ATTEMPT.{out,err}  what jobs without output files of their own wrote
 //	tmp/                 the temporary directories of jobs, unless they are elsewhere
 //	shims/NAME           the socket of a shim that runs
+//	links/               direct links: the agent's key and port, and JOB.ATTEMPT for each job with its peers
 //	id                   tells this spool from one made in its place
 //	cluster              the cluster that all of the above belongs to
 //	former/CLUSTER-N/    jobs, scripts and output of a cluster that the node has left
@@ -46,7 +47,7 @@ func Open(dir string) (*Spool, error) {
 		return nil, fmt.Errorf("make the spool directory: %w", err)
 	}
 	// Users pass through to their scripts and outputs but cannot list them.
-	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "steps": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "tmp": 0o711} {
+	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "steps": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "tmp": 0o711} {
 		path := filepath.Join(dir, name)
 		if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("make the spool directory: %w", err)

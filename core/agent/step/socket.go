@@ -14,14 +14,17 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // socketName is where an agent listens in its spool for callers and hosts on its node.
 const socketName = "steps"
+
+// postTimeout ends a connection to an agent that hangs. Back pressure alone holds a write for about a second.
+const postTimeout = 3 * time.Second
 
 // Listen makes the socket, in place of an earlier agent's. Every user of the node may connect:
 // the agent knows them by their kernel's word.
@@ -94,8 +97,8 @@ func (w *AgentWay) Post(m *wire.StepMessage) {
 	if w.conn == nil {
 		return
 	}
-	_ = w.conn.SetWriteDeadline(time.Now().Add(time.Second)) // the agent reads all the time
-	if _, err := protodelim.MarshalTo(w.conn, m); err != nil {
+	_ = w.conn.SetWriteDeadline(time.Now().Add(postTimeout))
+	if err := frame.Write(w.conn, m); err != nil {
 		_ = w.conn.Close() // half a message may have gone: Follow starts anew
 		w.conn = nil
 	}
@@ -113,9 +116,12 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 			known = true
 			connected()
 			stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-			for in := bufio.NewReader(conn); err == nil; {
-				m := &wire.StepMessage{}
-				if err = protodelim.UnmarshalFrom(in, m); err == nil {
+			for in := bufio.NewReaderSize(conn, 32<<10); ; {
+				p, err := frame.Read(in)
+				if err != nil {
+					break
+				}
+				if m, err := p.Decode(); err == nil {
 					each(m)
 				}
 			}
@@ -138,7 +144,7 @@ func (w *AgentWay) connect() (conn *net.UnixConn, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := protodelim.MarshalTo(conn, w.hello); err != nil {
+	if err := frame.Write(conn, w.hello); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
 	w.mu.Lock()

@@ -2,9 +2,11 @@ package client
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -12,10 +14,11 @@ import (
 )
 
 const (
-	maxPostBatch   = 32 // messages in one request
+	maxPostBatch   = 32      // messages in one request
+	maxPostBytes   = 4 << 20 // then a request takes no more messages
 	postTimeout    = 5 * time.Second
 	reconnectDelay = 200 * time.Millisecond // before a lost stream is opened again
-	postQueueSize  = 1024
+	postQueueSize  = 16384
 )
 
 // OpenStepLinks returns the direct link endpoints of a running job's nodes, whose agents then admit the given Ed25519
@@ -57,7 +60,8 @@ func (w *StepWay) Post(m *wire.StepMessage) {
 func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), each func(*wire.StepMessage)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go w.send(ctx)
+	// Sending waits for the stream, which would otherwise miss the first answers.
+	startSending := sync.OnceFunc(func() { go w.send(ctx) })
 	for {
 		err := w.client.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 			stream, err := e.Jobs.FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
@@ -67,6 +71,7 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 			defer stream.Close()
 			for stream.Receive() {
 				if stream.Msg().GetJob() == 0 {
+					startSending()
 					connected()
 				} else {
 					each(stream.Msg())
@@ -96,8 +101,10 @@ func (w *StepWay) send(ctx context.Context) {
 		case m := <-w.queue:
 			request.Messages = append(request.Messages, m)
 		}
-		for len(w.queue) > 0 && len(request.GetMessages()) < maxPostBatch {
-			request.Messages = append(request.Messages, <-w.queue)
+		size := proto.Size(request)
+		for len(w.queue) > 0 && len(request.GetMessages()) < maxPostBatch && size < maxPostBytes {
+			m := <-w.queue
+			request.Messages, size = append(request.Messages, m), size+proto.Size(m)
 		}
 		bounded, cancel := context.WithTimeout(ctx, postTimeout)
 		_ = w.client.call(bounded, true, func(ctx context.Context, e *endpoint) error { // senders retransmit

@@ -139,6 +139,7 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 		Feeds:       feeds,
 
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
+		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},
 		Hardware: agent.Hardware{
 			Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs,
 			ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),

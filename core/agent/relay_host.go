@@ -1,0 +1,71 @@
+package agent
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func (a *Agent) localJobs() localJobs {
+	return localJobs{
+		running: func(attempt spool.Attempt) <-chan struct{} {
+			if j := a.registry.find(attempt); j != nil {
+				return j.done
+			}
+			return nil
+		},
+		ended:     a.outbox.holds,
+		admitHost: a.admitHost,
+		startHost: func(attempt spool.Attempt) {
+			if j := a.registry.find(attempt); j != nil {
+				j.startHost()
+			}
+		},
+		postStep: func(attempt spool.Attempt, m *wire.StepMessage) bool {
+			j := a.registry.find(attempt)
+			return j == nil || j.postStep(m)
+		},
+	}
+}
+
+// admitHost takes on the host of a job whose script, if it has one, runs on another node. The caller must call run,
+// which is hostOf. It returns nil if an earlier host still runs.
+func (a *Agent) admitHost(info *core.Job) (run func() *core.JobReport) {
+	j := newJob(spool.Attempt{Job: info.ID, Number: info.Attempt})
+	if !a.registry.admitHost(j) {
+		return nil
+	}
+	return func() *core.JobReport { return a.hostOf(j, info) }
+}
+
+// hostOf runs a host with the job's share of this node. It returns how the host ended, or nil if the next agent takes
+// it over.
+func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
+	defer a.registry.over(j)
+	spec := *info.Spec // its files and signals are for the script
+	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
+	host := *info
+	host.Spec = &spec
+	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
+	order.Host = true
+	report, over := a.run(j, order)
+	if !over {
+		return nil
+	}
+	a.finish(j.attempt, report)
+	if report.FaultyNode != "" || report.UnknownUser {
+		// The leader must hear of the fault first, or the step fails and the job ends as FAILED.
+		for late := time.Now().Add(a.pace.resend); a.outbox.holds(j.attempt) && !j.isLeft() && time.Now().Before(late); {
+			time.Sleep(a.pace.outputPoll)
+		}
+	}
+	return &report
+}
+
+// holds reports whether a job runs nothing but a host on its first node.
+func holds(launch *wire.Launch) bool {
+	return slices.Equal(launch.GetPayload().GetArgv(), []string{core.HoldCommand}) && len(launch.GetPayload().GetScript()) == 0
+}

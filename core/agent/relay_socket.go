@@ -1,0 +1,156 @@
+package agent
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core/agent/internal/frame"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/lobby"
+)
+
+// Limits on the processes that connect to the agent's socket, which every user of the node can.
+const (
+	maxStrangers  = 256  // connections that have not sent their hello
+	maxEnds       = 1024 // of one user
+	maxCallerName = 128  // bytes
+)
+
+// endName names a caller, or without one the host of a job.
+type endName struct {
+	attempt spool.Attempt
+	caller  string
+}
+
+// end is a process on this node, or a host that is expected.
+type end struct {
+	uid      uint32
+	expected bool
+	down     *frame.Queue
+	replaced chan struct{} // closes when its place is another's: places are bounded, and so connections are
+}
+
+func newEnd(uid uint32) *end {
+	return &end{uid: uid, down: frame.NewQueue(), replaced: make(chan struct{})}
+}
+
+// serve takes in callers and hosts until ctx is done.
+func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
+	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
+	listener := lobby.New(socket, maxStrangers)
+	var connections sync.WaitGroup
+	defer connections.Wait()
+	for {
+		conn, err := listener.Accept()
+		if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
+			return
+		}
+		if err != nil { // out of file descriptors, say
+			r.logger.Warn("cannot take in processes of steps, retrying", "error", err)
+			time.Sleep(100 * time.Millisecond)
+			continue
+		}
+		connections.Go(func() {
+			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+			defer conn.Close()
+			r.converse(conn.(*lobby.Guest))
+		})
+	}
+}
+
+// converse passes on the messages from and to one process, until it disconnects.
+func (r *relay) converse(conn *lobby.Guest) {
+	in := bufio.NewReaderSize(conn, 16<<10)
+	uid, err := step.UserOf(conn.Conn.(*net.UnixConn))
+	if err != nil {
+		return
+	}
+	hello, err := frame.ReadHeader(in)
+	if err != nil || len(hello.GetCaller()) > maxCallerName {
+		return
+	}
+	name := endName{attemptOf(hello), hello.GetCaller()}
+	this := r.enter(name, uid)
+	if this == nil {
+		return
+	}
+	conn.LetIn(nil)
+	gone := make(chan struct{})
+	defer func() {
+		close(gone)
+		if r.leave(name, this) {
+			this.down.Close()
+		}
+	}()
+	go func() { // not in the writer, which may be blocked
+		select {
+		case <-gone:
+		case <-this.replaced:
+			_ = conn.Close()
+		}
+	}()
+	go this.write(conn, gone)
+	for {
+		p, err := frame.Read(in)
+		if err != nil {
+			return
+		}
+		m := p.Header
+		m.Job, m.Attempt, m.ToCaller, p.UID = hello.GetJob(), hello.GetAttempt(), name.caller == "", uid
+		if name.caller != "" {
+			m.Caller = name.caller
+		}
+		r.sendPacket(p)
+	}
+}
+
+func (e *end) write(conn net.Conn, gone <-chan struct{}) {
+	for {
+		select {
+		case <-gone:
+			return
+		case <-e.down.Ready():
+			_ = frame.WriteBatch(conn, e.down.Take()) // the reader notices a closed connection
+		}
+	}
+}
+
+// enter gives a process its place, nil if that is another user's or they have too many. A host
+// finds there what came before it.
+func (r *relay) enter(name endName, uid uint32) *end {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	theirs := 0
+	for _, other := range r.ends {
+		if other.uid == uid {
+			theirs++
+		}
+	}
+	before := r.ends[name]
+	if before != nil && before.uid != uid || theirs >= maxEnds {
+		return nil
+	}
+	this := newEnd(uid)
+	if before != nil {
+		this.down = before.down
+		close(before.replaced)
+	}
+	r.ends[name] = this
+	return this
+}
+
+// leave gives up a place, and returns false if another process has taken it.
+func (r *relay) leave(name endName, this *end) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ends[name] != this {
+		return false
+	}
+	delete(r.ends, name)
+	return true
+}

@@ -1,0 +1,232 @@
+package dispatch
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// stepJobs keeps agents with direct links informed about their jobs, so that they can run steps without the leader.
+// It tracks every job with several nodes, and a job with one node once its owner has asked for access.
+type stepJobs struct {
+	steps *steps
+
+	mu   sync.Mutex
+	jobs map[core.JobID]*stepJob // guarded by mu, with their content
+}
+
+// stepJob is one attempt, and what the agents of its nodes know of it.
+type stepJob struct {
+	job     *core.Job
+	record  *wire.Job        // job as a message; nil: not needed yet
+	peers   []*wire.StepPeer // shared with queued messages, so replaced instead of changed
+	unheard map[string]bool  // nodes that are up but have not connected to this leader yet
+	digest  []byte           // of the peers; nil while a node is unheard
+	members map[string]*member
+}
+
+// member is an agent with direct links on one of a job's nodes.
+type member struct {
+	session  *session
+	informed bool   // it has the job's record
+	digest   []byte // of its peers
+	phase    wire.StepJobPhase
+}
+
+func phaseOf(job *core.Job) wire.StepJobPhase {
+	switch job.State {
+	case core.JobSuspended:
+		return wire.StepJobPhase_STEP_JOB_PHASE_SUSPENDED
+	case core.JobCompleting:
+		return wire.StepJobPhase_STEP_JOB_PHASE_ENDING
+	}
+	return wire.StepJobPhase_STEP_JOB_PHASE_RUNNING
+}
+
+// observe announces a new job or a change of its phase. The router calls it before it sends other orders about the
+// job, so that no host can start after the order to end it.
+func (s *stepJobs) observe(view *state.View, job *core.Job) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(job.Placements) > 1 || s.jobs[job.ID] != nil {
+		s.track(view, job)
+	}
+}
+
+// track brings a job's entry and its members up to date. It returns nil if the job has no nodes.
+func (s *stepJobs) track(view *state.View, job *core.Job) *stepJob {
+	j := s.jobs[job.ID]
+	if j != nil && job.ModifyIndex <= j.job.ModifyIndex {
+		return j
+	}
+	if j != nil && (job.Attempt != j.job.Attempt || !job.State.Allocated()) {
+		for _, m := range j.members {
+			m.session.push(finished(attempt{job.ID, j.job.Attempt}))
+		}
+		delete(s.jobs, job.ID)
+		j = nil
+	}
+	if !job.State.Allocated() {
+		return nil
+	}
+	if j == nil {
+		j = s.newJob(view, job)
+		s.jobs[job.ID] = j
+	}
+	j.job, j.record = job, nil
+	for _, m := range j.members {
+		j.inform(m, nil)
+	}
+	return j
+}
+
+func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
+	j := &stepJob{job: job, unheard: map[string]bool{}, members: map[string]*member{}}
+	for _, on := range job.Placements {
+		node, known := s.steps.nodes.find(on.Node)
+		if !known {
+			node.peer = &wire.StepPeer{Node: on.Node}
+			if registered := view.Node(on.Node); registered != nil && !registered.Down {
+				j.unheard[on.Node] = true
+			}
+		}
+		j.peers = append(j.peers, node.peer)
+		if to := s.steps.tenure.session(on.Node); to != nil && to.joined.Load() {
+			s.enrol(j, &member{session: to})
+		}
+	}
+	j.updateDigest()
+	return j
+}
+
+// enrol adds an agent to a job if it has direct links. From then on it may start a host unseen.
+func (s *stepJobs) enrol(j *stepJob, m *member) {
+	if node, _ := s.steps.nodes.find(m.session.node); node.peer.GetAddress() == "" {
+		delete(j.members, m.session.node)
+		return
+	}
+	j.members[m.session.node] = m
+	if m.session.node != firstNode(j.job) {
+		s.steps.note(m.session, j.job)
+	}
+}
+
+// join reconciles the jobs that a newly connected agent knows with those that have its node.
+func (s *stepJobs) join(view *state.View, to *session, listed []*wire.StepJob) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	digests := map[core.JobID][]byte{}
+	for _, known := range listed {
+		run := attempt{core.JobID(known.GetJob()), known.GetAttempt()}
+		job := view.Job(run.job)
+		if job != nil && job.State.Allocated() && job.Attempt == run.number && holdsNode(job, to.node) {
+			digests[run.job] = known.GetDigest()
+			continue
+		}
+		to.push(finished(run))
+		to.push(terminate(run, "the cluster does not hold this attempt as running here")) // a host may be newer than the hello
+	}
+	for job := range view.JobsOn(to.node) {
+		digest, informed := digests[job.ID]
+		if !informed && len(job.Placements) < 2 && s.jobs[job.ID] == nil {
+			continue
+		}
+		if j := s.track(view, job); j != nil {
+			s.rejoin(j, &member{session: to, informed: informed, digest: digest})
+		}
+	}
+	to.joined.Store(true)
+}
+
+// rejoin enrols a newly connected agent, and tells the job's other agents if its endpoint has changed.
+func (s *stepJobs) rejoin(j *stepJob, m *member) {
+	name := m.session.node
+	s.enrol(j, m)
+	node, _ := s.steps.nodes.find(name)
+	at := slices.IndexFunc(j.peers, func(p *wire.StepPeer) bool { return p.GetNode() == name })
+	if at >= 0 && (j.unheard[name] || !proto.Equal(j.peers[at], node.peer)) {
+		delete(j.unheard, name)
+		j.peers = slices.Clone(j.peers)
+		j.peers[at] = node.peer
+		if j.updateDigest(); j.digest != nil {
+			for _, other := range j.members {
+				j.inform(other, nil)
+			}
+		}
+	}
+	if j.members[name] == m {
+		j.inform(m, nil)
+	}
+}
+
+// grant has the agents of a running attempt admit a caller's key, and returns their endpoints.
+func (s *stepJobs) grant(run attempt, key []byte) []*wire.StepPeer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	view := s.steps.tenure.view() // under the lock, so that the router has yet to see the job's end
+	job := view.Job(run.job)
+	if job == nil || job.Attempt != run.number {
+		return nil
+	}
+	j := s.track(view, job)
+	if j == nil {
+		return nil
+	}
+	for _, m := range j.members {
+		j.inform(m, key)
+	}
+	return j.peers
+}
+
+func (s *stepJobs) clear() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.jobs)
+}
+
+func (j *stepJob) updateDigest() {
+	j.digest = nil
+	if len(j.unheard) > 0 {
+		return
+	}
+	hash := sha256.New()
+	_, _ = fmt.Fprintln(hash, j.job.Spec.UID, j.job.StartedAt.UnixNano()) // a restored cluster may reuse the job's ID
+	for _, peer := range j.peers {
+		_, _ = fmt.Fprintf(hash, "%s %q %x\n", peer.GetNode(), peer.GetAddress(), peer.GetKey())
+	}
+	j.digest = hash.Sum(nil)
+}
+
+// inform sends an agent what it lacks, and a caller's key unless that is nil. An incomplete list of peers never
+// replaces one that the agent has, so a change of leader resends no list.
+func (j *stepJob) inform(m *member, callerKey []byte) {
+	news := &wire.StepJob{Job: uint64(j.job.ID), Attempt: j.job.Attempt, Phase: phaseOf(j.job)}
+	if !m.informed || j.digest != nil && !bytes.Equal(m.digest, j.digest) {
+		if j.record == nil {
+			j.record = wire.FromJob(j.job)
+		}
+		news.Record, news.Peers, news.Digest = j.record, j.peers, j.digest
+		m.informed, m.digest = true, j.digest
+	} else if callerKey == nil && m.phase == news.GetPhase() {
+		return
+	}
+	m.phase = news.GetPhase()
+	if callerKey != nil {
+		news.CallerKeys = [][]byte{callerKey}
+	}
+	m.session.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StepJob{StepJob: news}})
+}
+
+func finished(run attempt) *wire.ControllerMessage {
+	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_StepJob{StepJob: &wire.StepJob{
+		Job: uint64(run.job), Attempt: run.number, Phase: wire.StepJobPhase_STEP_JOB_PHASE_FINISHED,
+	}}}
+}
