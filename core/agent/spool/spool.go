@@ -2,7 +2,7 @@
 // The agent and the shims that own its jobs share it.
 //
 //	jobs/JOB.ATTEMPT     the record of an attempt whose end is not acknowledged
-//	steps/JOB.ATTEMPT    its finished steps, until it is over and they are acknowledged
+//	records/JOB.ATTEMPT  its finished steps, until it is over and they are acknowledged
 //	scripts/JOB.ATTEMPT  its batch script
 //	output/JOB.ATTEMPT.{out,err}  what jobs without output files of their own wrote
 //	tmp/                 the temporary directories of jobs, unless they are elsewhere
@@ -47,7 +47,7 @@ func Open(dir string) (*Spool, error) {
 		return nil, fmt.Errorf("make the spool directory: %w", err)
 	}
 	// Users pass through to their scripts and outputs but cannot list them.
-	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "steps": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "tmp": 0o711} {
+	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "tmp": 0o711} {
 		path := filepath.Join(dir, name)
 		if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("make the spool directory: %w", err)

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// A file in steps/ is a sequence of frames: the length and the CRC-32 of a wire.StepRecord, both big-endian, then
+// A file in records/ is a sequence of frames: the length and the CRC-32 of a wire.StepRecord, both big-endian, then
 // the record. The shim appends and the agent reads.
 const (
 	stepHeaderBytes = 8
@@ -22,7 +22,7 @@ const (
 )
 
 // StepsPath returns the file with the finished steps of an attempt.
-func (s *Spool) StepsPath(a Attempt) string { return filepath.Join(s.dir, "steps", a.String()) }
+func (s *Spool) StepsPath(a Attempt) string { return filepath.Join(s.dir, "records", a.String()) }
 
 // AppendStep adds the record of a finished step. Calls for one attempt must not overlap.
 func (s *Spool) AppendStep(a Attempt, record *wire.StepRecord) error {
@@ -83,7 +83,7 @@ func decodeSteps(data []byte) (records []*wire.StepRecord, used int) {
 
 // AttemptsWithSteps lists the attempts that have step records.
 func (s *Spool) AttemptsWithSteps() ([]Attempt, error) {
-	entries, err := os.ReadDir(filepath.Join(s.dir, "steps"))
+	entries, err := os.ReadDir(filepath.Join(s.dir, "records"))
 	if err != nil {
 		return nil, fmt.Errorf("list step records: %w", err)
 	}
