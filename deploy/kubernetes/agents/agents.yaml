@@ -23,6 +23,9 @@ spec:
         - name: agent
           image: rowel-agent
           args: [agent, --config, /etc/rowel/config.hcl]
+          ports:
+            - name: steps
+              containerPort: 6824
           env:
             - name: NODE_NAME
               valueFrom:

@@ -2,6 +2,7 @@ name = env.NODE_NAME
 
 agent {
   controllers = ["rowel-client.${env.POD_NAMESPACE}.svc:6817"]
+  listen      = ":6824"
 }
 
 tls {

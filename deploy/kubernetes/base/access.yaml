@@ -30,3 +30,4 @@ spec:
     - ports:
         - port: api
         - port: probes
+        - port: steps # of agents, for each other and for srun

@@ -1,6 +1,6 @@
 // Package direct implements the direct links that carry step messages between agents, and between agents and srun
 // outside a job's nodes. A link is a TLS 1.3 connection for one job attempt. Both sides authenticate with an Ed25519
-// key that the leader has distributed, so links need no CA. See docs/decisions for the design.
+// key that the leader has distributed, so links need no CA. See docs/decisions/0016-direct-links.md.
 package direct
 
 import (
