@@ -32,10 +32,14 @@ type demand struct {
 	layout      core.CPULayout
 	cpusPerTask uint32
 	strict      bool
+	remote      bool // the job's first node is another
 }
 
 func demandOf(job *core.Job, node string) demand {
-	return demand{Resources: job.ShareOf(node), layout: job.Spec.On().Layout, cpusPerTask: job.Spec.CPUsPerTask}
+	return demand{
+		Resources: job.ShareOf(node), layout: job.Spec.On().Layout, cpusPerTask: job.Spec.CPUsPerTask,
+		remote: len(job.Placements) > 0 && job.Placements[0].Node != node,
+	}
 }
 
 // take assigns a job its share, and returns the other jobs whose CPUs changed to make room. If less is free than
@@ -46,6 +50,7 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	share = &wire.Share{
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
 		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
+		Remote: d.remote,
 	}
 	if s.IsolateGPUs {
 		share.DeniedDevices = s.devices.Denied(share.Devices)
@@ -174,6 +179,7 @@ func (s *shares) release(attempt spool.Attempt) {
 
 // takeShare assigns a job its share, and tells the shims of the jobs that had to move.
 func (a *Agent) takeShare(attempt spool.Attempt, d demand) *wire.Share {
+	a.awaitRelease(attempt, d)
 	share, moved := a.shares.take(attempt, d)
 	for _, other := range moved {
 		j := a.registry.find(other)

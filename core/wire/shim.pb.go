@@ -439,6 +439,7 @@ type Share struct {
 	Strict           bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                               // the specification's slurm.strict
 	Isolated         bool                   `protobuf:"varint,12,opt,name=isolated,proto3" json:"isolated,omitempty"`                                           // the job can open only its own GPUs, which its libraries therefore number from 0
 	DefaultMemoryMib uint64                 `protobuf:"varint,13,opt,name=default_memory_mib,json=defaultMemoryMib,proto3" json:"default_memory_mib,omitempty"` // limit of a job that asked for no memory; 0: none
+	Remote           bool                   `protobuf:"varint,14,opt,name=remote,proto3" json:"remote,omitempty"`                                               // the job's first node is another, so it may be over without this node knowing yet
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -562,6 +563,13 @@ func (x *Share) GetDefaultMemoryMib() uint64 {
 		return x.DefaultMemoryMib
 	}
 	return 0
+}
+
+func (x *Share) GetRemote() bool {
+	if x != nil {
+		return x.Remote
+	}
+	return false
 }
 
 // Gives a running job other CPUs, so that another job can have whole cores.
@@ -969,7 +977,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"taskProlog\x12\x1f\n" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\x99\x03\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xb1\x03\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
@@ -987,7 +995,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	" \x03(\tR\rdeniedDevices\x12\x16\n" +
 	"\x06strict\x18\v \x01(\bR\x06strict\x12\x1a\n" +
 	"\bisolated\x18\f \x01(\bR\bisolated\x12,\n" +
-	"\x12default_memory_mib\x18\r \x01(\x04R\x10defaultMemoryMib\"X\n" +
+	"\x12default_memory_mib\x18\r \x01(\x04R\x10defaultMemoryMib\x12\x16\n" +
+	"\x06remote\x18\x0e \x01(\bR\x06remote\"X\n" +
 	"\aMoveJob\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12%\n" +
 	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\"\x9c\x01\n" +

@@ -56,11 +56,15 @@ func (d Description) taskCount(implied bool) uint32 {
 
 // taskSlots returns how many tasks fit in the job's CPUs on one of its nodes. mpirun starts that many ranks there.
 func (d Description) taskSlots(node int) uint32 {
-	cpus, used := d.Job.Placements[node].CPUs, d.Job.Spec.On().Layout.ThreadsPerCore
-	if node < len(d.Threads) && used > 0 && used < d.Threads[node] {
-		cpus = cpus / d.Threads[node] * used
+	return max(1, d.usableCPUs(node)/max(1, d.Job.Spec.CPUsPerTask))
+}
+
+// usableCPUs returns the job's CPUs on one of its nodes, without the threads that it leaves idle on whole cores.
+func (d Description) usableCPUs(node int) uint32 {
+	if node >= len(d.Threads) {
+		return d.Job.Placements[node].CPUs
 	}
-	return max(1, cpus/max(1, d.Job.Spec.CPUsPerTask))
+	return d.Job.Spec.On().Layout.Usable(d.Job.Placements[node].CPUs, d.Threads[node])
 }
 
 // repeated writes a number for each node, equal neighbours together: "4(x2),3".

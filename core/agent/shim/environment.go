@@ -93,7 +93,11 @@ func describeJob(d Description, node string, host bool) []string {
 		v = d.Variables()
 		v.set("GTIDS", "0")
 	}
-	v.set("CPUS_ON_NODE", number(uint64(d.Job.ShareOf(node).CPUs)))
+	cpus := d.Job.ShareOf(node).CPUs
+	if i := int(nodeIndex(d.Job, node)); i < len(d.Threads) {
+		cpus = d.usableCPUs(i)
+	}
+	v.set("CPUS_ON_NODE", number(uint64(cpus)))
 	v.set("NODEID", number(nodeIndex(d.Job, node)))
 	v.set("PROCID", "0") // the script is the first process, of the first node
 	v.set("LOCALID", "0")

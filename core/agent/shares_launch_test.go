@@ -1,0 +1,65 @@
+package agent
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/gpu"
+	"github.com/rowelhq/rowel/core/agent/internal/topology"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+func TestLaunchWaitsForTheGPUOfAnEndingJob(t *testing.T) {
+	t.Parallel()
+	_, s := connected(t, func(a *Agent) {
+		a.shares.capacity.Gres, a.shares.devices = "gpu:1", gpu.NewInventory("gpu:1", nil, "")
+	})
+	first, second := testJob(t, 1), testJob(t, 2)
+	for _, job := range []*core.Job{first, second} {
+		job.Placements[0].Gres = "gpu:1"
+	}
+	s.launch(first, script(`trap "" TERM; echo $$ > pid; while :; do sleep 300; done`))
+	pidIn(t, first.Spec.WorkDir+"/pid")
+	s.terminate(first)
+	s.launch(second, script(`echo $CUDA_VISIBLE_DEVICES > gpus`))
+	within(t, "the second job has run", func() bool {
+		path := second.Spec.WorkDir + "/gpus"
+		return exists(path) && readFile(t, path) != ""
+	})
+	if got := readFile(t, second.Spec.WorkDir+"/gpus"); got != "0\n" {
+		t.Errorf("the second job sees %q, want GPU 0", got)
+	}
+}
+
+func TestMovedJobRunsOnItsNewCPU(t *testing.T) {
+	t.Parallel()
+	var agent *Agent
+	allowed := topology.Allowed()
+	_, s := connected(t, func(a *Agent) {
+		if agent = a; !a.shares.confined || len(allowed) < 2 {
+			testenv.Missing(t, "the cpuset cgroup and two CPUs: %v", a.lacks)
+		}
+		a.shares.cpus = topology.CPUs{{ID: allowed[0]}}
+	})
+	job := testJob(t, 1)
+	job.Placements[0].CPUs = 1
+	s.launch(job, script(`echo $$ > pid; exec sleep 300`))
+	status := fmt.Sprintf("/proc/%d/status", pidIn(t, job.Spec.WorkDir+"/pid"))
+	attempt := spool.Attempt{Job: 1, Number: 1}
+	for _, cpu := range []uint32{allowed[1], allowed[0]} {
+		j := agent.registry.find(attempt)
+		j.mu.Lock()
+		err := j.shim.Move(attempt, &wire.Share{Cpus: []uint32{cpu}})
+		j.mu.Unlock()
+		if err != nil {
+			t.Fatal(err)
+		}
+		within(t, "the job has moved", func() bool {
+			return strings.Contains(readFile(t, status), fmt.Sprintf("Cpus_allowed_list:\t%d\n", cpu))
+		})
+	}
+}
