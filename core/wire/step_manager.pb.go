@@ -474,6 +474,8 @@ type StepContext struct {
 	User                 string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
 	ArrayJob             uint64                 `protobuf:"varint,7,opt,name=array_job,json=arrayJob,proto3" json:"array_job,omitempty"`
 	ArrayIndex           uint32                 `protobuf:"varint,8,opt,name=array_index,json=arrayIndex,proto3" json:"array_index,omitempty"`
+	Job                  uint64                 `protobuf:"varint,9,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt              uint32                 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -560,6 +562,20 @@ func (x *StepContext) GetArrayJob() uint64 {
 func (x *StepContext) GetArrayIndex() uint32 {
 	if x != nil {
 		return x.ArrayIndex
+	}
+	return 0
+}
+
+func (x *StepContext) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *StepContext) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
 	}
 	return 0
 }
@@ -881,7 +897,7 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\awaiting\x18\x02 \x01(\bR\awaiting\x12/\n" +
 	"\acontext\x18\x03 \x01(\v2\x15.rowel.v1.StepContextR\acontext\x12(\n" +
 	"\x05nodes\x18\x04 \x03(\v2\x12.rowel.v1.StepNodeR\x05nodes\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\x8b\x02\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\xb7\x02\n" +
 	"\vStepContext\x12\x17\n" +
 	"\x04step\x18\x01 \x01(\rH\x00R\x04step\x88\x01\x01\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x12\x1f\n" +
@@ -892,7 +908,10 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x1b\n" +
 	"\tarray_job\x18\a \x01(\x04R\barrayJob\x12\x1f\n" +
 	"\varray_index\x18\b \x01(\rR\n" +
-	"arrayIndexB\a\n" +
+	"arrayIndex\x12\x10\n" +
+	"\x03job\x18\t \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\n" +
+	" \x01(\rR\aattemptB\a\n" +
 	"\x05_step\"\x83\x01\n" +
 	"\bStepNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +

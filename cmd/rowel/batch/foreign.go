@@ -5,7 +5,6 @@ import "strings"
 // Why options of Slurm are refused that the cluster does nothing about.
 const (
 	noTopology   = "jobs cannot reserve cores for the system; remove it, or set agent.reserved_cpus"
-	noBinding    = "Rowel does not choose the CPUs, memory or GPUs that a task is bound to; remove it"
 	noNetwork    = "the network between nodes is not known; name nodes or features instead"
 	noFrequency  = "clocks and power are left to the nodes; remove it"
 	noClusters   = "there is one cluster; --address names its controllers"
@@ -33,11 +32,9 @@ func foreignOptions() []Option {
 		{"core-spec", "S", noTopology},
 		{"cpu-freq", "", noFrequency},
 		{"delay-boot", "", noReboot},
-		{"distribution", "m", noBinding},
 		{"extra", "", "it is for Slurm's own node records; use --comment"},
 		{"gpu-freq", "", noFrequency},
 		{"mcs-label", "", "there are no such labels; remove it"},
-		{"mpi", "", "srun does not speak PMI; start MPI programs with mpirun"},
 		{"network", "", noNetwork},
 		{"power", "", noFrequency},
 		{"profile", "", noProfiling},

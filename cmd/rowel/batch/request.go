@@ -28,6 +28,8 @@ type Request struct {
 	terms core.Terms
 	given []string // names of the options applied
 
+	fromVariables int // how many of those came from srun's input variables
+
 	// As far as they were given: count makes the numbers of the spec out of them.
 	nodes, mostNodes, tasks, tasksPerNode, tasksPerGPU uint32
 	gpus, gpusPerNode, gpusPerTask                     core.Gres
@@ -37,6 +39,7 @@ type Request struct {
 	propagate                 []string // soft limits; nil: those that a job needs as they are
 
 	binding binding
+	steps   stepSettings
 
 	contained map[string]string // variables that ask for a container
 
@@ -102,13 +105,7 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	if spec.Name == "" {
 		spec.Name = name
 	}
-	spec.WorkDir = by.Directory
-	if r.chdir != "" {
-		spec.WorkDir = filepath.Join(by.Directory, r.chdir)
-		if filepath.IsAbs(r.chdir) {
-			spec.WorkDir = filepath.Clean(r.chdir)
-		}
-	}
+	spec.WorkDir = r.directory(by)
 	notes, err = r.count(&spec, &terms)
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "%w", err)
@@ -132,4 +129,15 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 		return nil, nil, err
 	}
 	return &core.Submission{Spec: spec, Payload: payload, Options: append([]string{}, r.given...)}, append(notes, more...), nil
+}
+
+// directory returns the working directory of the job or step.
+func (r *Request) directory(by Submitter) string {
+	switch {
+	case r.chdir == "":
+		return by.Directory
+	case filepath.IsAbs(r.chdir):
+		return filepath.Clean(r.chdir)
+	}
+	return filepath.Join(by.Directory, r.chdir)
 }

@@ -144,7 +144,7 @@ func newsOptions() []Option {
 			set: func(r *Request, _ string) error { r.TestOnly = true; return nil },
 		},
 		{
-			Name: "label", Short: "l", Where: OnRun, Usage: "inside a job, begin each line with the number of its task",
+			Name: "label", Short: "l", Where: OnRun, Usage: "begin each line of output with the rank of its task",
 			set: func(r *Request, _ string) error { r.Label = true; return nil },
 		},
 		{
@@ -152,13 +152,12 @@ func newsOptions() []Option {
 			set: func(r *Request, _ string) error { r.Terminal, r.tasks = true, 1; return nil },
 		},
 		{
-			Name: "jobid", Value: "JOB", Where: OnRun, Usage: "start tasks in a job of yours that runs: one of alloc's, or on the further nodes of another",
+			Name: "jobid", Value: "JOB", Where: OnRun, Usage: "start the step in this running job of yours",
 			set: func(_ *Request, v string) error { var job string; return setText(&job, v) }, // the command looks at it
 		},
-		{Name: "unbuffered", Short: "u", Where: OnRun, Usage: "show output at once, as is always so", set: nothing},
-		{Name: "overlap", Where: OnRun, Usage: "inside a job, share CPUs with its other tasks, as is always so", set: nothing},
 		{
-			Name: "verbose", Short: "v", Usage: "print details, of which there are none: rowel job show has them", set: nothing,
+			Name: "verbose", Short: "v", Usage: "make srun print where the tasks of its step run",
+			set: func(r *Request, _ string) error { r.steps.verbose = true; return nil },
 		},
 		{
 			Name: "quiet", Short: "Q", Usage: "print nothing but errors",

@@ -118,7 +118,7 @@ func (d Description) describeNodes(v *variables) {
 		"ROWEL_JOB_NODELIST="+plain, "ROWEL_NODELIST="+plain)
 	v.set("JOB_NUM_NODES", number(uint64(len(names))))
 	v.set("NNODES", number(uint64(len(names))))
-	v.set("JOB_CPUS_PER_NODE", repeated(cpus))
+	v.set("JOB_CPUS_PER_NODE", core.FoldCounts(cpus))
 	if len(d.Addresses) > 0 {
 		*v = append(*v, "ROWEL_NODE_ADDRESSES="+strings.Join(d.Addresses, ","))
 	}

@@ -1,8 +1,9 @@
 package shim
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // describeTasks adds the number and size of the job's tasks. ROWEL_IMPLIED lists those of the two that the submission
@@ -25,7 +26,7 @@ func (d Description) describeTasks(v *variables) {
 			perNode[i]++
 		}
 	}
-	v.set("TASKS_PER_NODE", repeated(perNode))
+	v.set("TASKS_PER_NODE", core.FoldCounts(perNode))
 
 	var implied []string
 	if impliedTasks {
@@ -65,21 +66,4 @@ func (d Description) usableCPUs(node int) uint32 {
 		return d.Job.Placements[node].CPUs
 	}
 	return d.Job.Spec.On().Layout.Usable(d.Job.Placements[node].CPUs, d.Threads[node])
-}
-
-// repeated writes a number for each node, equal neighbours together: "4(x2),3".
-func repeated(counts []uint32) string {
-	var parts []string
-	for i := 0; i < len(counts); {
-		end := i + 1
-		for end < len(counts) && counts[end] == counts[i] {
-			end++
-		}
-		part := number(uint64(counts[i]))
-		if end-i > 1 {
-			part += fmt.Sprintf("(x%d)", end-i)
-		}
-		parts, i = append(parts, part), end
-	}
-	return strings.Join(parts, ",")
 }

@@ -18,18 +18,17 @@ import (
 // prepare finds out all that the job's first process needs. The command's files are open,
 // and the caller's to close, unless there is an error.
 func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, err error) {
-	c = command{
-		directory: directoryOf(j.info.Spec),
-		environment: jobEnvironment(j.info, j.payload.Environment, place{
-			node: j.node, record: j.spool.RecordPath(j.attempt), tmp: tmp, account: acc, share: j.order.GetShare(),
-			peers: j.order.GetLaunch().GetAddresses(), hooks: taskHooks(j.order.GetHooks()),
-			threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
-			script: len(j.payload.Script) > 0, host: j.order.GetHost(),
-		}),
-		credential: acc.credential,
-		group:      group,
+	at := place{
+		node: j.node, record: j.spool.RecordPath(j.attempt), tmp: tmp, account: acc, share: j.order.GetShare(),
+		peers: j.order.GetLaunch().GetAddresses(), hooks: taskHooks(j.order.GetHooks()),
+		threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
+		script: len(j.payload.Script) > 0, host: j.order.GetHost(),
 	}
-	if c.environment, err = j.steps.open(c); err != nil {
+	c = command{
+		directory: directoryOf(j.info.Spec), environment: jobEnvironment(j.info, j.payload.Environment, at),
+		credential: acc.credential, group: group,
+	}
+	if c.environment, err = j.steps.open(c, at); err != nil {
 		return c, nodeError{err}
 	}
 	err = acc.do(func() error {

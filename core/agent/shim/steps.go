@@ -26,10 +26,10 @@ type steps struct {
 	job   *job
 	agent newsTransport
 
-	mu       sync.Mutex // guards all below
-	listener *net.UnixListener
-	callers  map[*net.UnixConn]int // the PID of each connected srun
-	first    command               // of the job's first process, with the manager's address
+	mu          sync.Mutex // guards all below
+	listener    *net.UnixListener
+	callers     map[*net.UnixConn]int // the PID of each connected srun
+	hostCommand func() command        // without its program and files
 }
 
 // newsTransport sends step messages through the agent.
@@ -59,7 +59,7 @@ func newSteps(j *job, news chan<- *wire.ShimNews) *steps {
 
 // open starts to listen for srun, and returns the environment of the job's first process with the address. The socket
 // is abstract, so that it needs no file and can be reached from containers.
-func (s *steps) open(first command) ([]string, error) {
+func (s *steps) open(first command, at place) ([]string, error) {
 	first.environment = slices.DeleteFunc(first.environment, func(variable string) bool {
 		return strings.HasPrefix(variable, steplink.ManagerVariable+"=") // of the job that submitted this one
 	})
@@ -74,7 +74,11 @@ func (s *steps) open(first command) ([]string, error) {
 	first.environment = append(first.environment, steplink.ManagerVariable+"="+address)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.listener, s.first = listener, first
+	s.listener, s.hostCommand = listener, func() command {
+		at.peers, at.script, at.host = nil, false, true
+		environment := append(jobEnvironment(s.job.info, nil, at), steplink.ManagerVariable+"="+address)
+		return command{directory: "/", environment: environment, credential: first.credential, group: first.group}
+	}
 	go s.accept(listener)
 	return first.environment, nil
 }

@@ -2,8 +2,6 @@ package shim
 
 import (
 	"os"
-	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -34,17 +32,12 @@ func (j *job) launchHost() {
 		return
 	}
 	j.steps.mu.Lock()
-	c := j.steps.first
+	c := j.steps.hostCommand()
 	j.steps.mu.Unlock()
-	submitted := func(variable string) bool {
-		return slices.Contains(j.payload.Environment, variable) && !strings.HasPrefix(variable, "ROWEL_") &&
-			!strings.HasPrefix(variable, "SLURM") || strings.HasPrefix(variable, "ROWEL_CONTAINER_")
-	}
-	c.environment = slices.DeleteFunc(slices.Clone(c.environment), submitted)
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
 	if err == nil {
 		defer null.Close()
-		c.path, c.argv, c.directory, c.stdin, c.stdout, c.stderr = argv[0], argv, "/", null, null, null
+		c.path, c.argv, c.stdin, c.stdout, c.stderr = argv[0], argv, null, null, null
 		j.host.pid, j.host.ended, err = j.family.start(c)
 	}
 	if err != nil {

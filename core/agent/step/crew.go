@@ -1,251 +1,305 @@
 package step
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
-	"slices"
-	"strings"
-	"sync/atomic"
-	"syscall"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/container"
+	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/pmi"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// killWait is how long tasks have to end after SIGTERM when their caller is gone.
-const killWait = 30 * time.Second
-
-// self is rowel, as caller and as host. It becomes a task after what comes before that.
-const self = "/proc/self/exe"
+// defaultKillWait is the time from SIGTERM to SIGKILL in a step without a manager.
+const defaultKillWait = 30 * time.Second
 
 // crew is the tasks of a step on this node.
 type crew struct {
 	order *wire.StartTasks
+	ranks [][]uint32 // of each node of the step
 	hooks hook.Tasks
-	tell  func(*wire.StepBody) // what the tasks say, in order for each
-	tasks []*exec.Cmd
-	left  atomic.Int32  // tasks that run
-	over  chan struct{} // closed when all are over
-	pty   *os.File      // nil: there is none
+	tell  func(*wire.StepBody) // to the caller; it blocks while that is behind
+	over  chan struct{}        // closed when all tasks have exited
+	files *taskFiles
+	input *inputFeed
+	peers *peers
 
-	readers []chan *piece // one for each task here that reads standard input
+	synchronous bool // tell is done with the data when it returns
+
+	mu         sync.Mutex // guards all below; launch holds it throughout
+	tasks      []*task
+	left       int           // tasks whose end is not told
+	mpi        *pmi.Server   // nil: none
+	pty        *os.File      // nil: none
+	terminated chan struct{} // closed at SIGTERM
+	killed     chan struct{} // closed at SIGKILL
 }
 
-// startCrew starts all tasks or, with an error, none. Each one's end is told once, after all of
-// its output.
-func startCrew(order *wire.StartTasks, tell func(*wire.StepBody)) (*crew, error) {
-	c := &crew{order: order, hooks: hook.Here(), tell: tell, over: make(chan struct{})}
-	c.left.Store(int32(order.GetCount()))
-	for i := range order.GetCount() {
-		rank := order.GetFirst() + i
-		task, err := c.start(rank, i)
-		if err != nil {
-			c.signal(unix.SIGKILL)
-			for _, started := range c.tasks {
-				_ = started.Wait()
-			}
-			close(c.over)
-			return nil, core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, order.GetNodes()[order.GetNodeIndex()], err)
+func newCrew(order *wire.StartTasks, tell func(*wire.StepBody)) *crew {
+	c := &crew{
+		order: order, ranks: ranksOf(order), hooks: hook.Here(), tell: tell,
+		over: make(chan struct{}), terminated: make(chan struct{}), killed: make(chan struct{}),
+	}
+	c.files, c.input, c.peers = newTaskFiles(order), &inputFeed{tell: tell, over: c.over}, newPeers(tell)
+	return c
+}
+
+// ranksOf returns the ranks on each node of a step. Of an older caller's step, only this node's are known.
+func ranksOf(order *wire.StartTasks) [][]uint32 {
+	ranks, listed := make([][]uint32, len(order.GetNodes())), order.GetStep().GetRanks()
+	counts := order.GetStep().GetTaskCounts()
+	if len(counts) != len(ranks) {
+		ranks[order.GetNodeIndex()] = sequence(order.GetFirst(), order.GetCount())
+		return ranks
+	}
+	var first uint32
+	for i, count := range counts {
+		if int(first+count) <= len(listed) {
+			ranks[i] = listed[first : first+count]
+		} else {
+			ranks[i] = sequence(first, count)
 		}
-		c.tasks = append(c.tasks, task)
+		first += count
 	}
-	for i, task := range c.tasks {
-		go c.await(order.GetFirst()+uint32(i), task)
-	}
-	return c, nil
+	return ranks
 }
 
-func (c *crew) start(rank, local uint32) (*exec.Cmd, error) {
-	argv, environment := c.order.GetArgv(), append(slices.Clone(c.order.GetEnvironment()), c.describe(rank, local)...)
-	if slices.ContainsFunc(environment, func(v string) bool { return strings.HasPrefix(v, container.Image+"=") }) {
-		argv = append([]string{self, "contain", "--"}, argv...)
+func sequence(first, count uint32) []uint32 {
+	numbers := make([]uint32, count)
+	for i := range numbers {
+		numbers[i] = first + uint32(i)
 	}
-	path := argv[0]
-	if !strings.Contains(path, "/") {
-		var err error
-		if path, err = lookPath(path, environment); err != nil {
-			return nil, err
+	return numbers
+}
+
+func (c *crew) node() string { return c.order.GetNodes()[c.order.GetNodeIndex()] }
+
+func (c *crew) localRanks() []uint32 { return c.ranks[c.order.GetNodeIndex()] }
+
+func (c *crew) strict() bool { return c.order.GetStep().GetContext().GetStrict() }
+
+// launch starts all tasks or, with an error, none. Each task's end is told once.
+func (c *crew) launch() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, err := c.launchLocked()
+	return err
+}
+
+// launchLocked is launch for a caller that holds mu. It returns the tasks' session IDs.
+func (c *crew) launchLocked() (sessions []int32, err error) {
+	if err = c.startTasks(); err != nil {
+		for _, t := range c.tasks {
+			t.discard()
+		}
+		c.tasks = nil
+		c.release()
+		return nil, err
+	}
+	c.left = len(c.tasks)
+	for _, t := range c.tasks {
+		sessions = append(sessions, int32(t.process.PID))
+		t.startPumps()
+		go c.await(t)
+	}
+	if c.order.GetStep().GetShare() != nil {
+		go c.watchUsage()
+	}
+	return sessions, nil
+}
+
+func (c *crew) startTasks() (err error) {
+	ranks, launch := c.localRanks(), c.order.GetStep()
+	failed := func(rank uint32, err error) error {
+		return core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, c.node(), err)
+	}
+	bindings, environment := make([]bind.Task, len(ranks)), c.environment()
+	if launch.GetShare() != nil {
+		if bindings, err = bind.Plan(os.Environ(), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
+			return failed(ranks[0], err)
+		}
+		if c.mpi, err = pmi.Start(c.mpiStep(environment), c.peers); err != nil {
+			return failed(ranks[0], err)
 		}
 	}
-	if c.hooks.Prolog != "" {
-		path, argv = self, append([]string{self, "task", "--", path}, argv...)
-	}
-	task := &exec.Cmd{Path: path, Args: argv, Dir: c.order.GetDirectory(), Env: environment}
-	if task.Dir != "" {
-		if err := unix.Access(task.Dir, unix.X_OK); err != nil { // else it is the program that seems to be missing
-			return nil, fmt.Errorf("working directory %s: %w", task.Dir, err)
+	for i, rank := range ranks {
+		t := &task{crew: c, rank: rank, local: i}
+		c.tasks = append(c.tasks, t)
+		if err := t.start(environment, bindings[i]); err != nil {
+			return failed(rank, err)
 		}
 	}
-	if c.order.GetTerminal() != nil {
-		return task, c.startInTerminal(task)
-	}
-	task.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // signals reach what it starts, too
-	task.Stdout, task.Stderr = &voice{c, rank, false}, &voice{c, rank, true}
-	if !c.order.GetInputForAll() && rank != c.order.GetInputRank() {
-		return task, task.Start()
-	}
-	stdin, err := task.StdinPipe()
-	if err != nil {
-		return task, err
-	}
-	if err := task.Start(); err != nil {
-		return task, err
-	}
-	c.feed(stdin)
-	return task, nil
-}
-
-// describe returns the variables that tell a task its place.
-func (c *crew) describe(rank, local uint32) (variables []string) {
-	total, nodes := fmt.Sprint(c.order.GetTotal()), c.order.GetNodes()
-	for _, v := range [][2]string{
-		{"PROCID", fmt.Sprint(rank)},
-		{"LOCALID", fmt.Sprint(local)},
-		{"NODEID", fmt.Sprint(c.order.GetNodeIndex())},
-		{"NTASKS", total},
-		{"NPROCS", total},
-		{"STEP_NUM_TASKS", total},
-		{"STEP_NUM_NODES", fmt.Sprint(len(nodes))},
-		{"STEP_NODELIST", strings.Join(nodes, ",")},
-	} {
-		variables = append(variables, "SLURM_"+v[0]+"="+v[1], "ROWEL_"+v[0]+"="+v[1])
-	}
-	return variables
-}
-
-// lookPath finds a command in the PATH of an environment, which may not be this process's.
-func lookPath(name string, environment []string) (string, error) {
-	var path string
-	for _, variable := range environment {
-		if value, ok := strings.CutPrefix(variable, "PATH="); ok {
-			path = value
+	for _, t := range c.tasks { // only now, so that the execs overlap
+		if err := t.executed(); err != nil {
+			return failed(t.rank, err)
 		}
 	}
-	for dir := range strings.SplitSeq(path, ":") {
-		if found, err := exec.LookPath(dir + "/" + name); dir != "" && err == nil {
-			return found, nil
+	return nil
+}
+
+func (c *crew) mpiStep(environment []string) pmi.Step {
+	launch := c.order.GetStep()
+	step := pmi.Step{
+		Type: cmp.Or(launch.GetOptions().GetMpi(), launch.GetContext().GetMpiDefault(), pmi.Auto),
+		Job:  launch.GetContext().GetJob(), Attempt: launch.GetContext().GetAttempt(), ID: launch.GetContext().GetStep(),
+		Nodes: c.order.GetNodes(), Ranks: c.ranks, Node: int(c.order.GetNodeIndex()),
+		Dir: cmp.Or(os.Getenv("ROWEL_TMPDIR"), os.TempDir()), Environment: environment,
+	}
+	if programs := launch.GetOptions().GetPrograms(); len(programs) > 0 {
+		for rank := range c.order.GetTotal() {
+			app, _ := programOf(programs, rank)
+			step.Apps = append(step.Apps, uint32(max(0, app)))
 		}
 	}
-	return "", fmt.Errorf("command %q is not in the PATH %q", name, path)
+	return step
 }
 
-// piece is a part of standard input on its way to the tasks here that read it.
-type piece struct {
-	data []byte       // nil: that was all
-	left atomic.Int32 // readers that have not taken it
+// problemOf returns the message that tells a caller why launch failed.
+func problemOf(rank uint32, err error) *wire.StepBody {
+	end := &wire.TaskEnd{Rank: rank, Problem: wire.ValidText(err.Error())}
+	if failed, ok := errors.AsType[execError](err); ok {
+		end.Errno = int32(failed.errno)
+	}
+	return &wire.StepBody{Kind: &wire.StepBody_End{End: end}}
 }
 
-// feed gives a task its standard input, and says of each piece that it is taken once all readers have it.
-func (c *crew) feed(stdin io.WriteCloser) {
-	pieces := make(chan *piece, window+1)
-	c.readers = append(c.readers, pieces)
-	go func() {
-		defer stdin.Close()
-		for {
-			select {
-			case p := <-pieces:
-				if p.data == nil {
-					return
-				}
-				_, _ = stdin.Write(p.data) // a task that reads no more has its reasons, and is not to hold up others
-				if p.left.Add(-1) == 0 {
-					c.tell(&wire.StepBody{Kind: &wire.StepBody_Taken{Taken: &wire.InputTaken{}}})
-				}
-			case <-c.over:
-				return
-			}
-		}
-	}()
-}
-
-// take does what the caller wants of tasks that run.
-func (c *crew) take(in *wire.TaskInput) {
+// take does what the caller asks. It does not wait for tasks.
+func (c *crew) take(body *wire.StepBody) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if exchange := body.GetExchange(); exchange != nil && c.mpi != nil {
+		c.peers.take(exchange, c.mpi.Deliver)
+	}
+	in := body.GetInput()
+	if c.left == 0 || in == nil {
+		return
+	}
+	if in.GetNotice() != "" {
+		c.tasks[0].notify(in.GetNotice())
+	}
 	if in.GetSignal() != 0 {
 		c.signal(unix.Signal(in.GetSignal()))
+	}
+	if in.GetTerminate() {
+		c.terminate()
 	}
 	if size := in.GetResized(); size != nil && c.pty != nil {
 		_ = resize(c.pty, size) // a window of the wrong size is better than none
 	}
-	if len(in.GetData()) > 0 {
-		c.pass(in.GetData())
-	}
-	if in.GetEnd() {
-		c.pass(nil)
-	}
+	c.input.take(in)
 }
 
-func (c *crew) pass(data []byte) {
-	p := &piece{data: data}
-	p.left.Store(int32(len(c.readers)))
-	for _, reader := range c.readers {
-		select {
-		case reader <- p:
-		default: // the caller does not wait for InputTaken, and is none of ours
-		}
-	}
-}
-
-// signal reaches every task and what it has started, unless that has left its group.
-func (c *crew) signal(sig unix.Signal) {
-	for _, task := range c.tasks {
-		_ = unix.Kill(-task.Process.Pid, sig) // it may be over
-	}
-}
-
-// end ends all tasks, as nobody waits for them any more.
+// end terminates the tasks.
 func (c *crew) end() {
+	c.take(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{Terminate: true}}})
+}
+
+// terminate sends SIGTERM once, and SIGKILL after the kill wait; the caller holds mu.
+func (c *crew) terminate() {
+	if closed(c.terminated) {
+		return
+	}
+	close(c.terminated)
 	c.signal(unix.SIGTERM)
 	c.signal(unix.SIGCONT)
-	time.AfterFunc(killWait, func() { c.signal(unix.SIGKILL) })
+	wait := time.Duration(c.order.GetStep().GetContext().GetKillWaitMilliseconds()) * time.Millisecond
+	go func() {
+		select {
+		case <-c.over:
+		case <-time.After(cmp.Or(wait, defaultKillWait)):
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.signal(unix.SIGKILL)
+		}
+	}()
 }
 
-func (c *crew) await(rank uint32, task *exec.Cmd) {
-	if c.pty != nil {
-		c.passTerminal(rank)
+// signal reaches each task's process group, and its descendants in other groups, once; the caller holds mu.
+func (c *crew) signal(sig unix.Signal) {
+	if sig == unix.SIGKILL && !closed(c.killed) {
+		defer close(c.killed)
 	}
-	end := &wire.TaskEnd{Rank: rank, ExitCode: exitCode(task.Wait())}
-	if err := c.hooks.After(task.Env, task.Dir); err != nil { // the task is over as it was
-		_, _ = fmt.Fprintf(&voice{c, rank, true}, "rowel: %v\n", err)
+	var outside []procfs.Stat // found first: a process that dies loses its children
+	for _, tree := range procfs.Trees(c.livePIDs()) {
+		for _, pid := range tree[1:] {
+			if stat, err := procfs.Read(pid); err == nil && stat.Group != tree[0] {
+				outside = append(outside, stat)
+			}
+		}
 	}
-	if c.left.Add(-1) == 0 {
-		close(c.over)
+	for _, t := range c.tasks {
+		t.signalGroup(sig)
+	}
+	for _, stat := range outside {
+		procfs.Signal(stat, sig)
+	}
+}
+
+// livePIDs returns the PIDs of the tasks that have not exited; the caller holds mu.
+func (c *crew) livePIDs() (pids []int) {
+	for _, t := range c.tasks {
+		if !t.exited {
+			pids = append(pids, t.process.PID)
+		}
+	}
+	return pids
+}
+
+// await tells the end of a task after the output that it has written.
+func (c *crew) await(t *task) {
+	end := t.wait()
+	if c.mpi != nil {
+		end.InMpi = c.mpi.Exited(t.rank)
+	}
+	t.drain()
+	// Its child processes may still write: in the background, or a checkpoint after SIGTERM has ended their shell.
+	if closed(c.terminated) || !c.strict() && end.GetExitCode() == 0 && !end.GetInMpi() {
+		t.awaitStreams(c.killed)
+	}
+	for _, err := range t.runEpilogs() { // the exit code stays
+		t.stderr.write(fmt.Appendf(nil, "rowel: %v\n", err))
+	}
+	c.mu.Lock()
+	c.left--
+	last := c.left == 0
+	if last {
+		if c.strict() || closed(c.terminated) {
+			c.signal(unix.SIGKILL) // what the tasks left behind
+		}
+		end.Usage = c.usage()
+	}
+	c.mu.Unlock()
+	if last {
+		for _, t := range c.tasks {
+			t.closeStreams()
+		}
+		c.release()
 	}
 	c.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: end}})
 }
 
-// exitCode returns a task's code as a shell has it, 128+signal if a signal ended it.
-func exitCode(err error) uint32 {
-	var exit *exec.ExitError
-	switch {
-	case err == nil:
-		return core.ExitOK
-	case !errors.As(err, &exit):
-		return core.ExitFailure
+// release frees what the tasks had in common.
+func (c *crew) release() {
+	if c.mpi != nil {
+		c.mpi.Close()
 	}
-	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return 128 + uint32(status.Signal())
-	}
-	return uint32(exit.ExitCode())
+	c.files.close()
+	close(c.over)
 }
 
-// voice is one stream of a task's output.
-type voice struct {
-	crew  *crew
-	rank  uint32
-	error bool
-}
-
-func (v *voice) Write(p []byte) (int, error) {
-	output := &wire.TaskOutput{Rank: v.rank, Error: v.error, Data: bytes.Clone(p)}
-	v.crew.tell(&wire.StepBody{Kind: &wire.StepBody_Output{Output: output}})
-	return len(p), nil
+func closed(signal <-chan struct{}) bool {
+	select {
+	case <-signal:
+		return true
+	default:
+		return false
+	}
 }

@@ -1,11 +1,10 @@
-// Package step runs the tasks of a step, which is what `rowel run` starts within a job: on the
-// node where that stands itself, and on the job's other nodes through a host on each, a
-// process of the job's user that the agent there starts in the job's place.
+// Package step runs the tasks of a job step. srun is the step's hub (Call): it gets the step's resources from the job's
+// step manager, has the tasks started, and carries their I/O, signals and MPI exchanges. On the manager's node it starts
+// the tasks itself. On other nodes a Host does, a process of the job's user that the agent starts within the job.
 //
-//	rowel run --- agent --- leader --- agent --- host --- tasks
+//	step manager --- srun --- agent --- (leader) --- agent --- host --- tasks
 //
-// Agents and controllers pass messages on and keep none of them. Whatever is lost when one of
-// them is restarted, the two ends say again, so a step goes on through all of that.
+// Agents and controllers only forward messages. The two ends repeat what is lost, so a step survives their restarts.
 package step
 
 import "github.com/rowelhq/rowel/core/wire"

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -14,17 +15,17 @@ type Hold struct{ *holdState }
 
 // holdState is behind a pointer so that Hold stays comparable.
 type holdState struct {
-	link    *link            // to the first node
-	links   map[string]*link // to every node, by name
-	refused chan string      // the first reason why a node has no host
+	link    *steplink.Link            // to the first node
+	links   map[string]*steplink.Link // to every node, by name
+	refused chan string               // the first reason why a node has no host
 }
 
 // NewHold takes hold of a job by the hosts on its nodes, which that starts.
 func NewHold(way Way, job *core.Job, name string) *Hold {
-	h := &Hold{&holdState{links: map[string]*link{}, refused: make(chan string, 1)}}
+	h := &Hold{&holdState{links: map[string]*steplink.Link{}, refused: make(chan string, 1)}}
 	for _, on := range job.Placements {
-		l := newLink(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
-		l.say(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
+		l := steplink.New(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
+		l.Send(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
 		h.links[on.Node] = l
 	}
 	h.link = h.links[job.Placements[0].Node]
@@ -34,12 +35,8 @@ func NewHold(way Way, job *core.Job, name string) *Hold {
 // Ready waits until every node can run tasks, and returns an error if one cannot. Keep must be running.
 func (h *Hold) Ready(ctx context.Context) error {
 	for _, l := range h.links {
-		for !l.flushed() && len(h.refused) == 0 {
-			select {
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			case <-time.After(beat / 20):
-			}
+		if len(h.refused) == 0 && !l.AwaitFlushed(ctx.Done()) {
+			return context.Cause(ctx)
 		}
 	}
 	select {
@@ -52,7 +49,7 @@ func (h *Hold) Ready(ctx context.Context) error {
 
 // Keep tells the host that the caller lives, until ctx is done.
 func (h *Hold) Keep(ctx context.Context) {
-	ticker := time.NewTicker(beat)
+	ticker := time.NewTicker(steplink.Beat)
 	defer ticker.Stop()
 	for {
 		select {
@@ -60,7 +57,7 @@ func (h *Hold) Keep(ctx context.Context) {
 			return
 		case now := <-ticker.C:
 			for _, l := range h.links {
-				l.tend(now)
+				l.Tend(now)
 			}
 		}
 	}
@@ -76,20 +73,17 @@ func (h *Hold) Take(m *wire.StepMessage) {
 		case h.refused <- m.GetUndelivered():
 		default:
 		}
-		l.close()
+		l.Close()
 	default:
-		l.take(m)
+		l.Take(m)
 	}
 }
 
 // End ends the job with an exit code. It reports whether the host has heard of it within the
 // patience; Keep must still run.
 func (h *Hold) End(code int, patience time.Duration) bool {
-	h.link.say(&wire.StepBody{Kind: &wire.StepBody_EndHold{EndHold: &wire.EndHold{ExitCode: uint32(code)}}})
-	for late := time.Now().Add(patience); !h.link.flushed(); time.Sleep(beat / 10) {
-		if time.Now().After(late) {
-			return false
-		}
-	}
-	return true
+	h.link.Send(&wire.StepBody{Kind: &wire.StepBody_EndHold{EndHold: &wire.EndHold{ExitCode: uint32(code)}}})
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	return h.link.AwaitFlushed(ctx.Done())
 }

@@ -2,22 +2,17 @@ package step
 
 import (
 	"context"
+	"maps"
 	"os"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// callerPatience is how long a caller may be away, by the word of an agent or a controller that
-// can be reached, before its tasks are ended. It may be on its way from one to another.
-const callerPatience = time.Minute
 
 // Host runs the tasks of a job on one node for callers elsewhere.
 type Host struct {
@@ -26,18 +21,20 @@ type Host struct {
 	over   chan uint32 // the exit code of a job that only holds its nodes, once
 
 	mu     sync.Mutex
-	guests map[string]*guest // guarded by mu; by caller, also those that are done: what they repeat must not start anew
+	guests map[string]*guest // guarded by mu; by caller. Finished ones stay for a while, so that a repeated start is ignored
 }
 
 // guest is a caller with its tasks here.
 type guest struct {
-	link *link
+	link *steplink.Link
 
-	mu     sync.Mutex
-	crew   *crew     // guarded by mu, like all below; nil: none yet, or it holds the job alone
-	left   uint32    // tasks that run
-	holds  bool      // the job ends with it
-	lostAt time.Time // since when it seems to be away; zero: it is not
+	mu      sync.Mutex
+	crew    *crew  // guarded by mu, like all below; nil: none yet, or it holds the job alone
+	left    uint32 // tasks that run
+	started bool
+	holds   bool      // the job ends with it
+	lostAt  time.Time // since when it seems to be away; zero: it is not
+	doneAt  time.Time // when the caller had heard all; zero: not yet
 }
 
 // NewHost returns a host that answers over a way. Whoever reads that hands it what comes.
@@ -45,32 +42,50 @@ func NewHost(way Way, logger hclog.Logger) *Host {
 	return &Host{way: way, logger: logger, over: make(chan uint32, 1), guests: map[string]*guest{}}
 }
 
-// Run tends the host's callers until ctx is done and no task is left, or until the caller that holds the
-// job ends it or is lost. It returns the exit code of the job.
+// Run serves the callers until the one that holds the job ends it or is lost, and returns the job's exit code. When ctx
+// is done it terminates all tasks, and returns once their callers know how they ended.
 func (h *Host) Run(ctx context.Context) uint32 {
-	ticker := time.NewTicker(beat)
+	ticker := time.NewTicker(steplink.Beat)
 	defer ticker.Stop()
-	for {
+	for stopping := ctx.Done(); ; {
 		select {
 		case code := <-h.over:
 			return code
-		case now := <-ticker.C:
-			if busy := h.tend(now); !busy && ctx.Err() != nil {
-				return core.ExitOK
-			}
+		case <-stopping:
+			stopping = nil
+			ticker.Reset(steplink.Beat / 10)
+		case <-ticker.C:
+		}
+		if busy := h.tend(time.Now(), stopping == nil); !busy && stopping == nil {
+			return core.ExitOK
 		}
 	}
 }
 
-// tend keeps the links alive and reports whether a caller has not heard all of its tasks yet.
-func (h *Host) tend(now time.Time) (busy bool) {
+// tend keeps the links alive and reports whether a caller has not heard the end of all its tasks.
+func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, g := range h.guests {
-		g.link.tend(now)
+	guests := maps.Clone(h.guests)
+	h.mu.Unlock()
+	for name, g := range guests {
+		g.link.Tend(now)
 		g.mu.Lock()
-		busy = busy || g.left > 0 || !g.holds && !g.link.flushed()
+		if stopping && g.crew != nil {
+			g.crew.end()
+		}
+		done := g.started && !g.holds && g.left == 0 && g.link.Flushed()
+		if done && g.doneAt.IsZero() {
+			g.doneAt = now
+			g.link.Close()
+		}
+		busy = busy || !done && !g.holds
+		forget := done && now.Sub(g.doneAt) > 2*steplink.CallerTimeout
 		g.mu.Unlock()
+		if forget {
+			h.mu.Lock()
+			delete(h.guests, name)
+			h.mu.Unlock()
+		}
 	}
 	return busy
 }
@@ -80,30 +95,23 @@ func (h *Host) Take(m *wire.StepMessage) {
 	h.mu.Lock()
 	g := h.guests[m.GetCaller()]
 	if g == nil && m.GetNumber() == 1 && m.GetBody().GetStart() != nil {
-		g = &guest{link: newLink(h.way, addressOf(m, true))}
+		g = &guest{link: steplink.New(h.way, steplink.Reply(m))}
 		h.guests[m.GetCaller()] = g
 	}
 	h.mu.Unlock()
 	switch {
 	case g == nil && m.GetUndelivered() == "":
-		answer := addressOf(m, true)
+		answer := steplink.Reply(m)
 		answer.Undelivered = "the process that kept the tasks on node " + m.GetNode() + " was lost, and they with it"
 		h.way.Post(answer)
 	case g == nil:
 	case m.GetUndelivered() != "":
-		h.miss(g, time.Now())
+		h.miss(g, time.Now(), m.GetFinal())
 	default:
 		g.found()
-		if body := g.link.take(m); body != nil {
+		if body := g.link.Take(m); body != nil {
 			h.obey(g, body)
 		}
-	}
-}
-
-// addressOf returns an empty message between the same two ends.
-func addressOf(m *wire.StepMessage, toCaller bool) *wire.StepMessage {
-	return &wire.StepMessage{
-		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(), ToCaller: toCaller,
 	}
 }
 
@@ -111,11 +119,11 @@ func (h *Host) obey(g *guest, body *wire.StepBody) {
 	switch kind := body.GetKind().(type) {
 	case *wire.StepBody_Start:
 		g.start(kind.Start)
-	case *wire.StepBody_Input:
+	case *wire.StepBody_Input, *wire.StepBody_Exchange:
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		if g.crew != nil {
-			g.crew.take(kind.Input)
+			g.crew.take(body)
 		}
 	case *wire.StepBody_EndHold:
 		h.end(kind.EndHold.GetExitCode())
@@ -131,23 +139,25 @@ func (h *Host) end(code uint32) {
 	}
 }
 
-// miss notes that somebody on the way finds no caller, and gives it up after a while.
-func (h *Host) miss(g *guest, now time.Time) {
+// miss notes that a transport found no caller. It is given up after a while, or at once if it has exited.
+func (h *Host) miss(g *guest, now time.Time, exited bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
 	case g.left == 0 && !g.holds: // it has all it wants
-		g.link.close()
-	case g.lostAt.IsZero():
+		g.link.Close()
+	case !exited && g.lostAt.IsZero():
 		g.lostAt = now
-	case now.Sub(g.lostAt) < callerPatience:
+	case !exited && now.Sub(g.lostAt) < steplink.CallerTimeout:
 	case g.holds:
 		h.logger.Warn("whoever holds the job is gone: it ends")
 		h.end(core.ExitFailure)
 	default:
 		h.logger.Warn("caller is gone: its tasks end", "tasks", g.left)
-		g.link.close()
-		g.crew.end()
+		g.link.Close()
+		if g.crew != nil {
+			g.crew.end()
+		}
 	}
 }
 
@@ -160,25 +170,48 @@ func (g *guest) found() {
 func (g *guest) start(order *wire.StartTasks) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.crew != nil || g.holds {
+	if g.started {
 		return
 	}
-	if len(order.GetArgv()) == 0 {
-		g.holds = true
+	if g.started, g.holds = true, len(order.GetArgv()) == 0; g.holds {
 		return
 	}
-	order.Environment = placedHere(order.GetEnvironment(), os.Environ())
-	var err error
-	if g.crew, err = startCrew(order, g.tell); err != nil {
-		go g.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: &wire.TaskEnd{Rank: order.GetFirst(), Problem: wire.ValidText(err.Error())}}})
+	err := checkOrder(order)
+	if err == nil {
+		if n := order.GetStep().GetWindowBytes(); n > 0 {
+			g.link.SetWindowBytes(int(n))
+		}
+		order.Environment = placedHere(order.GetEnvironment(), os.Environ())
+		g.crew = newCrew(order, g.tell)
+		err = g.crew.launch()
+	}
+	if err != nil {
+		g.crew = nil
+		g.link.Send(problemOf(order.GetFirst(), err))
 		return
 	}
 	g.left = order.GetCount()
 }
 
+// checkOrder refuses an order whose numbers do not agree.
+func checkOrder(order *wire.StartTasks) error {
+	counts, index := order.GetStep().GetTaskCounts(), int(order.GetNodeIndex())
+	var total uint64
+	for _, count := range counts {
+		total += uint64(count)
+	}
+	if index >= len(order.GetNodes()) || order.GetCount() == 0 || order.GetCount() > order.GetTotal() ||
+		order.GetTotal() > core.MaxTasksPerJob || order.GetStep() != nil &&
+		(len(counts) != len(order.GetNodes()) || counts[index] != order.GetCount() || total != uint64(order.GetTotal())) {
+		return core.Errorf(core.Invalid, "invalid step layout: %d of %d tasks on node %d of %d",
+			order.GetCount(), order.GetTotal(), index, len(order.GetNodes()))
+	}
+	return nil
+}
+
 // tell passes on what tasks say.
 func (g *guest) tell(body *wire.StepBody) {
-	g.link.say(body)
+	g.link.SendPaced(body)
 	if body.GetEnd() != nil {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -186,34 +219,4 @@ func (g *guest) tell(body *wire.StepBody) {
 			g.crew = nil // what it was started with is large
 		}
 	}
-}
-
-// personal variables are the caller's wherever its tasks run. TMPDIR is, unless it is the temporary
-// directory that the job has on the caller's node.
-var personal = []string{"HOME", "USER", "LOGNAME", "SHELL", "PATH", "TMPDIR"}
-
-// placedHere returns a caller's environment with what is different on this node: its name, the
-// job's share of it, its temporary directory there.
-func placedHere(callers, ours []string) []string {
-	theirs := map[string]string{}
-	for _, variable := range callers {
-		name, value, _ := strings.Cut(variable, "=")
-		theirs[name] = value
-	}
-	var here []string
-	known := map[string]bool{}
-	for _, variable := range ours {
-		name, _, _ := strings.Cut(variable, "=")
-		_, given := theirs[name]
-		if given && slices.Contains(personal, name) && (name != "TMPDIR" || theirs[name] != theirs["SLURM_TMPDIR"]) {
-			continue
-		}
-		here, known[name] = append(here, variable), true
-	}
-	for _, variable := range callers {
-		if name, _, _ := strings.Cut(variable, "="); !known[name] && !hook.OfNode(variable) {
-			here = append(here, variable)
-		}
-	}
-	return here
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -130,7 +131,7 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(beat):
+		case <-time.After(steplink.Beat):
 		}
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -190,11 +191,11 @@ func TestHostEndsTheTasksOfALostCaller(t *testing.T) {
 		answers.Go(func() {
 			for range 10 {
 				host.Take(&wire.StepMessage{Caller: "c", Undelivered: "nobody follows"})
-				time.Sleep(signOfLife)
+				time.Sleep(steplink.Keepalive)
 			}
 		})
 		began := time.Now()
-		if code := host.Run(t.Context()); code != core.ExitFailure || time.Since(began) < callerPatience {
+		if code := host.Run(t.Context()); code != core.ExitFailure || time.Since(began) < steplink.CallerTimeout {
 			t.Errorf("the job that was held ended with %d after %v", code, time.Since(began))
 		}
 	})
@@ -204,7 +205,7 @@ func TestCallerIsToldOfANodeThatDoesNotAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		call, output := shell("true", 1)
 		call.Way = &air{}
-		ctx, cancel := context.WithTimeout(t.Context(), 10*silence)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*steplink.Silence)
 		defer cancel()
 		_, err := call.Run(ctx)
 		if want := "rowel: nothing was heard of the tasks on node n1 for 25s: still waiting\n"; err == nil || output.String() != want {

@@ -1,43 +1,41 @@
 package step
 
 import (
+	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
-	"syscall"
 
 	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// startInTerminal gives a task a terminal of its own. Its output is told as standard output.
-func (c *crew) startInTerminal(task *exec.Cmd) error {
+// openInTerminal gives a task a terminal of its own. Its output is told as standard output.
+func (t *task) openInTerminal() error {
 	master, slave, err := openTerminal()
 	if err != nil {
 		return fmt.Errorf("open a terminal: %w", err)
 	}
-	defer slave.Close()
-	if err := resize(master, c.order.GetTerminal()); err != nil {
-		_ = master.Close()
+	t.descriptors, t.childEnds = []*os.File{slave, slave, slave}, []*os.File{slave}
+	t.stderr, t.pumps = t.callerSink(true), []*pump{newPump(master, t.callerSink(false), false)}
+	if err := resize(master, t.crew.order.GetTerminal()); err != nil {
 		return fmt.Errorf("size of the terminal: %w", err)
 	}
-	task.Stdin, task.Stdout, task.Stderr = slave, slave, slave
-	task.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	if err := task.Start(); err != nil {
-		_ = master.Close()
-		return err
-	}
-	c.pty = master
-	c.feed(hangingUp{master})
+	t.crew.pty = master
+	t.crew.input.add(hangingUp{master})
 	return nil
 }
 
-// passTerminal passes the output of a terminal on until its task is over: then the kernel takes
-// it away from all who have it open.
-func (c *crew) passTerminal(rank uint32) {
-	_, _ = io.Copy(&voice{c, rank, false}, c.pty) // EIO is how it ends
+// openRawTerminal returns a terminal that passes output on unchanged.
+func openRawTerminal() (master, slave *os.File, err error) {
+	if master, slave, err = openTerminal(); err != nil {
+		return nil, nil, err
+	}
+	if _, err := term.MakeRaw(int(slave.Fd())); err != nil {
+		return nil, nil, errors.Join(err, master.Close(), slave.Close())
+	}
+	return master, slave, nil
 }
 
 // hangingUp ends the input of a terminal as a person would: with Ctrl-D.
@@ -54,11 +52,13 @@ func openTerminal() (master, slave *os.File, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	fd := int(master.Fd())
-	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0)
-	}
+	var number int
+	err = control(master, func(fd int) (err error) {
+		if number, err = unix.IoctlGetInt(fd, unix.TIOCGPTN); err != nil {
+			return err
+		}
+		return unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0)
+	})
 	if err == nil {
 		slave, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
 	}
@@ -70,5 +70,16 @@ func openTerminal() (master, slave *os.File, err error) {
 }
 
 func resize(terminal *os.File, to *wire.WindowSize) error {
-	return unix.IoctlSetWinsize(int(terminal.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: uint16(to.GetRows()), Col: uint16(to.GetColumns())})
+	size := &unix.Winsize{Row: uint16(to.GetRows()), Col: uint16(to.GetColumns())}
+	return control(terminal, func(fd int) error { return unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, size) })
+}
+
+// control uses a file's descriptor and, unlike File.Fd, leaves it non-blocking.
+func control(file *os.File, use func(fd int) error) error {
+	raw, err := file.SyscallConn()
+	if err != nil {
+		return err
+	}
+	failed := raw.Control(func(fd uintptr) { err = use(int(fd)) })
+	return errors.Join(failed, err)
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -89,18 +88,6 @@ func runLocal(ctx context.Context, c *cli.Context, argv, environment []string) (
 	return cmd.ProcessState.ExitCode(), nil
 }
 
-// runTasks allocates a new job and runs argv in it as a step attached to this process.
-func runTasks(c *cli.Context, r *batch.Request, input batch.Input, argv []string) error {
-	return withAllocation(c, r, filepath.Base(argv[0]), func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
-		shares, err := allocationOf(job).distribute(job.Spec, uint32(len(job.Placements)))
-		if err != nil {
-			return core.ExitFailure, err
-		}
-		submission.Payload = core.Payload{Argv: argv, Environment: append(submission.Payload.Environment, variables...)}
-		return runRemoteStep(ctx, c, r, input, &step.Call{Job: job.ID, Attempt: job.Attempt, Nodes: shares}, submission)
-	})
-}
-
 // errJobFinished is the cancellation cause when the job ends while its allocation is in use.
 var errJobFinished = errors.New("the job is over")
 
@@ -119,7 +106,7 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 	return remote.Do(c, func(client *api.Client) error {
 		ctx, cancel := context.WithCancelCause(c.Context)
 		defer cancel(nil)
-		job, hold, err := awaitNodes(ctx, c, client, submission)
+		job, hold, err := awaitNodes(ctx, c, client, submission, r.Immediate())
 		if err != nil {
 			return err
 		}
@@ -169,8 +156,9 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 }
 
 // awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
-// holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job.
-func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, submission *core.Submission) (*core.Job, *step.Hold, error) {
+// holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job, and so does
+// the end of immediate, unless that is 0.
+func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, submission *core.Submission, immediate time.Duration) (*core.Job, *step.Hold, error) {
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 	job := *submission
@@ -184,7 +172,7 @@ func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, sub
 	var refused error // node error of the latest attempt
 	var hold *step.Hold
 	for tried := uint32(0); ; {
-		running, err := awaitRunning(ctx, c, client, ref)
+		running, err := awaitRunning(ctx, c, client, ref, immediate)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -203,8 +191,9 @@ func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, sub
 	}
 }
 
-// awaitRunning returns a job once it runs, and cancels it if ctx is done first.
-func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef) (*core.Job, error) {
+// awaitRunning returns a job once it runs, and cancels it if ctx is done or immediate has passed first.
+func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef, immediate time.Duration) (*core.Job, error) {
+	began := time.Now()
 	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
 	explaining, explained := context.WithCancel(ctx)
 	defer explained()
@@ -223,6 +212,8 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 			return nil, exitWithJobs(jobs, c.App.ErrWriter)
 		case jobs[0].State == core.JobRunning:
 			return jobs[0], nil
+		case immediate > 0 && time.Since(began) >= immediate:
+			return nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
 		}
 		select {
 		case <-ctx.Done():

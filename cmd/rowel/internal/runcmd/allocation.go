@@ -3,6 +3,8 @@ package runcmd
 import (
 	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,7 +13,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
 )
@@ -20,10 +21,10 @@ import (
 type allocation struct {
 	job       core.JobID
 	attempt   uint32
-	nodes     []string
-	cpus      []uint32 // on each node
-	localNode string   // node of this process; empty outside the job's nodes
-	spool     string   // spool directory of the local agent
+	nodes     []core.Placement
+	localNode string // node of this process; empty outside the job's nodes
+	spool     string // spool directory of the local agent
+	foreign   bool   // this process's own environment does not describe the job
 }
 
 // insideJob reports whether this process belongs to a job.
@@ -36,13 +37,18 @@ func allocationFromEnv() (*allocation, error) {
 	}
 	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
 	a := &allocation{job: core.JobID(id), attempt: uint32(restarts) + 1, localNode: os.Getenv("ROWEL_NODENAME")}
-	if a.nodes, err = core.ExpandHosts(os.Getenv("ROWEL_JOB_NODELIST")); err != nil {
+	names, err := core.ExpandHosts(os.Getenv("ROWEL_JOB_NODELIST"))
+	if err != nil {
 		return nil, err
 	}
-	if a.cpus, err = expandCounts(os.Getenv("ROWEL_JOB_CPUS_PER_NODE")); err != nil || len(a.cpus) != len(a.nodes) || len(a.nodes) == 0 {
+	cpus, err := expandCounts(os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
+	if err != nil || len(cpus) != len(names) || len(names) == 0 {
 		return nil,
 			core.Errorf(core.Invalid, "the variables of job %d do not say what it has: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q",
 				id, os.Getenv("ROWEL_JOB_NODELIST"), os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
+	}
+	for i, name := range names {
+		a.nodes = append(a.nodes, core.Placement{Node: name, Resources: core.Resources{CPUs: cpus[i]}})
 	}
 	if record := os.Getenv("ROWEL_JOB_RECORD"); record != "" {
 		a.spool = filepath.Dir(filepath.Dir(record))
@@ -52,11 +58,7 @@ func allocationFromEnv() (*allocation, error) {
 
 // allocationOf returns a job's allocation for a process outside the job.
 func allocationOf(job *core.Job) *allocation {
-	a := &allocation{job: job.ID, attempt: job.Attempt}
-	for _, on := range job.Placements {
-		a.nodes, a.cpus = append(a.nodes, on.Node), append(a.cpus, on.CPUs)
-	}
-	return a
+	return &allocation{job: job.ID, attempt: job.Attempt, nodes: job.Placements}
 }
 
 // expandCounts parses Slurm's per-node counts, such as "4(x2),3".
@@ -76,75 +78,61 @@ func expandCounts(text string) (counts []uint32, err error) {
 	return counts, nil
 }
 
-// distribute spreads tasks evenly over the spec's node list, or else over the given number of nodes.
-func (a *allocation) distribute(spec *core.JobSpec, nodes uint32) ([]step.Share, error) {
-	chosen := a.nodes
-	if list := spec.On().NodeList; list != "" {
-		listed, err := core.ExpandHosts(list)
-		if err != nil {
-			return nil, err
-		}
-		chosen = listed
-	} else if nodes > uint32(len(chosen)) {
-		return nil, core.Errorf(core.Conflict, "job %d has %d nodes, not %d", a.job, len(chosen), nodes)
-	} else {
-		chosen = chosen[:nodes]
-	}
-	var shares []step.Share
-	for i, node := range chosen {
-		tasks := spec.Tasks / uint32(len(chosen))
-		if uint32(i) < spec.Tasks%uint32(len(chosen)) {
-			tasks++
-		}
-		at := slices.Index(a.nodes, node)
-		if at < 0 {
-			return nil,
-				core.Errorf(core.Conflict, "node %s is none of job %d's: it has %s", node, a.job, strings.Join(a.nodes, ","))
-		}
-		if need := uint64(tasks) * uint64(spec.CPUsPerTask); need > uint64(a.cpus[at]) {
-			return nil,
-				core.Errorf(core.Conflict, "job %d has %d CPUs on node %s: %d tasks with %d each are too many", a.job, a.cpus[at], node, tasks, spec.CPUsPerTask)
-		}
-		if tasks > 0 {
-			shares = append(shares, step.Share{Node: node, Tasks: tasks})
-		}
-	}
-	return shares, nil
-}
-
-// run runs a step and returns its exit code as an error. Messages go through the local agent on a node of the job,
-// and through the controllers elsewhere.
-func (a *allocation) run(c *cli.Context, call *step.Call) error {
-	call.Job, call.Attempt, call.Here, call.Name = a.job, a.attempt, a.localNode, step.NewName()
-	ctx, cancel := context.WithCancelCause(c.Context)
-	defer cancel(nil)
-	if slices.ContainsFunc(call.Nodes, func(s step.Share) bool { return s.Node != a.localNode }) {
-		if err := a.connect(ctx, cancel, c, call); err != nil {
-			return err
-		}
-	}
-	code, err := call.Run(ctx)
-	if err != nil {
+// connect prepares a call for the way that this process has to the job's nodes: the step manager's socket and the local
+// agent on one of them, and direct links or the controllers elsewhere.
+func (a *allocation) connect(ctx context.Context, cancel context.CancelCauseFunc, c *cli.Context, call *step.Call) (err error) {
+	options := call.Options
+	call.Job, call.Attempt, call.Name, options.Allocation = a.job, a.attempt, step.NewName(), a.nodes
+	if a.localNode == "" {
+		call.Way, options.Managed, err = openStepTransport(ctx, cancel, c, a.job, a.attempt, call.Name, call.Take)
 		return err
 	}
-	return command.ExitWith(code)
-}
-
-func (a *allocation) connect(ctx context.Context, cancel context.CancelCauseFunc, c *cli.Context, call *step.Call) error {
-	if a.localNode != "" && a.spool != "" {
+	options.Managed, options.ManagerWay = step.InManagedJob(), step.DialManager(ctx, call)
+	if !options.Managed || options.ManagerWay != nil { // otherwise only a host can clean up after a killed srun
+		call.Here = a.localNode
+	}
+	options.Connect = func(context.Context) (step.Way, error) {
+		if a.spool == "" {
+			way, _, err := openStepTransport(ctx, cancel, c, a.job, a.attempt, call.Name, call.Take)
+			return way, err
+		}
 		connected := make(chan struct{}, 1)
-		transport := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, call.Name)
-		call.Way = transport
+		way := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, call.Name)
 		go func() {
-			if err := transport.Follow(ctx, func() { notify(connected) }, call.Take); err != nil {
+			if err := way.Follow(ctx, func() { notify(connected) }, call.Take); err != nil {
 				cancel(err)
 			}
 		}()
-		return await(ctx, connected)
+		return way, await(ctx, connected)
 	}
-	transport, _, err := openStepTransport(ctx, cancel, c, call.Job, call.Attempt, call.Name, call.Take)
-	if err == nil {
-		call.Way = transport
-	}
-	return err
+	return nil
 }
+
+// launchAddress returns the IP address by which the job's nodes reach this machine.
+func (a *allocation) launchAddress(environment []string) string {
+	var addresses []string
+	for _, variable := range environment {
+		if list, found := strings.CutPrefix(variable, "ROWEL_NODE_ADDRESSES="); found {
+			addresses = strings.Split(list, ",")
+		}
+	}
+	local := slices.IndexFunc(a.nodes, func(p core.Placement) bool { return p.Node == a.localNode })
+	if max(0, local) >= len(addresses) {
+		return loopback
+	}
+	address, err := netip.ParseAddr(addresses[max(0, local)])
+	if err != nil { // an agent on a Unix socket
+		return loopback
+	} else if local >= 0 || address.IsLoopback() {
+		return address.String()
+	}
+	// Connecting a UDP socket sends nothing, and chooses the source address for the first node.
+	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(address, 9)))
+	if err != nil {
+		return loopback
+	}
+	defer conn.Close()
+	return conn.LocalAddr().(*net.UDPAddr).IP.String()
+}
+
+const loopback = "127.0.0.1"

@@ -1,9 +1,7 @@
 package runcmd
 
 import (
-	"io"
 	"os"
-	"path/filepath"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
@@ -39,25 +37,4 @@ func checkInputTask(c *cli.Context, input batch.Input, tasks uint32) error {
 			*input.Reader, tasks-1)
 	}
 	return nil
-}
-
-// openInput opens a step's standard input: the local file given by --input, or this process's standard input.
-func openInput(c *cli.Context, input batch.Input, spec *core.JobSpec) (io.ReadCloser, error) {
-	if err := checkInputTask(c, input, spec.Tasks); err != nil {
-		return nil, err
-	}
-	path := input.File
-	switch {
-	case input.None:
-		path = os.DevNull
-	case path == "":
-		return io.NopCloser(c.App.Reader), nil
-	case !filepath.IsAbs(path):
-		path = spec.WorkDir + "/" + path // not cleaned: a/../b may cross a link
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "standard input: %w", err)
-	}
-	return file, nil
 }

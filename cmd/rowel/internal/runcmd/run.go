@@ -1,9 +1,13 @@
 package runcmd
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -12,6 +16,8 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/api"
 )
 
@@ -24,13 +30,13 @@ func Run(now command.Clock) *cli.Command {
 		Name:      "run",
 		Aliases:   []string{"srun"},
 		Category:  command.CategoryJobs,
-		Usage:     "run a command as a job, with its output here",
+		Usage:     "run a command as a job or job step, with its output here",
 		ArgsUsage: "[--] COMMAND [arguments]",
-		Description: command.Manual(`Queues a command, shows its output as it comes, and exits as the command did. Interrupting
-(Ctrl-C) cancels the job; interrupting again leaves it to itself.
-With --ntasks or --nodes the command runs so many times, on all the job's nodes. Each task finds its number in
-SLURM_PROCID; all read standard input, if --input says nothing else, and signals reach all. It exits with the highest of
-their codes. Inside a job it starts such tasks on the nodes that the job has. MPI programs are started with mpirun.`,
+		Description: command.Manual(`Inside a job, or with --jobid, starts a job step: tasks on the job's nodes, with their own ID and
+share of its CPUs, memory and GPUs. Elsewhere it first submits a job of the requested size and waits for it.
+Each task finds its rank in SLURM_PROCID, and the tasks of an MPI program form one world. Their output appears here,
+they read standard input unless --input says otherwise, and signals reach them all. The exit code is the highest of theirs.
+For a new job of one task, Ctrl-C cancels the job, and a second Ctrl-C detaches from it.`,
 			`rowel run -c4 --mem=2G -- make -j4 test
 			rowel run --pty bash`,
 			"N the command's own exit code; 128+signal if a signal ended it",
@@ -38,11 +44,15 @@ their codes. Inside a job it starts such tasks on the nodes that the job has. MP
 			command.ExitUsage, "65 the cluster cannot accept what the job asks for", command.ExitUnavailable,
 			"130 interrupted twice: the job was left to itself"),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnRun)...),
-		Action: func(c *cli.Context) error { return runJob(c, now()) },
+		Action: func(c *cli.Context) error { return withExitVariables(runJob(c, now())) },
 	}
 }
 
 func runJob(c *cli.Context, now time.Time) error {
+	if c.String("mpi") == batch.ListMPI || !c.IsSet("mpi") && os.Getenv("SLURM_MPI_TYPE") == batch.ListMPI {
+		fmt.Fprintf(c.App.Writer, "MPI plugin types are...\n\t%s\n", strings.Join(step.MPITypes(os.Environ()), "\n\t"))
+		return nil
+	}
 	payload, err := CommandPayload(c, c.Args().Slice())
 	if err != nil {
 		return err
@@ -51,44 +61,79 @@ func runJob(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if c.IsSet("jobid") && c.String("jobid") != os.Getenv("ROWEL_JOB_ID") {
-		return runInJob(c, now, payload.Argv, sender)
+	job := requestedJob(c)
+	if job == "" && !insideJob() {
+		return runNewJob(c, now, payload, sender)
 	}
-	r := batch.New(now)
-	if insideJob() {
-		r = batch.NewStep(now, sender.Environment)
+	return runInJob(c, now, job, payload.Argv, sender)
+}
+
+// requestedJob returns the job that --jobid or SLURM_JOB_ID names, if any. That variable does not count within a job of
+// a Slurm cluster that runs beside Rowel.
+func requestedJob(c *cli.Context) string {
+	if c.IsSet("jobid") || !insideJob() && (os.Getenv("SLURM_CONF") != "" || os.Getenv("SLURM_JOB_NODELIST") != "") {
+		return c.String("jobid")
 	}
-	if err := r.ApplyHintVariables("SLURM", os.Environ()); err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	return os.Getenv("SLURM_JOB_ID")
+}
+
+// applyRunOptions applies the variables and then the command line.
+func applyRunOptions(c *cli.Context, r *batch.Request, environment []string) error {
+	err := errors.Join(r.ApplyHintVariables("SLURM", environment), r.ApplyRunVariables(environment))
+	if err == nil {
+		err = r.Apply(command.OptionSettings(c, batch.OnRun))
 	}
-	if err := r.Apply(command.OptionSettings(c, batch.OnRun)); err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	input := r.TakeInput()
-	if insideJob() {
-		return runStep(c, r, input, payload.Argv, sender)
-	}
-	job, notes, err := r.Submission(payload, filepath.Base(payload.Argv[0]), sender)
 	if err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	return nil
+}
+
+// withExitVariables gives srun's own errors the exit code that SLURM_EXIT_ERROR or SLURM_EXIT_IMMEDIATE asks for.
+func withExitVariables(err error) error {
+	name := "SLURM_EXIT_ERROR"
+	if exit, ok := errors.AsType[*command.ExitError](err); err == nil || ok && exit.Err == nil {
+		return err
+	} else if errors.Is(err, step.ErrBusy) {
+		name = "SLURM_EXIT_IMMEDIATE"
+	}
+	if code, _ := strconv.ParseUint(os.Getenv(name), 10, 8); code != 0 {
+		return &command.ExitError{Code: int(code), Err: err}
+	}
+	return err
+}
+
+// runNewJob submits a job for the command. One task that needs nothing of a step is the job's own process, so that it
+// can be detached, except in strict mode.
+func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch.Submitter) error {
+	r := batch.New(now)
+	if err := applyRunOptions(c, r, sender.Environment); err != nil {
+		return err
+	}
+	alone := *r
+	input := alone.TakeInput()
+	job, notes, err := alone.Submission(payload, filepath.Base(payload.Argv[0]), sender)
+	if err != nil {
+		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	if job.Spec.Tasks > 1 || r.NeedsStep() || os.Getenv("SLURM_HOSTFILE") != "" || forwardsStdin(c, input, &job.Spec) {
+		return runInNewJob(c, r, payload.Argv, sender)
 	}
 	if err := checkInputTask(c, input, job.Spec.Tasks); err != nil {
 		return err
 	}
-	if job.Spec.Tasks > 1 || r.Label || r.Terminal || forwardsStdin(c, input, &job.Spec) {
-		if job.Spec.Output != "" || job.Spec.Error != "" {
-			return command.UsageErrorf("%s: the output of several tasks comes here: use > instead of --output and --error",
-				command.Name(c))
-		}
-		return runTasks(c, r, input, payload.Argv)
-	}
-	command.WarnAll(c.App.ErrWriter, notes)
 	if input.File != "" {
 		terms := *job.Spec.On()
 		terms.Input = input.File
 		job.Spec.Terms = &terms
 	}
 	return remote.Do(c, func(client *api.Client) error {
+		if settings, err := client.SlurmSettings(c.Context); err == nil && settings.Strict {
+			return runInNewJob(c, r, payload.Argv, sender)
+		} else if core.KindOf(err) == core.Unavailable {
+			return err
+		}
+		command.WarnAll(c.App.ErrWriter, notes)
 		interrupts := make(chan os.Signal, 2)
 		signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
 		defer signal.Stop(interrupts)

@@ -1,8 +1,16 @@
 package runcmd
 
 import (
+	"context"
+	"errors"
+	"io"
 	"os"
+	"os/exec"
 	"os/signal"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
@@ -11,57 +19,120 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
-// runStep runs a step in the job that this process belongs to and returns the highest task exit code as an error.
-func runStep(c *cli.Context, r *batch.Request, input batch.Input, argv []string, sender batch.Submitter) error {
-	job, notes, err := r.Submission(core.Payload{Argv: argv}, argv[0], sender)
+// runInJob runs a step in a running job: the named one, or else the one that this process belongs to.
+func runInJob(c *cli.Context, now time.Time, job string, argv []string, sender batch.Submitter) error {
+	a, err := findAllocation(c, job, &sender)
+	if err != nil {
+		return err
+	}
+	r := batch.NewStep(now, sender.Environment)
+	if err := applyRunOptions(c, r, sender.Environment); err != nil {
+		return err
+	}
+	s, err := r.Step(argv, sender)
 	if err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
-	command.WarnAll(c.App.ErrWriter, notes)
-	spec := &job.Spec
-	if spec.Output != "" || spec.Error != "" {
-		return command.UsageErrorf("%s: inside a job output goes where it does: use > instead of --output and --error",
-			command.Name(c))
+	if !r.Quiet {
+		command.WarnAll(c.App.ErrWriter, s.Notes)
 	}
-	a, err := allocationFromEnv()
+	s.Options.Request.Outside = a.foreign
+	code, err := a.runStep(c.Context, c, r, s, argv)
 	if err != nil {
 		return err
 	}
-	shares, err := a.distributeStep(c, spec)
-	if err != nil {
-		return err
-	}
-	stdin, err := openInput(c, input, spec)
-	if err != nil {
-		return err
-	}
-	defer stdin.Close()
+	return command.ExitWith(code)
+}
+
+// runStep runs srun's step and returns its exit code.
+func (a *allocation) runStep(ctx context.Context, c *cli.Context, r *batch.Request, s *batch.Step, argv []string) (int, error) {
 	call := &step.Call{
-		Nodes: shares, Argv: argv, Environment: job.Payload.Environment, Directory: spec.WorkDir, Label: r.Label,
-		Stdin: stdin, Reader: input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
+		Argv: argv, Environment: s.Environment, Directory: s.Directory, Label: r.Label, Options: s.Options,
+		Stdin: c.App.Reader, Reader: s.Input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
 	}
-	if r.Terminal {
-		defer attachTerminal(call)()
+	if s.Input.None {
+		call.Stdin = nil
 	}
-	defer forwardSignals(call)()
-	return a.run(c, call)
+	address := a.launchAddress(s.Environment)
+	s.Options.Variables = append(s.Options.Variables, "SLURM_LAUNCH_NODE_IPADDR="+address, "SLURM_SRUN_COMM_HOST="+address)
+	var hookEnvironment []string // nil: the step never got its resources
+	restore := func() {}
+	s.Options.Granted = func(variables []string) error {
+		hookEnvironment = slices.Concat(s.Environment, variables)
+		err := runStepHook(c, "--prolog", s.Prolog, argv, hookEnvironment)
+		if err == nil && r.Terminal {
+			restore = attachTerminal(call)
+		}
+		return err
+	}
+	code, err := a.run(ctx, c, call)
+	restore()
+	if hookEnvironment != nil {
+		if failed := runStepHook(c, "--epilog", s.Epilog, argv, hookEnvironment); failed != nil {
+			command.Warn(c.App.ErrWriter, failed.Error())
+		}
+	}
+	return code, err
 }
 
-// distributeStep spreads a step's tasks over --nodes nodes, by default over all.
-func (a *allocation) distributeStep(c *cli.Context, spec *core.JobSpec) ([]step.Share, error) {
-	nodes := spec.Nodes
-	if !c.IsSet("nodes") {
-		nodes = min(uint32(len(a.nodes)), spec.Tasks)
+// runStepHook runs the program of --prolog or --epilog, if there is one. Its exit code is only reported, as in Slurm.
+func runStepHook(c *cli.Context, option, program string, argv, environment []string) error {
+	if program == "" {
+		return nil
 	}
-	return a.distribute(spec, nodes)
+	hook := exec.Command(program, argv...)
+	hook.Env, hook.Stdout, hook.Stderr = environment, c.App.Writer, c.App.ErrWriter
+	err := hook.Run()
+	if _, exited := errors.AsType[*exec.ExitError](err); exited {
+		command.Warn(c.App.ErrWriter, option+" "+program+": "+err.Error())
+	} else if err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", option, err)
+	}
+	return nil
 }
 
-// forwardSignals relays this process's signals to a step until stop is called.
-func forwardSignals(call *step.Call) (stop func()) {
-	signals := make(chan os.Signal, 8)
-	signal.Notify(signals, unix.SIGINT, unix.SIGTERM, unix.SIGHUP, unix.SIGUSR1, unix.SIGUSR2)
+// run connects a call to the job and runs it, with this process's signals.
+func (a *allocation) run(ctx context.Context, c *cli.Context, call *step.Call) (int, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if err := a.connect(ctx, cancel, c, call); err != nil {
+		return core.ExitFailure, err
+	}
+	signals, closedPipe := make(chan os.Signal, 8), make(chan os.Signal, 1)
+	signal.Notify(signals, unix.SIGINT, unix.SIGTERM, unix.SIGHUP, unix.SIGQUIT, unix.SIGUSR1, unix.SIGUSR2, unix.SIGALRM)
+	defer signal.Stop(signals)
+	signal.Notify(closedPipe, unix.SIGPIPE) // so that the write fails, and the step ends in order
+	defer signal.Stop(closedPipe)
 	call.Signals = signals
-	return func() { signal.Stop(signals) }
+	return call.Run(ctx)
+}
+
+// runUtilityStep runs one task on each node of a job, beside its other steps. An empty job is this process's.
+func runUtilityStep(c *cli.Context, job, name string, argv []string, stdin io.Reader) error {
+	sender, err := Submitter()
+	if err != nil {
+		return err
+	}
+	a, err := findAllocation(c, job, &sender)
+	if err != nil {
+		return err
+	}
+	environment := slices.DeleteFunc(append(sender.Environment, sender.Limits...), func(variable string) bool {
+		return !utf8.ValidString(variable) || strings.HasPrefix(variable, "ROWEL_CONTAINER_")
+	})
+	code, err := a.run(c.Context, c, &step.Call{
+		Argv: argv, Environment: environment, Directory: sender.Directory,
+		Stdin: stdin, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
+		Options: &step.Options{
+			Request: &wire.StepRequest{Name: name, Overlap: true, Asked: &wire.StepShape{TasksPerNode: 1}},
+			Tasks:   &wire.TaskOptions{Mpi: "none"},
+		},
+	})
+	if err != nil {
+		return err
+	}
+	return command.ExitWith(code)
 }

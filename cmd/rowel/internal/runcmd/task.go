@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/step"
 )
 
 // Task returns the hidden command that runs the task prolog and then executes the task.
@@ -18,9 +19,13 @@ func Task() *cli.Command {
 		Hidden:    true,
 		Usage:     "run the node's task prolog and become the task; rowel run starts it",
 		ArgsUsage: "[--] PROGRAM COMMAND [arguments]",
+		Flags:     []cli.Flag{&cli.StringFlag{Name: "prolog", Usage: "the user's `PROGRAM` to run after the node's"}},
 		Before:    command.Args(2, -1),
 		Action: func(c *cli.Context) error {
 			environment, err := hook.Here().Before(os.Environ(), "", c.App.Writer)
+			if err == nil {
+				environment, err = step.RunUserProlog(c.String("prolog"), environment)
+			}
 			if err != nil {
 				return core.Errorf(core.Invalid, "%w", err)
 			}

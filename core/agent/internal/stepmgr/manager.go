@@ -148,6 +148,7 @@ func (m *Manager) start(s *step) bool {
 	s.grant(&wire.StepGrant{
 		Nodes: layout.Nodes(s.parts, m.config.LimitMemory), Warnings: s.demand.Warnings,
 		Context: &wire.StepContext{
+			Job: uint64(job.ID), Attempt: job.Attempt,
 			Step: new(s.record.GetStep()), Strict: m.config.Slurm.GetStrict(), MpiDefault: m.config.Slurm.GetMpiDefault(),
 			KillWaitMilliseconds: uint32(m.config.KillWait.Milliseconds()),
 			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,

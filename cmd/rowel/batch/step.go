@@ -1,0 +1,213 @@
+package batch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Step is what srun's options ask for within a job.
+type Step struct {
+	Options        *step.Options // without the job's allocation and the ways to it
+	Input          Input
+	Environment    []string
+	Directory      string
+	Prolog, Epilog string // programs to run where srun runs; empty: none
+	Notes          []string
+}
+
+// stepOnly lists the options, besides those of stepOptions, that have an effect only if tasks run as a step.
+var stepOnly = []string{"cpu-bind", "cpu_bind", "mem-bind", "gpu-bind", "tres-bind", "hint", "threads-per-core", "label", "pty"}
+
+// forSteps lists the other options that apply to a step in an existing job.
+var forSteps = []string{
+	"nodes", "ntasks", "ntasks-per-node", "tasks-per-node", "cpus-per-task", "overcommit", "exclusive", "oversubscribe",
+	"mem", "mem-per-cpu", "mem-per-gpu", "gres", "gpus", "gpus-per-node", "gpus-per-task", "tres-per-task", "ntasks-per-gpu",
+	"cpus-per-gpu", "ntasks-per-core", "ntasks-per-socket", "extra-node-info", "nodelist", "nodefile", "exclude", "time",
+	"job-name", "chdir", "input", "output", "error", "open-mode", "export", "export-file", "propagate", "jobid", "verbose", "quiet",
+}
+
+func isStepOption(name string) bool {
+	return slices.Contains(stepOnly, name) || slices.ContainsFunc(stepOptions(), func(o Option) bool { return o.Name == name })
+}
+
+// NeedsStep reports whether an option was given that a job's command cannot follow unless it runs as a step.
+func (r *Request) NeedsStep() bool {
+	return slices.ContainsFunc(r.given, func(name string) bool {
+		return isStepOption(name) && name != "unbuffered" && name != "overlap" // both hold for such a command anyway
+	})
+}
+
+// launchers are the daemons with which mpirun and mpiexec start the ranks on a node.
+var launchers = []string{"orted", "prted", "hydra_pmi_proxy", "hydra_bstrap_proxy"}
+
+// Step returns the step that runs argv in the job which the submitter's environment describes.
+func (r *Request) Step(argv []string, by Submitter) (*Step, error) {
+	s, err := r.newStep(argv, by)
+	if err != nil {
+		return nil, err
+	}
+	if s.Environment, s.Notes, err = r.environment(by); err != nil {
+		return nil, err
+	}
+	for _, name := range r.given[r.fromVariables:] {
+		if !isStepOption(name) && !slices.Contains(forSteps, name) && !strings.HasPrefix(name, "container-") {
+			s.Notes = append(s.Notes, fmt.Sprintf("--%s applies to a whole job and has no effect on a step within one", name))
+		}
+	}
+	request := s.Options.Request
+	if request.Inherited, err = inheritedShape(by.Environment); err != nil {
+		return nil, err
+	}
+	request.Asked, request.Relative = r.shape(), r.steps.relative
+	request.Exact, request.TimeLimitSeconds = r.steps.exact || r.spec.Exclusive, uint32(r.spec.TimeLimit/time.Second)
+	request.Overlap = r.steps.overlap || slices.Contains(r.given, "oversubscribe")
+	request.Whole = r.steps.whole
+	if request.Nodes == nil {
+		request.Nodes, _ = r.listedNodes() // checked when it was set, like the next
+	}
+	if r.terms.Exclude != "" {
+		request.Exclude, _ = core.ExpandHosts(r.terms.Exclude)
+	}
+	if request.Relative != nil && len(request.Nodes)+len(request.Exclude) > 0 {
+		return nil, fmt.Errorf("--relative cannot be combined with --nodelist or --exclude")
+	}
+	if tasks := step.ProgramTasks(s.Options.Tasks.GetPrograms()); request.Asked.Tasks == 0 && request.Asked.TasksPerNode == 0 {
+		request.Asked.Tasks = tasks
+	}
+	if r.steps.launcher || slices.Contains(launchers, filepath.Base(argv[0])) {
+		request.Overlap, request.Whole, request.Inherited = true, true, nil
+		request.ThreadsPerCore, request.TasksPerCore, request.Asked.CpusPerTask = 0, 0, 0
+		s.Options.Tasks.Mpi, s.Options.Tasks.Binding = "none", &wire.TaskBinding{
+			CpuBind: "none", VisibleGpus: s.Options.Tasks.GetBinding().GetVisibleGpus(),
+		}
+	}
+	return s, nil
+}
+
+// JobStep returns the one step of a job that srun is about to submit, and adjusts the request for that job. The caller
+// adds the environment, and the job's number of tasks.
+func (r *Request) JobStep(argv []string, by Submitter) (*Step, error) {
+	if r.steps.relative != nil {
+		return nil, fmt.Errorf("--relative needs an existing job: use it in a batch script, under salloc or with --jobid")
+	}
+	s, err := r.newStep(argv, by)
+	if err != nil {
+		return nil, err
+	}
+	request := s.Options.Request
+	request.Overlap, request.Whole = true, true
+	request.Asked = &wire.StepShape{GresPerTask: string(r.gpusPerTask), CpusPerTask: s.Options.Tasks.GetBinding().GetCpusPerTask()}
+	if r.tasks == 0 && r.tasksPerNode == 0 {
+		r.tasks = cmp.Or(uint32(len(request.Nodes)), step.ProgramTasks(s.Options.Tasks.GetPrograms()))
+	}
+	if len(request.Nodes) > 0 { // the arbitrary distribution: each node must hold the fullest one's tasks
+		counts, most := map[string]uint32{}, uint32(0)
+		for _, node := range request.Nodes[:min(len(request.Nodes), int(cmp.Or(r.tasks, core.MaxTasksPerJob)))] {
+			counts[node]++
+			most = max(most, counts[node])
+		}
+		r.terms.NodeList = core.FoldHosts(slices.Collect(maps.Keys(counts)))
+		r.nodes, r.mostNodes = uint32(len(counts)), uint32(len(counts))
+		r.terms.CPUsPerNode = max(r.terms.CPUsPerNode, most*r.spec.CPUsPerTask)
+	}
+	r.spec.Output, r.spec.Error = "", "" // they are the step's
+	return s, nil
+}
+
+// newStep returns what the steps of new and existing jobs have in common.
+func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
+	settings, binding := &r.steps, r.Binding()
+	binding.Distribution = settings.distribution.text
+	s = &Step{Input: r.TakeInput(), Directory: r.directory(by), Prolog: settings.prolog, Epilog: settings.epilog}
+	s.Options = &step.Options{
+		Request: &wire.StepRequest{
+			Name: wire.ValidText(cmp.Or(r.spec.Name, filepath.Base(argv[0]))), Overcommit: r.terms.Overcommit,
+			ThreadsPerCore: binding.GetThreadsPerCore(), TasksPerCore: binding.GetTasksPerCore(),
+		},
+		Tasks: &wire.TaskOptions{
+			Binding: binding, Mpi: settings.mpi, Append: r.terms.Append, Unbuffered: settings.unbuffered,
+			Prolog: settings.taskProlog, Epilog: settings.taskEpilog,
+		},
+		Input: s.Input.File, Output: r.spec.Output, Error: r.spec.Error, Variables: r.stepVariables(by.Environment),
+		Immediate: settings.immediate, KillOnBadExit: settings.killOnBadExit, Wait: settings.wait,
+		QuitOnInterrupt: settings.quitOnInterrupt, Quiet: r.Quiet, Verbose: settings.verbose,
+	}
+	if settings.multiProg {
+		text, err := readText(argv[0])
+		if err == nil {
+			if s.Options.Tasks.Programs, err = step.ParsePrograms(text); err != nil {
+				err = fmt.Errorf("%s: %w", argv[0], err)
+			}
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--multi-prog: %w", err)
+		}
+	}
+	return s, r.distribute(s.Options.Request, variableMap(by.Environment))
+}
+
+// shape returns the sizes that were given as options.
+func (r *Request) shape() *wire.StepShape {
+	given := func(names ...string) bool {
+		return slices.ContainsFunc(r.given, func(name string) bool { return slices.Contains(names, name) })
+	}
+	shape := &wire.StepShape{
+		TasksPerNode: r.tasksPerNode, TasksPerGpu: r.tasksPerGPU, CpusPerGpu: r.terms.CPUsPerGPU,
+		MemoryPerCpuMib: r.spec.MemPerCPU, MemoryPerGpuMib: r.terms.MemPerGPU,
+		GresPerStep: string(r.gpus), GresPerTask: string(r.gpusPerTask),
+	}
+	if given("nodes") {
+		shape.MinNodes, shape.MaxNodes = r.nodes, r.mostNodes
+	}
+	if given("ntasks", "pty") {
+		shape.Tasks = r.tasks
+	}
+	if given("cpus-per-task") || r.spec.CPUsPerTask > 1 {
+		shape.CpusPerTask = r.spec.CPUsPerTask
+	}
+	if given("mem") && shape.MemoryPerCpuMib+shape.MemoryPerGpuMib == 0 {
+		shape.MemoryMib = new(r.spec.MemoryMiB)
+	}
+	if given("gres", "gpus-per-node") {
+		perNode := r.spec.Gres
+		if perNode.Count("gpu") == 0 {
+			perNode = perNode.Plus(r.gpusPerNode)
+		}
+		shape.Gres = new(string(perNode))
+	}
+	return shape
+}
+
+// stepVariables returns the variables by which tasks learn of the step's options.
+func (r *Request) stepVariables(environment []string) (variables []string) {
+	set := func(name, value string) {
+		variables = append(variables, "SLURM_"+name+"="+value, "ROWEL_"+name+"="+value)
+	}
+	set("DISTRIBUTION", cmp.Or(r.steps.distribution.text, "block"))
+	if perTask := r.shape().GetCpusPerTask(); perTask > 0 {
+		set("CPUS_PER_TASK", strconv.Itoa(int(perTask)))
+	}
+	if r.spec.Name != "" {
+		set("JOB_NAME", wire.ValidText(r.spec.Name))
+	}
+	if r.terms.Overcommit {
+		set("OVERCOMMIT", "1")
+	}
+	values := variableMap(environment)
+	for _, name := range []string{"NTASKS", "NPROCS", "NNODES", "TASKS_PER_NODE"} {
+		if value, found := values["SLURM_"+name]; found && r.steps.preserveEnv {
+			set(name, wire.ValidText(value))
+		}
+	}
+	return variables
+}

@@ -1,0 +1,164 @@
+package batch
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/rowelhq/rowel/core/agent/step"
+)
+
+// stepSettings holds the options that only srun acts on.
+type stepSettings struct {
+	exact, whole, overlap, launcher bool
+	relative                        *uint32
+	distribution                    distribution
+	mpi                             string
+	multiProg                       bool
+
+	killOnBadExit, quitOnInterrupt bool
+	wait, immediate                time.Duration
+
+	unbuffered, verbose, preserveEnv bool
+	prolog, epilog                   string
+	taskProlog, taskEpilog           string
+}
+
+// stepOptions place, start and end the tasks of a step.
+func stepOptions() []Option {
+	flag := func(field func(*stepSettings) *bool) func(*Request, string) error {
+		return func(r *Request, _ string) error { *field(&r.steps) = true; return nil }
+	}
+	program := func(field func(*stepSettings) *string) func(*Request, string) error {
+		return func(r *Request, v string) error {
+			if *field(&r.steps) = ""; v == "none" {
+				return nil
+			}
+			return setText(field(&r.steps), v)
+		}
+	}
+	return []Option{
+		{
+			Name: "distribution", Short: "m", Value: "NODES[:SOCKETS[:CORES]][,pack]", Variable: "SBATCH_DISTRIBUTION",
+			Usage: "order of ranks: block (default), cyclic, plane=N or arbitrary over nodes; block, cyclic or fcyclic within them",
+			set:   (*Request).setDistribution,
+		},
+		{
+			Name: "mpi", Value: "TYPE", Where: OnRun, set: (*Request).setMPI,
+			Usage: "how MPI ranks find each other: auto, pmix, pmi2 or none; list prints the types; default: the site's",
+		},
+		{
+			Name: "exact", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.exact }),
+			Usage: "give the step only the CPUs that it asks for, and wait until no other step holds them",
+		},
+		{
+			Name: "whole", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.whole }),
+			Usage: "give the step all of the job's CPUs on its nodes",
+		},
+		{
+			Name: "overlap", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.overlap }),
+			Usage: "share the step's resources with other steps, and never wait for them",
+		},
+		{
+			Name: "external-launcher", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.launcher }),
+			Usage: "start the daemons of mpirun: overlapping, with all of the job's CPUs and GPUs",
+		},
+		{
+			Name: "relative", Short: "r", Value: "N", Where: OnRun, set: (*Request).setRelative,
+			Usage: "start the step at node N of the job, counted from 0",
+		},
+		{
+			Name: "immediate", Short: "I", Value: "SECONDS", Bare: "1", Where: OnRun | OnAlloc,
+			Usage: "give up if the resources are not available within this time (1 if not given)",
+			set: func(r *Request, v string) error {
+				err := setSeconds(&r.steps.immediate, v)
+				r.steps.immediate = max(r.steps.immediate, time.Second)
+				return err
+			},
+		},
+		{
+			Name: "multi-prog", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.multiProg }),
+			Usage: "treat the command as a file that lists a program for each rank",
+		},
+		{
+			Name: "kill-on-bad-exit", Short: "K", Value: "0|1", Bare: "1", Where: OnRun,
+			Usage: "terminate all tasks when one fails",
+			set: func(r *Request, v string) error {
+				n, err := strconv.ParseUint(v, 10, 32)
+				if r.steps.killOnBadExit = n != 0; err != nil {
+					return fmt.Errorf("invalid value %.80q: use 0 or 1", v)
+				}
+				return nil
+			},
+		},
+		{
+			Name: "wait", Short: "W", Value: "SECONDS", Where: OnRun,
+			Usage: "kill the remaining tasks this long after the first one exits; default: 0, never",
+			set:   func(r *Request, v string) error { return setSeconds(&r.steps.wait, v) },
+		},
+		{
+			Name: "quit-on-interrupt", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.quitOnInterrupt }),
+			Usage: "terminate the tasks on SIGINT (Ctrl-C) instead of passing it on",
+		},
+		{Name: "disable-status", Short: "X", Where: OnRun, set: nothing, Usage: "pass SIGINT (Ctrl-C) on to the tasks at once (default)"},
+		{
+			Name: "unbuffered", Short: "u", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.unbuffered }),
+			Usage: "pass output on without waiting for the end of a line",
+		},
+		{
+			Name: "preserve-env", Short: "E", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.preserveEnv }),
+			Usage: "leave SLURM_NTASKS and SLURM_NNODES as they are instead of describing the step",
+		},
+		{
+			Name: "task-prolog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.taskProlog }),
+			Usage: "run before each task; its lines \"export NAME=value\" change the task's environment",
+		},
+		{
+			Name: "task-epilog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.taskEpilog }),
+			Usage: "run after each task",
+		},
+		{
+			Name: "prolog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.prolog }),
+			Usage: "run on this machine before the step, with the step's command as arguments",
+		},
+		{
+			Name: "epilog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.epilog }),
+			Usage: "run on this machine after the step, with the step's command as arguments",
+		},
+		{Name: "bcast", Where: OnRun, Lacks: "copy the program with sbcast first"},
+		{Name: "het-group", Where: OnRun, Lacks: "there are no heterogeneous jobs; use --multi-prog, or one step for each program"},
+		{Name: "resv-ports", Where: OnRun, Lacks: "ports are not reserved; MPI needs none with --mpi=pmix or pmi2"},
+		{Name: "accel-bind", Where: OnRun, Lacks: "use --gpu-bind=closest"},
+	}
+}
+
+func setSeconds(to *time.Duration, text string) error {
+	n, err := strconv.ParseUint(text, 10, 31)
+	if err != nil {
+		return fmt.Errorf("invalid value %.80q: give a whole number of seconds", text)
+	}
+	*to = time.Duration(n) * time.Second
+	return nil
+}
+
+func (r *Request) setRelative(text string) error {
+	n, err := strconv.ParseUint(text, 10, 32)
+	if err != nil {
+		return fmt.Errorf("invalid value %.80q: give the position of a node in the job, from 0", text)
+	}
+	r.steps.relative = new(uint32(n))
+	return nil
+}
+
+// ListMPI is the value of --mpi that asks for the list of types.
+const ListMPI = "list"
+
+func (r *Request) setMPI(text string) (err error) {
+	if r.steps.mpi = text; text != ListMPI {
+		r.steps.mpi, err = step.ParseMPI(text)
+	}
+	return err
+}
+
+// Immediate returns how long --immediate waits for resources; 0: it was not given.
+func (r *Request) Immediate() time.Duration { return r.steps.immediate }

@@ -1,0 +1,93 @@
+package procfs
+
+import (
+	"bytes"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// clockTick is the unit of CPU times in /proc: USER_HZ is 100 on every architecture that Go supports.
+const clockTick = 10 * time.Millisecond
+
+// Usage is what processes use. CPU times include those of children that they have waited for.
+type Usage struct {
+	User, System time.Duration
+	RSS          uint64 // bytes
+}
+
+// Trees returns each root with its descendants, parents first.
+func Trees(roots []int) [][]int {
+	children := childrenOf
+	if !hasChildrenFiles() {
+		all := map[int][]int{}
+		for _, stat := range Living() {
+			all[stat.Parent] = append(all[stat.Parent], stat.PID)
+		}
+		children = func(pid int) []int { return all[pid] }
+	}
+	trees := make([][]int, len(roots))
+	for i, root := range roots {
+		tree := []int{root}
+		for next := 0; next < len(tree); next++ {
+			tree = append(tree, children(tree[next])...)
+		}
+		trees[i] = tree
+	}
+	return trees
+}
+
+// hasChildrenFiles reports whether the kernel lists each thread's children, which saves reading all of /proc.
+var hasChildrenFiles = sync.OnceValue(func() bool {
+	_, err := os.Stat("/proc/thread-self/children")
+	return err == nil
+})
+
+func childrenOf(pid int) (children []int) {
+	dir := "/proc/" + strconv.Itoa(pid) + "/task/"
+	threads, _ := os.ReadDir(dir) // a process that is gone has none
+	for _, thread := range threads {
+		list, _ := os.ReadFile(dir + thread.Name() + "/children")
+		for field := range bytes.FieldsSeq(list) {
+			children = append(children, int(number(field)))
+		}
+	}
+	return children
+}
+
+// Measure returns the sum of what the processes use now.
+func Measure(pids []int) (sum Usage) {
+	const first, utime, stime, cutime, cstime, rss = 3, 14, 15, 16, 17, 24 // fields, as proc(5) counts them
+	for _, pid := range pids {
+		line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+		fields := bytes.Fields(line[bytes.LastIndexByte(line, ')')+1:])
+		if len(fields) <= rss-first {
+			continue
+		}
+		sum.User += time.Duration(number(fields[utime-first])+number(fields[cutime-first])) * clockTick
+		sum.System += time.Duration(number(fields[stime-first])+number(fields[cstime-first])) * clockTick
+		sum.RSS += number(fields[rss-first]) * uint64(os.Getpagesize())
+	}
+	return sum
+}
+
+// PrivateMemory returns the bytes of anonymous and shared memory that the processes hold, with each page divided among
+// its users. It is slower than Measure, and leaves out file pages, which the kernel can reclaim.
+func PrivateMemory(pids []int) (sum uint64) {
+	for _, pid := range pids {
+		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/smaps_rollup")
+		for line := range bytes.Lines(text) {
+			fields := bytes.Fields(line)
+			if len(fields) > 1 && (string(fields[0]) == "Pss_Anon:" || string(fields[0]) == "Pss_Shmem:") {
+				sum += number(fields[1]) << 10
+			}
+		}
+	}
+	return sum
+}
+
+func number(text []byte) uint64 {
+	n, _ := strconv.ParseUint(string(text), 10, 64)
+	return n
+}

@@ -1,0 +1,141 @@
+package step
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/pmi"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// pidVariables hold a task's own PID.
+var pidVariables = []string{"SLURM_TASK_PID", "ROWEL_TASK_PID"}
+
+// twins returns Slurm's variables with their ROWEL_ twins, from names and values in turn.
+func twins(pairs ...any) (variables []string) {
+	for pair := range slices.Chunk(pairs, 2) {
+		assignment := fmt.Sprintf("%v=%v", pair[0], pair[1])
+		variables = append(variables, "SLURM_"+assignment, "ROWEL_"+assignment)
+	}
+	return variables
+}
+
+// stepVariables returns what describes a step on all its nodes.
+func stepVariables(order *wire.StartTasks) []string {
+	launch, nodes := order.GetStep(), order.GetNodes()
+	set := twins("NTASKS", order.GetTotal(), "NPROCS", order.GetTotal(), "STEP_NUM_TASKS", order.GetTotal(),
+		"STEP_NUM_NODES", len(nodes), "STEP_NODELIST", strings.Join(nodes, ","))
+	if launch == nil {
+		return set
+	}
+	perNode := core.FoldCounts(launch.GetTaskCounts())
+	set = append(set, twins("STEP_TASKS_PER_NODE", perNode, "TASKS_PER_NODE", perNode, "NNODES", len(nodes))...)
+	if launch.GetContext().GetStrict() {
+		set = append(set, "SLURM_STEP_NODELIST="+core.FoldHosts(nodes))
+	}
+	if id := launch.GetContext().GetStep(); launch.GetShare() != nil {
+		set = append(set, twins("STEP_ID", id, "STEPID", id)...)
+	}
+	return append(set, launch.GetVariables()...)
+}
+
+// environment returns what all tasks of the step on this node get.
+func (c *crew) environment() []string {
+	ranks := make([]string, len(c.localRanks()))
+	for i, rank := range c.localRanks() {
+		ranks[i] = fmt.Sprint(rank)
+	}
+	set := append(stepVariables(c.order), twins("NODEID", c.order.GetNodeIndex(), "GTIDS", strings.Join(ranks, ","))...)
+	if share := c.order.GetStep().GetShare(); share != nil {
+		set = append(set, twins("CPUS_ON_NODE", len(share.GetCpus()))...)
+		set = append(set, steplink.ManagerVariable+"="+cmp.Or(os.Getenv(steplink.ManagerVariable), steplink.ViaAgent))
+	}
+	unset := append([]string{"ROWEL_IMPLIED"}, pidVariables...)
+	return amended(pmi.WithoutInherited(c.order.GetEnvironment()), unset, set)
+}
+
+func placeVariables(rank uint32, local int) []string { return twins("PROCID", rank, "LOCALID", local) }
+
+// amended returns an environment without the names in unset, and with the variables in set. The last value of a name
+// counts.
+func amended(environment, unset, set []string) []string {
+	seen := make(map[string]bool, len(environment)+len(set))
+	var result []string
+	add := func(variables []string) {
+		for _, variable := range slices.Backward(variables) {
+			if name, _, _ := strings.Cut(variable, "="); !seen[name] {
+				result, seen[name] = append(result, variable), true
+			}
+		}
+	}
+	add(set)
+	for _, name := range unset {
+		seen[name] = true
+	}
+	add(environment)
+	slices.Reverse(result)
+	return result
+}
+
+func lookup(environment []string, name string) (value string, found bool) {
+	for _, variable := range slices.Backward(environment) {
+		if rest, ok := strings.CutPrefix(variable, name); ok && strings.HasPrefix(rest, "=") {
+			return rest[1:], true
+		}
+	}
+	return "", false
+}
+
+// limitsOf returns the soft limits that srun has passed on from its shell.
+func limitsOf(environment []string) map[int]uint64 {
+	limits := map[int]uint64{}
+	for name, resource := range map[string]int{
+		"CORE": unix.RLIMIT_CORE, "CPU": unix.RLIMIT_CPU, "FSIZE": unix.RLIMIT_FSIZE, "MEMLOCK": unix.RLIMIT_MEMLOCK,
+		"NOFILE": unix.RLIMIT_NOFILE, "NPROC": unix.RLIMIT_NPROC, "STACK": unix.RLIMIT_STACK,
+	} {
+		text, _ := lookup(environment, "SLURM_RLIMIT_"+name)
+		if soft, err := strconv.ParseUint(text, 10, 64); err == nil {
+			limits[resource] = soft
+		}
+	}
+	return limits
+}
+
+// personal variables are the caller's wherever its tasks run. TMPDIR is, unless it is the temporary
+// directory that the job has on the caller's node.
+var personal = []string{"HOME", "USER", "LOGNAME", "SHELL", "PATH", "TMPDIR", "SLURM_SUBMIT_DIR", "ROWEL_SUBMIT_DIR"}
+
+// placedHere returns a caller's environment with what is different on this node: its name, the
+// job's share of it, its temporary directory there.
+func placedHere(callers, ours []string) []string {
+	theirs := map[string]string{}
+	for _, variable := range callers {
+		name, value, _ := strings.Cut(variable, "=")
+		theirs[name] = value
+	}
+	var here []string
+	known := map[string]bool{}
+	for _, variable := range ours {
+		name, _, _ := strings.Cut(variable, "=")
+		_, given := theirs[name]
+		if given && slices.Contains(personal, name) && (name != "TMPDIR" || theirs[name] != theirs["SLURM_TMPDIR"]) {
+			continue
+		}
+		here, known[name] = append(here, variable), true
+	}
+	for _, variable := range callers {
+		if name, _, _ := strings.Cut(variable, "="); !known[name] && !hook.OfNode(variable) {
+			here = append(here, variable)
+		}
+	}
+	return here
+}

@@ -1,0 +1,64 @@
+package step
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net"
+	"os"
+	"strings"
+	"syscall"
+
+	"google.golang.org/protobuf/encoding/protodelim"
+
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// InManagedJob reports whether this process belongs to a job that has a step manager.
+func InManagedJob() bool { return os.Getenv(steplink.ManagerVariable) != "" }
+
+// managerWay is a connection to the step manager's socket. The link serializes its posts.
+type managerWay struct{ conn net.Conn }
+
+// Post implements Way.
+func (w managerWay) Post(m *wire.StepMessage) {
+	out := bufio.NewWriter(w.conn)
+	if _, err := protodelim.MarshalTo(out, m); err == nil {
+		_ = out.Flush() // the reader notices a closed connection
+	}
+}
+
+// DialManager connects to the step manager of this process's job, and passes its messages to call until ctx is done.
+// It returns nil if the manager is not on this node or cannot be reached directly.
+func DialManager(ctx context.Context, call *Call) Way {
+	address := os.Getenv(steplink.ManagerVariable)
+	if !strings.HasPrefix(address, "@") {
+		return nil
+	}
+	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Net: "unix", Name: address})
+	for errors.Is(err, syscall.EAGAIN) && retry.Sleep(ctx, steplink.Beat) { // its backlog is full
+		conn, err = net.DialUnix("unix", nil, &net.UnixAddr{Net: "unix", Name: address})
+	}
+	if err != nil {
+		return nil
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	go func() {
+		for in := bufio.NewReader(conn); ; {
+			m := &wire.StepMessage{}
+			if err := (protodelim.UnmarshalOptions{MaxSize: -1}).UnmarshalFrom(in, m); err != nil {
+				break
+			}
+			call.Take(m)
+		}
+		// Also for a call that has not sent its request yet.
+		for lost := (&wire.StepMessage{Job: uint64(call.Job), Manager: true, Undelivered: "the job's step manager has closed the connection"}); ; {
+			if call.Take(lost); !retry.Sleep(ctx, steplink.Beat) {
+				return
+			}
+		}
+	}()
+	return managerWay{conn}
+}

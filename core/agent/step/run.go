@@ -1,0 +1,196 @@
+package step
+
+import (
+	"context"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// partPatience is how long a step that has failed waits for its hosts to confirm that they end their tasks.
+const partPatience = 2 * time.Second
+
+// run is a call from the grant of its resources to the end of its tasks.
+type run struct {
+	call    *Call
+	grant   *wire.StepGrant
+	manager *managerLink // nil: none
+	total   uint32       // tasks
+
+	// Set by start, before any message is handled.
+	members []*member
+	byNode  map[string]*member
+	hub     *hub
+	output  *output
+	inbox   *inbox
+
+	done chan error // why the step is over; the first value counts
+
+	mu sync.Mutex // guards ending, and the members' fields that say so
+	ending
+}
+
+// member is the step's tasks on one node.
+type member struct {
+	index uint32
+	node  string
+	link  *steplink.Link // nil: they run here
+	crew  *crew          // nil: they run elsewhere
+	reads bool           // standard input
+	room  chan struct{}  // a token for each piece of input that may be in flight
+	over  chan struct{}  // closed when all have exited
+
+	silent bool // and the user has been told; only tend uses it
+
+	left  uint32 // tasks that run; guarded by the run's mu, like usage
+	usage *wire.StepUsage
+}
+
+func (m *member) send(body *wire.StepBody) {
+	if m.crew != nil {
+		m.crew.take(body)
+	} else {
+		m.link.Send(body)
+	}
+}
+
+func (m *member) sendInput(in *wire.TaskInput) {
+	m.send(&wire.StepBody{Kind: &wire.StepBody_Input{Input: in}})
+}
+
+func newRun(c *Call, grant *wire.StepGrant, manager *managerLink) *run {
+	r := &run{call: c, grant: grant, manager: manager, byNode: map[string]*member{}, done: make(chan error, 1), inbox: newInbox()}
+	for _, node := range grant.GetNodes() {
+		r.total += uint32(len(node.GetRanks()))
+	}
+	r.left = r.total
+	return r
+}
+
+// attend serves the tasks until all have exited. It never writes output, so that a blocked reader delays no signal.
+func (r *run) attend(ctx context.Context) error {
+	var orders <-chan *wire.StepOrder
+	var lost <-chan string
+	if r.manager != nil {
+		orders, lost = r.manager.orders, r.manager.lost
+	}
+	for {
+		select {
+		case err := <-r.done:
+			return err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case signal := <-r.call.Signals:
+			r.forward(signal)
+		case size := <-r.call.Resized:
+			r.members[0].sendInput(&wire.TaskInput{Resized: size})
+		case order := <-orders:
+			if order.GetTerminate() {
+				r.cancel(syscall.Signal(order.GetSignal()), order.GetCause())
+			} else {
+				r.signal(syscall.Signal(order.GetSignal()))
+			}
+		case why := <-lost:
+			// The job is over, so the nodes are ending the tasks. Their last output may still come.
+			time.AfterFunc(partPatience, func() { offer(r.done, error(core.Errorf(core.Unavailable, "%s", why))) })
+		}
+	}
+}
+
+func (r *run) forward(signal os.Signal) {
+	if signal == syscall.SIGINT && r.call.options().QuitOnInterrupt {
+		r.stop(0, "interrupted (--quit-on-interrupt)", nil)
+	} else if number, ok := signal.(syscall.Signal); ok {
+		r.signal(number)
+	}
+}
+
+func (r *run) signal(number syscall.Signal) {
+	for _, m := range r.members {
+		m.sendInput(&wire.TaskInput{Signal: int32(number)})
+	}
+}
+
+// take handles a message from a host. A managed step confirms it only once it is processed, which slows down tasks
+// whose output is not read.
+func (r *run) take(m *wire.StepMessage) {
+	from := r.byNode[m.GetNode()]
+	switch {
+	case from == nil || from.link == nil:
+	case m.GetUndelivered() != "":
+		from.link.Close()
+		r.inbox.add(func() {
+			if !closed(from.over) {
+				offer(r.done, error(core.Errorf(core.Unavailable, "%s", m.GetUndelivered())))
+			}
+		})
+	case r.manager == nil: // an older controller refuses the field for late confirmations
+		r.hear(from, from.link.Take(m))
+	default:
+		if body, fresh := from.link.Receive(m); fresh {
+			r.inbox.addConfirmed(from.link, m.GetNumber(), func() { r.hear(from, body) })
+		}
+	}
+}
+
+// hear handles what tasks say. It blocks while their output cannot be written.
+func (r *run) hear(from *member, body *wire.StepBody) {
+	switch kind := body.GetKind().(type) {
+	case *wire.StepBody_Output:
+		if err := r.output.write(kind.Output); err != nil {
+			r.outputFailed(err)
+		}
+	case *wire.StepBody_Taken:
+		offer(from.room, struct{}{})
+	case *wire.StepBody_End:
+		r.taskEnded(from, kind.End)
+	case *wire.StepBody_Progress:
+		r.progress(from, kind.Progress)
+	case *wire.StepBody_Exchange:
+		if message, aborted := r.hub.take(from.index, kind.Exchange); aborted {
+			r.abort(int(kind.Exchange.GetCode()), message)
+		}
+	}
+}
+
+// tend keeps the links alive, reports usage and failed tasks, and says once when a node stops answering.
+func (r *run) tend(now time.Time) {
+	for _, m := range r.members {
+		if m.link == nil || closed(m.over) && m.link.Flushed() {
+			continue
+		}
+		m.link.Tend(now)
+		was := m.silent
+		if m.silent = m.link.Silent(now); m.silent && !was {
+			r.print("rowel: nothing was heard of the tasks on node %s for %v: still waiting", m.node, steplink.Silence)
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reportFailures()
+	if r.sampled && r.manager != nil && r.manager.link.Flushed() {
+		r.sampled = false
+		r.manager.progress(&wire.StepProgress{Usage: r.usage()})
+	}
+}
+
+// print writes a line to standard error, after the output that has arrived. It does not block.
+func (r *run) print(format string, values ...any) {
+	r.inbox.add(func() { r.output.print(format, values...) })
+}
+
+// part waits a moment for the hosts of a failed step to confirm what they were told.
+func (r *run) part() {
+	ctx, cancel := context.WithTimeout(context.Background(), partPatience)
+	defer cancel()
+	for _, m := range r.members {
+		if m.link != nil {
+			m.link.AwaitFlushed(ctx.Done())
+		}
+	}
+}

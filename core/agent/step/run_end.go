@@ -1,0 +1,245 @@
+package step
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// ending is what a run knows of how its tasks end.
+type ending struct {
+	left      uint32        // tasks that run
+	worst     *wire.TaskEnd // the one with the highest exit code
+	failures  []failure     // not printed yet
+	sampled   bool          // there is usage that the manager has not seen
+	firstExit *time.Timer   // of --wait
+
+	cancelled bool
+	state     wire.JobState // if it does not follow from the exit code
+	message   string
+	exitCode  *int // instead of the highest of the tasks'
+}
+
+// failure is tasks of one node that ended in the same way.
+type failure struct {
+	node, how string
+	ranks     []uint32
+}
+
+// taskEnded notes the end of a task, and ends the others if that is called for.
+func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
+	if end.GetProblem() != "" {
+		r.launchFailed(end)
+		return
+	}
+	r.mu.Lock()
+	if from.left == 0 {
+		r.mu.Unlock()
+		return
+	}
+	from.left, r.left = from.left-1, r.left-1
+	from.usage = cmp.Or(end.GetUsage(), from.usage)
+	if r.worst == nil || end.GetExitCode() > r.worst.GetExitCode() {
+		r.worst = end
+	}
+	r.noteFailure(from.node, end)
+	stepOver, nodeOver, options := r.left == 0, from.left == 0, r.call.options()
+	if options.Wait > 0 && r.firstExit == nil {
+		r.firstExit = time.AfterFunc(options.Wait, func() {
+			r.stop(syscall.SIGKILL, fmt.Sprintf("the first task exited %v ago (--wait)", options.Wait), nil)
+		})
+	}
+	r.mu.Unlock()
+	switch {
+	case end.GetInMpi():
+		r.stop(0, fmt.Sprintf("task %d exited without finalizing MPI", end.GetRank()), new(max(core.ExitFailure, int(end.GetExitCode()))))
+	case options.KillOnBadExit && end.GetExitCode() != 0 && !stepOver:
+		r.stop(0, fmt.Sprintf("task %d failed (--kill-on-bad-exit)", end.GetRank()), nil)
+	}
+	if nodeOver {
+		close(from.over)
+		r.hub.end(from.index)
+	}
+	if stepOver {
+		offer(r.done, nil)
+	}
+}
+
+// launchFailed ends the step because a node could not start its tasks. In strict mode the errno of a failed exec is the
+// exit code, as in Slurm.
+func (r *run) launchFailed(end *wire.TaskEnd) {
+	if end.GetErrno() == 0 || !r.grant.GetContext().GetStrict() {
+		offer(r.done, error(core.Errorf(core.Invalid, "%s", end.GetProblem())))
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.exitCode == nil {
+		r.exitCode, r.message = new(int(end.GetErrno())), end.GetProblem()
+		r.print("srun: error: %s", end.GetProblem())
+	}
+	offer(r.done, errReported)
+}
+
+// errReported ends a step early whose exit code is set and whose cause is printed.
+var errReported = errors.New("the step has failed")
+
+// noteFailure queues the message about a failed task; the caller holds mu.
+func (r *run) noteFailure(node string, end *wire.TaskEnd) {
+	if end.GetExitCode() == 0 || r.call.Options == nil {
+		return
+	}
+	how := fmt.Sprint("Exited with exit code ", end.GetExitCode())
+	if end.GetSignal() != 0 {
+		name := syscall.Signal(end.GetSignal()).String()
+		how = strings.ToUpper(name[:1]) + name[1:]
+	}
+	i := slices.IndexFunc(r.failures, func(f failure) bool { return f.node == node && f.how == how })
+	if i < 0 {
+		i, r.failures = len(r.failures), append(r.failures, failure{node: node, how: how})
+	}
+	r.failures[i].ranks = append(r.failures[i].ranks, end.GetRank())
+}
+
+// reportFailures prints the queued messages; the caller holds mu.
+func (r *run) reportFailures() {
+	for _, f := range r.failures {
+		slices.Sort(f.ranks)
+		r.print("srun: error: %s: %s: %s", f.node, taskList(f.ranks), f.how)
+	}
+	r.failures = nil
+}
+
+// stop ends the step on srun's own decision, unless it is ending already. exitCode, if set, becomes srun's.
+func (r *run) stop(signal syscall.Signal, why string, exitCode *int) {
+	r.mu.Lock()
+	first := !r.cancelled
+	if first {
+		r.reportFailures()
+		r.print("srun: error: terminating step %s: %s", r.name(), why)
+		r.message, r.exitCode = why, exitCode
+	}
+	r.mu.Unlock()
+	if first {
+		r.cancel(signal, "")
+	}
+}
+
+// cancel terminates the tasks, or kills them at once if signal is SIGKILL. The first task's standard error says why.
+func (r *run) cancel(signal syscall.Signal, cause string) {
+	r.mu.Lock()
+	first := !r.cancelled
+	r.cancelled = true
+	i := slices.IndexFunc(r.members, func(m *member) bool { return m.left > 0 })
+	r.mu.Unlock()
+	for _, m := range r.members {
+		in := &wire.TaskInput{Signal: int32(signal), Terminate: true}
+		if r.manager == nil && m.link != nil { // an older host knows only signals
+			m.sendInput(&wire.TaskInput{Signal: int32(cmp.Or(signal, syscall.SIGTERM))})
+			time.AfterFunc(defaultKillWait, func() { m.sendInput(&wire.TaskInput{Signal: int32(syscall.SIGKILL)}) })
+			continue
+		}
+		if first && int(m.index) == i && r.call.Options != nil {
+			when := strings.TrimSpace(time.Now().Format("2006-01-02T15:04:05 ") + cause)
+			in.Notice = fmt.Sprintf("srun: error: *** STEP %s ON %s CANCELLED AT %s ***", r.name(), m.node, when)
+		}
+		m.sendInput(in)
+	}
+}
+
+// abort ends the step after MPI_Abort.
+func (r *run) abort(code int, message string) {
+	if code != 0 && code&0xff == 0 {
+		code = core.ExitFailure
+	}
+	r.stop(syscall.SIGKILL, message, new(code&0xff))
+}
+
+// outputFailed handles an error in writing task output. A closed pipe ends the step, as it would end a local program.
+func (r *run) outputFailed(err error) {
+	if !errors.Is(err, syscall.EPIPE) {
+		r.print("srun: error: task output is lost: %v", err)
+		return
+	}
+	r.mu.Lock()
+	if !r.cancelled {
+		r.cancelled, r.exitCode, r.message = true, new(128+int(syscall.SIGPIPE)), "its output was closed"
+	}
+	r.mu.Unlock()
+	r.cancel(0, "")
+}
+
+func (r *run) progress(from *member, p *wire.StepProgress) {
+	r.mu.Lock()
+	if from.left > 0 {
+		from.usage, r.sampled = p.GetUsage(), true
+	}
+	if p.GetOutOfMemory() != "" {
+		r.state = wire.JobState_JOB_STATE_OUT_OF_MEMORY
+	}
+	r.mu.Unlock()
+	if p.GetOutOfMemory() != "" {
+		r.stop(syscall.SIGKILL, "Out Of Memory: "+p.GetOutOfMemory(), nil)
+	}
+}
+
+// usage returns the sum of all nodes; the caller holds mu.
+func (r *run) usage() *wire.StepUsage {
+	sum := &wire.StepUsage{}
+	for _, m := range r.members {
+		addUsage(sum, m.usage)
+	}
+	return sum
+}
+
+// finish closes the step's output, and returns how it ended. With an error, it first ends the tasks that are left.
+func (r *run) finish(err error) (result *wire.StepResult, exitCode int, _ error) {
+	if err != nil {
+		r.mu.Lock()
+		r.cancelled = true // srun reports the error itself
+		r.mu.Unlock()
+		r.cancel(0, "")
+		r.part()
+	}
+	r.mu.Lock()
+	if r.firstExit != nil {
+		r.firstExit.Stop()
+	}
+	if err == nil {
+		r.reportFailures()
+	}
+	result = &wire.StepResult{State: r.state, Usage: r.usage(), Message: r.message, Signal: r.worst.GetSignal()}
+	exitCode = int(r.worst.GetExitCode())
+	switch {
+	case err != nil && err != errReported:
+		result.ExitCode, result.Signal, result.Message = core.ExitFailure, 0, wire.ValidText(err.Error())
+	case r.exitCode != nil:
+		exitCode, err = *r.exitCode, nil
+		result.ExitCode, result.Signal = int32(exitCode), 0
+	case result.Signal == 0:
+		result.ExitCode = int32(exitCode)
+	}
+	r.mu.Unlock()
+	result.State = cmp.Or(result.State, stateOf(result))
+	r.inbox.wait()
+	r.output.close()
+	return result, exitCode, err
+}
+
+// stateOf follows Slurm, where a step that a signal has ended is cancelled.
+func stateOf(result *wire.StepResult) wire.JobState {
+	switch {
+	case result.GetSignal() != 0:
+		return wire.JobState_JOB_STATE_CANCELLED
+	case result.GetExitCode() != 0:
+		return wire.JobState_JOB_STATE_FAILED
+	}
+	return wire.JobState_JOB_STATE_COMPLETED
+}

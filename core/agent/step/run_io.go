@@ -1,0 +1,161 @@
+package step
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"sync"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/pattern"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// onNodes reports whether a filename pattern is opened where the tasks run.
+func onNodes(target string) bool { return pattern.PerTask(target) }
+
+// output is srun's end of the tasks' standard streams.
+type output struct {
+	call       *Call
+	tasks      uint32
+	labelWidth int
+	stdin      io.Reader
+
+	mu       sync.Mutex // guards all below, and writing
+	streams  [2]stream  // standard output and error
+	labelers map[[2]uint32]*labeler
+	files    *taskFiles // nil: none were opened
+	closed   bool
+}
+
+type stream struct {
+	to   io.Writer
+	only *uint32 // the one rank that is shown; nil: all
+}
+
+func newOutput(c *Call, tasks uint32, strict bool) *output {
+	return &output{
+		call: c, tasks: tasks, labelWidth: labelWidth(tasks, strict), stdin: c.Stdin,
+		streams: [2]stream{{to: c.Stdout}, {to: c.Stderr}}, labelers: map[[2]uint32]*labeler{},
+	}
+}
+
+// redirect applies --input, --output and --error, as far as they are not left to the nodes.
+func (o *output) redirect(files *taskFiles) error {
+	options := o.call.options()
+	o.files = files
+	for i, target := range []string{options.Output, cmp.Or(options.Error, options.Output)} {
+		option := []string{"--output", "--error"}[i]
+		rank, notRank := strconv.ParseUint(target, 10, 32)
+		switch {
+		case target == "" || target == "all" || onNodes(target):
+		case target == "none":
+			o.streams[i].to = io.Discard
+		case notRank == nil && rank < uint64(o.tasks):
+			o.streams[i].only = new(uint32(rank))
+		default:
+			file, err := files.create(target, 0)
+			if err != nil {
+				return core.Errorf(core.Invalid, "%s: %w", option, err)
+			}
+			o.streams[i].to = file
+		}
+	}
+	if options.Input != "" && !onNodes(options.Input) {
+		file, err := os.Open(files.path(options.Input, 0))
+		if err != nil {
+			return core.Errorf(core.Invalid, "standard input: %w", err)
+		}
+		o.stdin, files.open[""] = file, file
+	}
+	return nil
+}
+
+// write shows a task's output. After an error, the stream is discarded.
+func (o *output) write(chunk *wire.TaskOutput) (err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	key := [2]uint32{0, chunk.GetRank()}
+	if chunk.GetError() {
+		key[0] = 1
+	}
+	s := &o.streams[key[0]]
+	switch {
+	case o.closed || s.to == io.Discard || s.only != nil && *s.only != chunk.GetRank():
+	case !o.call.Label:
+		_, err = s.to.Write(chunk.GetData())
+	default:
+		if o.labelers[key] == nil {
+			o.labelers[key] = newLabeler(s.to, chunk.GetRank(), o.labelWidth)
+		}
+		err = o.labelers[key].write(chunk.GetData())
+	}
+	if err != nil {
+		s.to = io.Discard
+	}
+	return err
+}
+
+// print writes one of srun's own lines.
+func (o *output) print(format string, values ...any) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	end := "\n"
+	if o.call.Terminal != nil {
+		end = "\r\n" // the terminal is in raw mode
+	}
+	if !o.closed {
+		_, _ = fmt.Fprintf(o.call.Stderr, format+end, values...)
+	}
+}
+
+func (o *output) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, l := range o.labelers {
+		l.flush()
+	}
+	if o.closed = true; o.files != nil {
+		o.files.close()
+	}
+}
+
+// passInput reads standard input to its end for the tasks that are to have it. The slowest sets the pace.
+func (r *run) passInput() {
+	var readers []*member
+	for _, m := range r.members {
+		if m.reads {
+			readers = append(readers, m)
+		}
+	}
+	for buffer := make([]byte, 32<<10); len(readers) > 0; {
+		n, err := 0, io.EOF
+		if r.output.stdin != nil {
+			n, err = r.output.stdin.Read(buffer)
+		}
+		data, running := bytes.Clone(buffer[:n]), readers[:0]
+		for _, m := range readers {
+			if n > 0 && !m.awaitRoom() {
+				continue
+			}
+			m.sendInput(&wire.TaskInput{Data: data, End: err != nil})
+			running = append(running, m)
+		}
+		if readers = running; err != nil {
+			return
+		}
+	}
+}
+
+// awaitRoom returns once more input may be in flight, or false if no task is left to read it.
+func (m *member) awaitRoom() bool {
+	select {
+	case <-m.over:
+		return false
+	case <-m.room:
+		return true
+	}
+}

@@ -1,0 +1,207 @@
+package step
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Bounds on the output that hosts have in flight to srun.
+const (
+	stepWindowBytes = 32 << 20
+	hostWindowBytes = 2 << 20
+)
+
+// start opens the step's files and has its tasks started on all nodes.
+func (r *run) start(ctx context.Context) (err error) {
+	c, options := r.call, r.call.options()
+	r.output = newOutput(c, r.total, r.grant.GetContext().GetStrict())
+	if r.total == 0 {
+		return core.Errorf(core.Invalid, "the step has no tasks")
+	}
+	for _, warning := range r.grant.GetWarnings() {
+		c.inform("warning: %s", warning)
+	}
+	orders := r.orders()
+	if err := r.check(ctx, orders); err != nil {
+		return err
+	}
+	if options.Verbose {
+		for _, node := range r.grant.GetNodes() {
+			c.inform("step %s on node %s: %s, %d CPUs, %d GPUs", r.name(), node.GetName(), taskList(node.GetRanks()),
+				len(node.GetShare().GetCpus()), len(node.GetShare().GetGpus()))
+		}
+	}
+	if err := r.output.redirect(newTaskFiles(orders[0])); err != nil {
+		return err
+	}
+	if options.Granted != nil {
+		if err := options.Granted(stepVariables(orders[0])); err != nil {
+			return err
+		}
+		orders[0].Terminal = c.Terminal
+	}
+	return r.launch(orders)
+}
+
+// check refuses what cannot start, and connects to other nodes if there are any.
+func (r *run) check(ctx context.Context, orders []*wire.StartTasks) error {
+	c := r.call
+	if c.Reader != nil && *c.Reader >= r.total && c.Options != nil {
+		return core.Errorf(core.Invalid, "--input: there is no task %d, they are numbered from 0 to %d", *c.Reader, r.total-1)
+	}
+	if programs := c.options().Tasks.GetPrograms(); len(programs) > 0 {
+		for rank := range r.total {
+			if i, _ := programOf(programs, rank); i < 0 {
+				return core.Errorf(core.Invalid, "--multi-prog: task %d has no program in %s: add a line for it, or one for *", rank, c.Argv[0])
+			}
+		}
+	}
+	nodes := orders[0].GetNodes()
+	remote := slices.IndexFunc(nodes, func(node string) bool { return node != c.Here })
+	if remote < 0 {
+		return nil
+	}
+	for _, text := range slices.Concat(c.Argv, c.Environment, []string{c.Directory}) {
+		if !utf8.ValidString(text) {
+			return core.Errorf(core.Invalid, "invalid UTF-8 in %.80q: it cannot be sent to node %s", text, nodes[remote])
+		}
+	}
+	return c.connect(ctx)
+}
+
+// orders says what each node starts.
+func (r *run) orders() (orders []*wire.StartTasks) {
+	c, nodes := r.call, r.grant.GetNodes()
+	var names []string
+	var counts, ranks []uint32
+	for _, node := range nodes {
+		names, counts = append(names, node.GetName()), append(counts, uint32(len(node.GetRanks())))
+		ranks = append(ranks, node.GetRanks()...)
+	}
+	if consecutive(nodes) {
+		ranks = nil
+	}
+	options := r.taskOptions()
+	for i, node := range nodes {
+		order := &wire.StartTasks{
+			Argv: c.Argv, Environment: c.Environment, Directory: c.Directory, Terminal: c.Terminal, InputForAll: c.Reader == nil,
+			First: node.GetRanks()[0], Count: counts[i], Total: r.total, NodeIndex: uint32(i), Nodes: names,
+		}
+		if c.Reader != nil {
+			order.InputRank = *c.Reader
+		}
+		if c.Options != nil {
+			order.Step = &wire.StepLaunch{
+				Context: r.grant.GetContext(), TaskCounts: counts, Ranks: ranks, Share: node.GetShare(), Options: options,
+				Variables: c.Options.Variables, WindowBytes: uint32(min(hostWindowBytes, max(1, stepWindowBytes/len(nodes)))),
+			}
+		}
+		orders = append(orders, order)
+	}
+	return orders
+}
+
+func (r *run) taskOptions() *wire.TaskOptions {
+	o := r.call.options()
+	options := proto.CloneOf(cmp.Or(o.Tasks, &wire.TaskOptions{}))
+	onNode := func(target string) string {
+		if target == "none" && r.manager != nil {
+			return os.DevNull
+		} else if !onNodes(target) {
+			return ""
+		}
+		return target
+	}
+	options.Input, options.Output, options.Error = onNode(o.Input), onNode(o.Output), onNode(cmp.Or(o.Error, o.Output))
+	options.Label = r.call.Label
+	if options.Binding != nil { // a value that the job only suggests may not have been granted
+		options.Binding.GpusPerTask = r.grant.GetNodes()[0].GetGpusPerTask()
+	}
+	return options
+}
+
+// launch sends the orders, and carries out the one for this node.
+func (r *run) launch(orders []*wire.StartTasks) error {
+	c := r.call
+	var local *member
+	for i, order := range orders {
+		node := r.grant.GetNodes()[i]
+		m := &member{
+			index: uint32(i), node: node.GetName(), left: order.GetCount(), over: make(chan struct{}),
+			room: make(chan struct{}, steplink.Window),
+			reads: order.GetStep().GetOptions().GetInput() == "" &&
+				(order.GetInputForAll() || slices.Contains(node.GetRanks(), order.GetInputRank())),
+		}
+		for range steplink.Window {
+			m.room <- struct{}{}
+		}
+		if m.node == c.Here {
+			local, m.crew = m, newCrew(order, func(body *wire.StepBody) { r.hear(m, body) })
+			m.crew.synchronous = true
+			m.crew.mu.Lock() // until its tasks exist, so that no message for them is lost
+		} else {
+			m.link = steplink.New(c.Way, c.address(m.node))
+		}
+		r.members, r.byNode[m.node] = append(r.members, m), m
+	}
+	r.hub = newHub(len(r.members), func(node uint32, body *wire.StepBody) { r.members[node].send(body) })
+	c.mu.Lock()
+	c.running = r
+	c.mu.Unlock()
+	for i, m := range r.members {
+		if m.link != nil {
+			if r.manager == nil {
+				orders[i].Step = nil // an older controller refuses it
+			}
+			m.link.Send(&wire.StepBody{Kind: &wire.StepBody_Start{Start: orders[i]}})
+		}
+	}
+	if local != nil {
+		sessions, err := local.crew.launchLocked()
+		local.crew.mu.Unlock()
+		if err != nil {
+			r.taskEnded(local, problemOf(0, err).GetEnd())
+			return nil
+		}
+		r.manager.progress(&wire.StepProgress{Sessions: sessions})
+	}
+	go r.passInput()
+	return nil
+}
+
+// name returns JOB.STEP, or the job's ID if the step has none.
+func (r *run) name() string {
+	if context := r.grant.GetContext(); context != nil && context.Step != nil {
+		return fmt.Sprintf("%d.%d", r.call.Job, context.GetStep())
+	}
+	return r.call.Job.String()
+}
+
+// taskList names tasks by their ascending ranks: "task 3", "tasks 0-2,5".
+func taskList(ranks []uint32) string {
+	if len(ranks) == 1 {
+		return fmt.Sprint("task ", ranks[0])
+	}
+	var runs []string
+	for i := 0; i < len(ranks); i++ {
+		first := ranks[i]
+		for i+1 < len(ranks) && ranks[i+1] == ranks[i]+1 {
+			i++
+		}
+		if runs = append(runs, fmt.Sprint(first)); ranks[i] != first {
+			runs[len(runs)-1] += fmt.Sprint("-", ranks[i])
+		}
+	}
+	return "tasks " + strings.Join(runs, ",")
+}

@@ -1,0 +1,206 @@
+package step
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/bind"
+	"github.com/rowelhq/rowel/core/agent/container"
+	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// self is this program. It runs task prologs and sets up containers, and then executes the task.
+const self = "/proc/self/exe"
+
+// task is one process of a step.
+type task struct {
+	crew        *crew
+	rank        uint32
+	local       int
+	environment []string
+	process     *spawn.Process // nil: it was not started
+	checked     bool           // executed was called
+	streams
+
+	// The crew's mutex guards these.
+	exited    bool
+	groupGone bool // its process group's ID may be another's by now
+	used      procfs.Usage
+}
+
+// execError is a failure to find or execute a task's program.
+type execError struct {
+	error
+	errno syscall.Errno
+}
+
+// start forks the task.
+func (t *task) start(environment []string, binding bind.Task) error {
+	c := t.crew
+	defer t.closeChildEnds()
+	if err := t.openStreams(); err != nil {
+		return err
+	}
+	own := placeVariables(t.rank, t.local)
+	var omitted []string
+	if c.mpi != nil {
+		omitted = slices.Clip(c.mpi.Omitted())
+		variables, socket, err := c.mpi.Task(t.rank)
+		if err != nil {
+			return err
+		}
+		if own = append(own, variables...); socket != nil {
+			t.childEnds = append(t.childEnds, socket)
+			t.descriptors = append(t.descriptors, socket)
+		}
+	}
+	t.environment = amended(environment, append(omitted, binding.Unset...), append(own, binding.Set...))
+	command := &spawn.Command{
+		Env: t.environment, Dir: c.order.GetDirectory(), Files: t.descriptors, Terminal: c.order.GetTerminal() != nil,
+		PIDVariables: pidVariables, CPUs: binding.CPUs, MemoryMode: binding.MemoryMode, MemoryNodes: binding.MemoryNodes,
+		Umask: c.files.umask, Limits: limitsOf(t.environment),
+	}
+	if command.Dir != "" {
+		if err := unix.Access(command.Dir, unix.X_OK); err != nil { // else the program would seem to be missing
+			return fmt.Errorf("working directory %s: %w", command.Dir, err)
+		}
+	}
+	var err error
+	if command.Path, command.Args, err = t.program(); err != nil {
+		return err
+	}
+	if binding.Notice != "" {
+		t.notify(strings.TrimSuffix(binding.Notice, "\n"))
+	}
+	t.process, err = spawn.Start(command)
+	return err
+}
+
+// program returns what to execute: the task's command, within its container and after its prologs.
+func (t *task) program() (path string, argv []string, err error) {
+	order := t.crew.order
+	options := order.GetStep().GetOptions()
+	if argv = order.GetArgv(); len(options.GetPrograms()) > 0 {
+		if argv, err = commandOf(options.GetPrograms(), t.rank, argv[1:]); err != nil {
+			return "", nil, err
+		}
+	}
+	if _, contained := lookup(t.environment, container.Image); contained {
+		argv = append([]string{self, "contain", "--"}, argv...)
+	}
+	if path, err = findProgram(argv[0], t.environment, order.GetDirectory()); err != nil {
+		return "", nil, err
+	}
+	if t.crew.hooks.Prolog == "" && options.GetProlog() == "" {
+		return path, argv, nil
+	}
+	wrapper := []string{self, "task"}
+	if options.GetProlog() != "" {
+		wrapper = append(wrapper, "--prolog="+options.GetProlog())
+	}
+	return self, append(append(wrapper, "--", path), argv...), nil
+}
+
+// findProgram looks a command up in the task's PATH and then, as Slurm does, in its working directory.
+func findProgram(name string, environment []string, directory string) (string, error) {
+	if strings.Contains(name, "/") {
+		return name, nil
+	}
+	path, _ := lookup(environment, "PATH")
+	for _, dir := range append(filepath.SplitList(path), ".") {
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(directory, dir)
+		}
+		if found, err := exec.LookPath(dir + "/" + name); err == nil {
+			return found, nil
+		}
+	}
+	return "", execError{fmt.Errorf("command %q is not in the PATH %q", name, path), unix.ENOENT}
+}
+
+// executed waits for the task's exec.
+func (t *task) executed() error {
+	t.checked = true
+	err := t.process.Executed()
+	if failed, ok := errors.AsType[*os.PathError](err); ok {
+		errno, _ := errors.AsType[syscall.Errno](failed.Err)
+		return execError{err, errno}
+	}
+	return err
+}
+
+// discard undoes start, for a step that cannot run.
+func (t *task) discard() {
+	if t.process != nil {
+		_ = unix.Kill(t.process.PID, unix.SIGKILL) // it may not have its own group yet
+		t.signalGroup(unix.SIGKILL)
+		if !t.checked {
+			_ = t.executed()
+		}
+		_, _ = reap(t.process.PID)
+	}
+	for _, p := range t.pumps {
+		_ = p.file.Close()
+	}
+}
+
+func (t *task) signalGroup(sig unix.Signal) {
+	if !t.groupGone && unix.Kill(-t.process.PID, sig) == unix.ESRCH {
+		t.groupGone = t.exited
+	}
+}
+
+func reap(pid int) (status unix.WaitStatus, used unix.Rusage) {
+	for {
+		if _, err := unix.Wait4(pid, &status, 0, &used); err != unix.EINTR {
+			return status, used
+		}
+	}
+}
+
+// wait returns how the task ended, with the exit code that a shell would give.
+func (t *task) wait() *wire.TaskEnd {
+	status, used := reap(t.process.PID)
+	t.crew.mu.Lock()
+	t.exited = true
+	t.signalGroup(0)
+	t.noteFinalUsage(&used)
+	t.crew.mu.Unlock()
+	if status.Signaled() {
+		return &wire.TaskEnd{Rank: t.rank, ExitCode: 128 + uint32(status.Signal()), Signal: int32(status.Signal())}
+	}
+	return &wire.TaskEnd{Rank: t.rank, ExitCode: uint32(max(status.ExitStatus(), core.ExitOK))}
+}
+
+// userHookTimeout bounds --task-prolog and --task-epilog.
+const userHookTimeout = 5 * time.Minute
+
+// RunUserProlog runs the program of --task-prolog like the node's task prolog, and returns the task's environment.
+func RunUserProlog(path string, environment []string) ([]string, error) {
+	return hook.Tasks{Prolog: path, Timeout: userHookTimeout}.Before(environment, "", os.Stdout)
+}
+
+// runEpilogs runs the user's task epilog, then the node's.
+func (t *task) runEpilogs() (problems []error) {
+	users := hook.Tasks{Epilog: t.crew.order.GetStep().GetOptions().GetEpilog(), Timeout: userHookTimeout}
+	environment := append(t.environment, fmt.Sprint("SLURM_TASK_PID=", t.process.PID))
+	for _, hooks := range []hook.Tasks{users, t.crew.hooks} {
+		if err := hooks.After(environment, t.crew.order.GetDirectory()); err != nil {
+			problems = append(problems, err)
+		}
+	}
+	return problems
+}

@@ -1,0 +1,163 @@
+package step
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"sync"
+
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// streams are a task's standard input, output and error.
+type streams struct {
+	descriptors []*os.File // of the task, from 0
+	childEnds   []*os.File // those to close after the fork
+	pumps       []*pump
+	stderr      *sink
+	notices     sync.WaitGroup
+}
+
+// sink is where one output stream of a task goes: to the caller or to a file.
+type sink struct {
+	mu   sync.Mutex
+	emit func([]byte) // must not keep the data
+	end  func()       // nil: nothing is held back
+}
+
+func (s *sink) write(data []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.emit(data)
+}
+
+func (s *sink) flush() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.end != nil {
+		s.end()
+	}
+}
+
+// openStreams creates the task's descriptors 0 to 2.
+func (t *task) openStreams() error {
+	if t.crew.order.GetTerminal() != nil {
+		return t.openInTerminal()
+	}
+	options := t.crew.order.GetStep().GetOptions()
+	stdin, err := t.openInput(options.GetInput())
+	if err != nil {
+		return fmt.Errorf("standard input: %w", err)
+	}
+	t.descriptors = []*os.File{stdin}
+	if _, err := t.openOutput(options.GetOutput(), false); err != nil {
+		return fmt.Errorf("standard output: %w", err)
+	}
+	if t.stderr, err = t.openOutput(options.GetError(), true); err != nil {
+		return fmt.Errorf("standard error: %w", err)
+	}
+	return nil
+}
+
+func (t *task) openInput(pattern string) (file *os.File, err error) {
+	order := t.crew.order
+	if pattern == "" && (order.GetInputForAll() || t.rank == order.GetInputRank()) {
+		var ours *os.File
+		if file, ours, err = os.Pipe(); err == nil {
+			t.crew.input.add(ours)
+		}
+	} else {
+		file, err = os.Open(t.crew.files.path(cmp.Or(pattern, os.DevNull), t.rank))
+	}
+	if err == nil {
+		t.childEnds = append(t.childEnds, file)
+	}
+	return file, err
+}
+
+// openOutput adds the next descriptor. The task writes to a file itself unless the lines need labels or a terminal.
+func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
+	c := t.crew
+	options := c.order.GetStep().GetOptions()
+	// With a terminal as standard output, C's stdio does not wait for a full buffer.
+	terminal := options.GetUnbuffered() && c.strict() && !isError
+	to := t.callerSink(isError)
+	if pattern != "" {
+		file, err := c.files.create(pattern, t.rank)
+		if err != nil {
+			return nil, err
+		}
+		to = &sink{emit: func(data []byte) { _, _ = file.Write(data) }} // a full disk is the task's to notice
+		if options.GetLabel() {
+			labeler := newLabeler(file, t.rank, labelWidth(c.order.GetTotal(), c.strict()))
+			to = &sink{emit: func(data []byte) { _ = labeler.write(data) }, end: labeler.flush}
+		} else if !terminal {
+			t.descriptors = append(t.descriptors, file)
+			return to, nil
+		}
+	}
+	open := os.Pipe
+	if terminal {
+		open = openRawTerminal
+	}
+	ours, theirs, err := open()
+	if err != nil {
+		return nil, err
+	}
+	t.descriptors, t.childEnds = append(t.descriptors, theirs), append(t.childEnds, theirs)
+	wholeLines := c.order.GetStep() != nil && c.order.GetTotal() > 1 && !options.GetUnbuffered()
+	t.pumps = append(t.pumps, newPump(ours, to, wholeLines))
+	return to, nil
+}
+
+func (t *task) callerSink(isError bool) *sink {
+	return &sink{emit: func(data []byte) {
+		if !t.crew.synchronous {
+			data = bytes.Clone(data)
+		}
+		t.crew.tell(&wire.StepBody{Kind: &wire.StepBody_Output{Output: &wire.TaskOutput{Rank: t.rank, Error: isError, Data: data}}})
+	}}
+}
+
+// notify writes a line to the task's standard error without waiting for the caller.
+func (t *task) notify(line string) {
+	t.notices.Go(func() { t.stderr.write([]byte(line + "\n")) })
+}
+
+func (t *task) closeChildEnds() {
+	for _, file := range t.childEnds {
+		_ = file.Close()
+	}
+	t.childEnds, t.descriptors = nil, nil
+}
+
+func (t *task) startPumps() {
+	for _, p := range t.pumps {
+		go p.run()
+	}
+}
+
+// drain passes on what the task has written so far.
+func (t *task) drain() {
+	for _, p := range t.pumps {
+		p.drain()
+	}
+}
+
+// awaitStreams waits until no process can write to the task's output any more, or stop is closed.
+func (t *task) awaitStreams(stop <-chan struct{}) {
+	for _, p := range t.pumps {
+		select {
+		case <-p.done:
+		case <-stop:
+		}
+	}
+}
+
+func (t *task) closeStreams() {
+	for _, p := range t.pumps {
+		p.close()
+	}
+	t.notices.Wait()
+}
