@@ -73,6 +73,8 @@ type JobReport struct {
 	Signal   int32
 	Usage    Usage
 
+	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
+
 	// Unstarted says that nothing of the job ran: it is queued again, and held when that has
 	// happened several times, unless it was submitted with --no-requeue.
 	Unstarted bool
@@ -101,6 +103,8 @@ type NodeUsage struct {
 	Attempt uint32
 	Node    string
 	Usage   Usage
+
+	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
 }
 
 // RegisterNode says that an agent speaks for a node. If another registration spoke for

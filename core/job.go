@@ -127,6 +127,10 @@ type Placement struct {
 	Node string `json:"node"`
 	Resources
 	Usage Usage `json:"-"` // by its tasks there, if its script runs on another node; the job's has it too
+
+	// SystemTime is the job's CPU time in the kernel on this node, also on the first. It is recorded from feature
+	// level 4. As a field of Usage it would enlarge every pending job.
+	SystemTime time.Duration `json:"-"`
 }
 
 // Job is one record of the queue: a job, one started or finished element of an array,
@@ -282,6 +286,14 @@ func (j *Job) Ran(at time.Time) time.Duration {
 		}
 	}
 	return max(at.Sub(j.StartedAt)-j.Paused().Earlier, 0)
+}
+
+// SystemTime returns the part of Usage.CPUTime spent in the kernel.
+func (j *Job) SystemTime() (sum time.Duration) {
+	for _, p := range j.Placements {
+		sum += p.SystemTime
+	}
+	return sum
 }
 
 // ExpectedEnd returns when a running job reaches its time limit, and false if it has

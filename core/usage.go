@@ -7,6 +7,4 @@ import "time"
 type Usage struct {
 	CPUTime time.Duration // user and system time of all of them, whole milliseconds
 	MaxRSS  uint64        // bytes: the most memory that they held together on one node when it was looked, and at least that of the largest
-
-	SystemTime time.Duration // the part of CPUTime spent in the kernel; recorded from feature level 4
 }

@@ -170,7 +170,10 @@ func commandOf(batch []filed) core.Command {
 	case tasksUsage:
 		var command core.ReportUsage
 		for _, f := range batch {
-			command.Nodes = append(command.Nodes, core.NodeUsage{Job: f.report.Job, Attempt: f.report.Attempt, Node: f.from.node, Usage: f.report.Usage})
+			command.Nodes = append(command.Nodes, core.NodeUsage{
+				Job: f.report.Job, Attempt: f.report.Attempt, Node: f.from.node,
+				Usage: f.report.Usage, SystemTime: f.report.SystemTime,
+			})
 		}
 		return command
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -77,6 +78,10 @@ func (e *entry) startsOf(job *core.Job) uint32 {
 // keeps its word, whatever the processes made of the signal.
 func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 	report.EndedAt = e.backdate(job, report)
+	if report.SystemTime != 0 {
+		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
+		job.Placements[0].SystemTime = report.SystemTime
+	}
 	switch {
 	case job.State == core.JobCompleting && job.Paused().PreemptedBy != 0:
 		report.State = core.JobPreempted

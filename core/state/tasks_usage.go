@@ -35,16 +35,14 @@ func addUsage(job *core.Job, on core.NodeUsage) {
 	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
 	there := &job.Placements[placeOf(job, on.Node)]
 	job.Usage.CPUTime += on.Usage.CPUTime - there.Usage.CPUTime
-	job.Usage.SystemTime += on.Usage.SystemTime - there.Usage.SystemTime
 	job.Usage.MaxRSS = max(job.Usage.MaxRSS, on.Usage.MaxRSS)
-	there.Usage = on.Usage
+	there.Usage, there.SystemTime = on.Usage, on.SystemTime
 }
 
 // usageWith adds to what a job used where its script ran what is known of its other nodes.
 func usageWith(first core.Usage, others []core.Placement) core.Usage {
 	for _, other := range others {
 		first.CPUTime += other.Usage.CPUTime
-		first.SystemTime += other.Usage.SystemTime
 		first.MaxRSS = max(first.MaxRSS, other.Usage.MaxRSS)
 	}
 	return first

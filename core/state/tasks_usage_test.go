@@ -63,3 +63,15 @@ func TestUsageOfAnAttemptIsNotTheNextOnes(t *testing.T) {
 	want(t, "index", attempts(r)[0].ModifyIndex, seen+1) // the history follows it
 	want(t, "of the job that waits", r.View().Job(id).Usage, core.Usage{})
 }
+
+func TestSystemTimeAddsUpOverNodes(t *testing.T) {
+	r := newReplica(t)
+	id := spread(t, r)
+	other := used(id, "n2", 5, 0)
+	other.Nodes[0].SystemTime = 2 * time.Second
+	r.accepted(other)
+	end := core.JobReport{Job: id, Attempt: 1, State: core.JobCompleted, SystemTime: time.Second}
+	one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{end}})
+	r.accepted(other)
+	want(t, "system time", r.View().Job(id).SystemTime(), 3*time.Second)
+}

@@ -153,7 +153,9 @@ func toReportJobs(m *ReportJobs) (core.Command, error) {
 func fromReportUsage(c core.ReportUsage) *ReportUsage {
 	m := &ReportUsage{}
 	for _, on := range c.Nodes {
-		m.Nodes = append(m.Nodes, &NodeUsage{Job: uint64(on.Job), Attempt: on.Attempt, Node: on.Node, Usage: fromUsage(on.Usage)})
+		m.Nodes = append(m.Nodes, &NodeUsage{
+			Job: uint64(on.Job), Attempt: on.Attempt, Node: on.Node, Usage: fromUsage(on.Usage, on.SystemTime),
+		})
 	}
 	return m
 }
@@ -161,7 +163,10 @@ func fromReportUsage(c core.ReportUsage) *ReportUsage {
 func toReportUsage(m *ReportUsage) core.Command {
 	c := core.ReportUsage{}
 	for _, on := range m.GetNodes() {
-		c.Nodes = append(c.Nodes, core.NodeUsage{Job: core.JobID(on.GetJob()), Attempt: on.GetAttempt(), Node: on.GetNode(), Usage: toUsage(on.GetUsage())})
+		c.Nodes = append(c.Nodes, core.NodeUsage{
+			Job: core.JobID(on.GetJob()), Attempt: on.GetAttempt(), Node: on.GetNode(),
+			Usage: toUsage(on.GetUsage()), SystemTime: toSystemTime(on.GetUsage()),
+		})
 	}
 	return c
 }

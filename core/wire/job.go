@@ -49,7 +49,7 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 		Interactive:  j.Interactive,
 		RequeuedBy:   j.RequeuedBy,
 		Awaits:       fromAwaits(j.Awaits),
-		Usage:        fromUsage(j.Usage),
+		Usage:        fromUsage(j.Usage, 0),
 
 		PreemptedBy:          uint64(pause.PreemptedBy),
 		SuspendedAt:          FromTime(pause.Since),
@@ -61,23 +61,24 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 	return m
 }
 
-func fromUsage(u core.Usage) *Usage {
-	if u == (core.Usage{}) {
+func fromUsage(u core.Usage, system time.Duration) *Usage {
+	if u == (core.Usage{}) && system == 0 {
 		return nil
 	}
 	return &Usage{
-		CpuMilliseconds: uint64(u.CPUTime.Milliseconds()), SystemMilliseconds: uint64(u.SystemTime.Milliseconds()),
+		CpuMilliseconds: uint64(u.CPUTime.Milliseconds()), SystemMilliseconds: uint64(system.Milliseconds()),
 		MaxRss: u.MaxRSS,
 	}
 }
 
 func toUsage(m *Usage) core.Usage {
-	const most = math.MaxInt64 / uint64(time.Millisecond)
-	return core.Usage{
-		CPUTime:    time.Duration(min(m.GetCpuMilliseconds(), most)) * time.Millisecond,
-		SystemTime: time.Duration(min(m.GetSystemMilliseconds(), most)) * time.Millisecond,
-		MaxRSS:     m.GetMaxRss(),
-	}
+	return core.Usage{CPUTime: toMilliseconds(m.GetCpuMilliseconds()), MaxRSS: m.GetMaxRss()}
+}
+
+func toSystemTime(m *Usage) time.Duration { return toMilliseconds(m.GetSystemMilliseconds()) }
+
+func toMilliseconds(n uint64) time.Duration {
+	return time.Duration(min(n, math.MaxInt64/uint64(time.Millisecond))) * time.Millisecond
 }
 
 // ToJob returns the record in m.
@@ -163,7 +164,9 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 func fromPlacements(placements []core.Placement) []*Placement {
 	var messages []*Placement
 	for _, p := range placements {
-		messages = append(messages, &Placement{Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage)})
+		messages = append(messages, &Placement{
+			Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage, p.SystemTime),
+		})
 	}
 	return messages
 }
@@ -171,7 +174,10 @@ func fromPlacements(placements []core.Placement) []*Placement {
 func toPlacements(messages []*Placement) []core.Placement {
 	var placements []core.Placement
 	for _, m := range messages {
-		placements = append(placements, core.Placement{Node: m.GetNode(), Resources: ToResources(m.GetResources()), Usage: toUsage(m.GetUsage())})
+		placements = append(placements, core.Placement{
+			Node: m.GetNode(), Resources: ToResources(m.GetResources()),
+			Usage: toUsage(m.GetUsage()), SystemTime: toSystemTime(m.GetUsage()),
+		})
 	}
 	return placements
 }
@@ -219,7 +225,7 @@ func FromReport(r core.JobReport) *JobReport {
 
 		Unstarted: r.Unstarted,
 		Drain:     ValidText(r.Drain),
-		Usage:     fromUsage(r.Usage),
+		Usage:     fromUsage(r.Usage, r.SystemTime),
 
 		FaultyNode:     r.FaultyNode,
 		UnknownUser:    r.UnknownUser,
@@ -251,6 +257,7 @@ func ToReport(m *JobReport) (core.JobReport, error) {
 		Drain:     m.GetDrain(),
 		Usage:     toUsage(m.GetUsage()),
 
+		SystemTime:  toSystemTime(m.GetUsage()),
 		FaultyNode:  m.GetFaultyNode(),
 		UnknownUser: m.GetUnknownUser(),
 		EndedAt:     endedAt,

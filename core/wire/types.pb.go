@@ -1489,7 +1489,7 @@ type Usage struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	CpuMilliseconds    uint64                 `protobuf:"varint,1,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`          // of all of them
 	MaxRss             uint64                 `protobuf:"varint,2,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"`                                     // bytes, of any one of them
-	SystemMilliseconds uint64                 `protobuf:"varint,3,opt,name=system_milliseconds,json=systemMilliseconds,proto3" json:"system_milliseconds,omitempty"` // the part of cpu_milliseconds spent in the kernel
+	SystemMilliseconds uint64                 `protobuf:"varint,3,opt,name=system_milliseconds,json=systemMilliseconds,proto3" json:"system_milliseconds,omitempty"` // CPU time in the kernel; a job has it in its placements, also in the first
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }

@@ -24,6 +24,7 @@ type family struct {
 	awaited map[int]chan unix.WaitStatus // children whose end somebody wants to know, by pid
 	empty   chan struct{}                // closed while there are no children
 	usage   core.Usage                   // of those that were reaped, since takeUsage
+	system  time.Duration                // the part of usage.CPUTime spent in the kernel
 }
 
 // command is a process about to be.
@@ -112,7 +113,7 @@ func (f *family) reap() {
 			return
 		}
 		f.usage.CPUTime += time.Duration(used.Utime.Nano() + used.Stime.Nano())
-		f.usage.SystemTime += time.Duration(used.Stime.Nano())
+		f.system += time.Duration(used.Stime.Nano())
 		f.usage.MaxRSS = max(f.usage.MaxRSS, uint64(used.Maxrss)<<10)
 		if death := f.awaited[pid]; death != nil {
 			death <- status
@@ -123,14 +124,13 @@ func (f *family) reap() {
 
 // takeUsage returns what the dead used since the last call. It includes those for whom their
 // own parents waited, and misses those that the kernel reaped because nobody would.
-func (f *family) takeUsage() core.Usage {
+func (f *family) takeUsage() (usage core.Usage, system time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	usage := f.usage
-	f.usage = core.Usage{}
+	usage, system = f.usage, f.system
+	f.usage, f.system = core.Usage{}, 0
 	usage.CPUTime = usage.CPUTime.Round(time.Millisecond)
-	usage.SystemTime = usage.SystemTime.Round(time.Millisecond)
-	return usage
+	return usage, system.Round(time.Millisecond)
 }
 
 // gone returns a channel that is closed once the family has no members, if it has any now.

@@ -137,7 +137,7 @@ func (j *job) work(acc account) core.JobReport {
 	status, stuck := j.await(p)
 	close(over)
 	report := j.ending(status, group != nil && group.OutOfMemory())
-	report.Usage = j.family.takeUsage()
+	report.Usage, report.SystemTime = j.family.takeUsage()
 	report.Usage.MaxRSS = max(report.Usage.MaxRSS, <-held)
 	if report.State == core.JobFailed && report.Message == "" {
 		report.Message = fullDisk(c.stdout, c.stderr)

@@ -104,7 +104,7 @@ func endLine(r core.JobReport) recordLine {
 		State: r.State, Reason: r.Reason, Message: r.Message, ExitCode: r.ExitCode, Signal: r.Signal,
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
 		FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
-		System: r.Usage.SystemTime.Milliseconds(),
+		System: r.SystemTime.Milliseconds(),
 	}}
 }
 
@@ -112,11 +112,9 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 	return &core.JobReport{
 		Job: attempt.Job, Attempt: attempt.Number,
 		State: e.State, Reason: e.Reason, Message: e.Message, ExitCode: e.ExitCode, Signal: e.Signal,
-		Usage: core.Usage{
-			CPUTime: time.Duration(e.CPUTime) * time.Millisecond, SystemTime: time.Duration(e.System) * time.Millisecond,
-			MaxRSS: e.MaxRSS,
-		},
-		Unstarted: e.Unstarted, Drain: e.Drain,
+		Usage:      core.Usage{CPUTime: time.Duration(e.CPUTime) * time.Millisecond, MaxRSS: e.MaxRSS},
+		SystemTime: time.Duration(e.System) * time.Millisecond,
+		Unstarted:  e.Unstarted, Drain: e.Drain,
 		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
 	}
 }

@@ -52,9 +52,9 @@ func jobAccountingFields(now time.Time) []columns.Field[*core.Job] {
 		{Name: "CPUTimeRAW", Title: "CPUTimeRAW", Width: 10, Value: func(j job) string { return seconds(cpuTime(j)) }},
 		{Name: "TotalCPU", Title: "TotalCPU", Width: 10, Value: func(j job) string { return notation.CPUTime(j.Usage.CPUTime) }},
 		{Name: "UserCPU", Title: "UserCPU", Width: 10, Value: func(j job) string {
-			return notation.CPUTime(max(j.Usage.CPUTime-j.Usage.SystemTime, 0))
+			return notation.CPUTime(max(j.Usage.CPUTime-j.SystemTime(), 0))
 		}},
-		{Name: "SystemCPU", Title: "SystemCPU", Width: 10, Value: func(j job) string { return notation.CPUTime(j.Usage.SystemTime) }},
+		{Name: "SystemCPU", Title: "SystemCPU", Width: 10, Value: func(j job) string { return notation.CPUTime(j.SystemTime()) }},
 		{Name: "MaxRSS", Title: "MaxRSS", Width: 10, Value: func(j job) string { return notation.Size(j.Usage.MaxRSS) }},
 		{Name: "AllocCPUS", Title: "AllocCPUS", Width: 10, Value: func(j job) string {
 			if len(j.Placements) == 0 {

@@ -73,7 +73,7 @@ func batchStep(job *core.Job) *core.Step {
 	}
 	if u := job.Usage; u != (core.Usage{}) && job.State.Terminal() {
 		step.Usage = core.StepUsage{
-			UserTime: max(u.CPUTime-u.SystemTime, 0), SystemTime: u.SystemTime,
+			UserTime: max(u.CPUTime-job.SystemTime(), 0), SystemTime: job.SystemTime(),
 			MaxRSS: u.MaxRSS, MaxRSSNode: on.Node, TotalRSS: u.MaxRSS, Tasks: 1,
 		}
 	}

@@ -14,9 +14,9 @@ func TestStepRecordsOfAnAttempt(t *testing.T) {
 	job := &core.Job{
 		ID: 9, ArrayID: 7, ArrayIndex: 3, Attempt: 2, State: core.JobTimeout, Signal: 15,
 		Spec:       &core.JobSpec{Name: "nm", User: "ada", Account: "physics", Tasks: 2},
-		Placements: []core.Placement{{Node: "n1", Resources: core.Resources{CPUs: 4}}},
+		Placements: []core.Placement{{Node: "n1", Resources: core.Resources{CPUs: 4}, SystemTime: 2 * time.Second}},
 		StartedAt:  start, EndedAt: start.Add(time.Minute),
-		Usage: core.Usage{CPUTime: 10 * time.Second, SystemTime: 2 * time.Second, MaxRSS: 8192},
+		Usage: core.Usage{CPUTime: 10 * time.Second, MaxRSS: 8192},
 	}
 	step := core.Step{
 		StepKey: core.StepKey{Job: 9, Attempt: 2}, Name: "a.out", State: core.JobFailed, ExitCode: 1,
