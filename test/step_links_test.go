@@ -133,7 +133,8 @@ func TestStepsFallBackToTheRelay(t *testing.T) {
 // only the agents are back. The next leader has to suspend, resume and end a host that it never saw start.
 func TestStepsRunWithoutControllers(t *testing.T) {
 	t.Parallel()
-	c, job := gang(t, 1, 2, 2, "echo ready; "+untilFile("go")+rowel+` run sh -c 'echo ran on $SLURMD_NODENAME'; echo "exit $?"; `+
+	c, job := gang(t, 1, 2, 2, "echo ready; "+untilFile("go")+
+		rowel+` run sh -c 'echo ran on $SLURMD_NODENAME'; echo "exit $?"; `+
 		rowel+` run -N1 -n1 -w n2 sh -c 'echo $$ > pid; exec sleep 600'`)
 	id := c.submit(job)[0]
 	c.awaitFile("out", "ready", 1)
@@ -164,6 +165,9 @@ func TestStepsRunWithoutControllers(t *testing.T) {
 	if ended := c.finish(id, time.Minute); ended.State != core.JobCancelled {
 		t.Errorf("the job ended %s: %s", ended.State, ended.Message)
 	}
+	eventually(t, time.Minute, "the first step is accounted", func() bool {
+		return strings.Contains(c.rowel("sacct", "-nP", "-j", id.String(), "-o", "JobID,State"), id.String()+".0|COMPLETED")
+	})
 	eventually(t, time.Minute, "the host and the job's peers are gone from n2", func() bool {
 		left, _ := filepath.Glob(filepath.Join(c.dir, "n2", "spool", "[jl]*", id.String()+".1"))
 		return !alive(pid) && len(left) == 0

@@ -162,7 +162,8 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		return "" // it is said again until the job runs on
 	}
 	if from == "" && s.nodes.firstFallback(m.GetNode()) {
-		s.tenure.logger.Warn("a client reaches the node through the relay instead of a direct link", "node", m.GetNode(), "job", job.ID)
+		s.tenure.logger.Warn("a client reaches the node through the relay instead of a direct link",
+			"node", m.GetNode(), "job", job.ID)
 	}
 	if m.GetNode() == firstNode(job) {
 		payload := view.Payload(job.ID)

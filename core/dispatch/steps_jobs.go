@@ -132,7 +132,8 @@ func (s *stepJobs) join(view *state.View, to *session, listed []*wire.StepJob) {
 			continue
 		}
 		to.push(finished(run))
-		to.push(terminate(run, "the cluster does not hold this attempt as running here")) // a host may be newer than the hello
+		// A host may have started since the hello.
+		to.push(terminate(run, "the cluster does not hold this attempt as running here"))
 	}
 	for job := range view.JobsOn(to.node) {
 		digest, informed := digests[job.ID]

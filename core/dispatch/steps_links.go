@@ -18,7 +18,7 @@ func (d *Dispatch) OpenStepLinks(
 		return nil, errNotLeading()
 	}
 	if n := len(q.GetKey()); n != 0 && n != ed25519.PublicKeySize {
-		return nil, core.Errorf(core.Invalid, "invalid key: %d bytes, but an Ed25519 public key has %d", n, ed25519.PublicKeySize)
+		return nil, core.Errorf(core.Invalid, "invalid Ed25519 key: %d bytes instead of %d", n, ed25519.PublicKeySize)
 	}
 	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ const (
 type Queue struct {
 	ready     chan struct{} // holds a token while packets may wait
 	room      chan struct{} // holds a token after packets were taken
-	turnstile sync.Mutex    // held by the one producer that waits for room
+	turnstile chan struct{} // holds a token while a producer waits for room; the others queue up behind it
 
 	mu      sync.Mutex
 	packets []*Packet // guarded by mu, like all below
@@ -33,13 +33,15 @@ type Queue struct {
 }
 
 // NewQueue returns an empty queue.
-func NewQueue() *Queue { return &Queue{ready: make(chan struct{}, 1), room: make(chan struct{}, 1)} }
+func NewQueue() *Queue {
+	return &Queue{ready: make(chan struct{}, 1), room: make(chan struct{}, 1), turnstile: make(chan struct{}, 1)}
+}
 
 // Put is Offer with back pressure: it first waits for room, unless the consumer has stalled.
 func (q *Queue) Put(p *Packet) bool {
 	if p.size > smallPacket && q.patience() > 0 {
-		q.turnstile.Lock()
-		defer q.turnstile.Unlock()
+		q.turnstile <- struct{}{}
+		defer func() { <-q.turnstile }()
 		for wait := q.patience(); wait > 0; wait = q.patience() {
 			select {
 			case <-q.room:
