@@ -40,9 +40,9 @@ func TestRunInsideAJobExitsWithTheHighestCode(t *testing.T) {
 
 func TestRunInsideAJobRefusesWhatTheJobDoesNotHave(t *testing.T) {
 	inJob(t, "1")
-	rowel(t, "run", "-n5", "true").fails(t, 1, "job 7 has 4 CPUs on node n1: 5 tasks with 1 each are too many")
-	rowel(t, "run", "-N2", "-n2", "true").fails(t, 1, "job 7 has 1 nodes, not 2")
-	rowel(t, "run", "-o", "x", "true").fails(t, 64, "use > instead of --output")
+	rowel(t, "run", "-n5", "true").fails(t, 1, "5 tasks need 5 CPUs on node n1, where the job has 4")
+	rowel(t, "run", "-N2", "-n2", "true").fails(t, 1, "the step needs 2 nodes, and can use 1")
+	rowel(t, "run", "-o", "/no/such", "true").fails(t, 65, "--output: open /no/such")
 	rowel(t, "run", "/missing").fails(t, 65, "start task 0")
-	rowel(t, "run", "--mpi=pmix", "true").fails(t, 64, "start MPI programs with mpirun")
+	rowel(t, "run", "--mpi=pmix", "true").fails(t, 1, "the job has no step manager")
 }

@@ -3,10 +3,16 @@ package batch
 import "testing"
 
 func TestOptionsAreWhole(t *testing.T) {
+	for _, place := range []Place{OnSubmit, OnRun, InScript, OnAlloc} {
+		checkOptionsAt(t, place)
+	}
+}
+
+func checkOptionsAt(t *testing.T, place Place) {
 	seen := map[string]string{}
 	for _, o := range Options() {
 		for _, name := range []string{o.Name, o.Alias, o.Short, o.Variable} {
-			if name == "" {
+			if name == "" || !o.At(place) {
 				continue
 			}
 			if owner := seen[name]; owner != "" {
