@@ -155,6 +155,10 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 	go test -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) \
 		$$(grep -rl --include='*_test.go' '^func Benchmark' . | xargs -r -n1 dirname | sort -u)
 
+.PHONY: bench-peers
+bench-peers: build ## time job steps beside Slurm; requires root, slurm-wlm and munge
+	test/bench-peers.sh bin/rowel
+
 proto: ## generate core/wire and docs/api.md from the .proto files, and what Kubernetes needs to know of RowelJobs
 	go run github.com/bufbuild/buf/cmd/buf@$(BUF) generate
 	go run mvdan.cc/gofumpt@$(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go

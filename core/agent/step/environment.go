@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -94,6 +95,9 @@ func lookup(environment []string, name string) (value string, found bool) {
 	}
 	return "", false
 }
+
+// FileLimit returns the soft limit on open files of the shell that started this process. Go has raised the process's own.
+func FileLimit() uint64 { return spawn.FileLimit().Cur }
 
 // limitsOf returns the soft limits that srun has passed on from its shell.
 func limitsOf(environment []string) map[int]uint64 {

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/step"
 )
 
 // shellLimits returns this process's umask and soft resource limits as SLURM_ variables.
@@ -23,6 +25,9 @@ func shellLimits() []string {
 	}{{"CORE", unix.RLIMIT_CORE}, {"CPU", unix.RLIMIT_CPU}, {"FSIZE", unix.RLIMIT_FSIZE}, {"STACK", unix.RLIMIT_STACK}, {"MEMLOCK", unix.RLIMIT_MEMLOCK}, {"NOFILE", unix.RLIMIT_NOFILE}, {"NPROC", unix.RLIMIT_NPROC}} {
 		var now unix.Rlimit
 		if err := unix.Getrlimit(limit.resource, &now); err == nil {
+			if limit.resource == unix.RLIMIT_NOFILE {
+				now.Cur = step.FileLimit()
+			}
 			variables = append(variables, fmt.Sprintf("SLURM_RLIMIT_%s=%d", limit.name, now.Cur))
 		}
 	}

@@ -118,7 +118,7 @@ func prepare(c *Command) (*child, error) {
 	for _, file := range c.Files {
 		child.files = append(child.files, file.Fd())
 	}
-	child.limits = []limit{{unix.RLIMIT_NOFILE, inheritedFileLimit()}}
+	child.limits = []limit{{unix.RLIMIT_NOFILE, FileLimit()}}
 	for resource, soft := range c.Limits {
 		var now unix.Rlimit
 		if err := unix.Getrlimit(resource, &now); err != nil {
@@ -147,9 +147,11 @@ func bitmap(numbers []int) []uintptr {
 
 const wordBits = int(unsafe.Sizeof(uintptr(0))) * 8
 
-// inheritedFileLimit returns the limit on open files that this process was started with. Go raises it at start-up and
+// FileLimit returns the limit on open files that this process was started with. Go raises it at start-up and
 // keeps the old value to itself, but syscall.Exec puts that back even when it fails.
-var inheritedFileLimit = sync.OnceValue(func() (inherited unix.Rlimit) {
+func FileLimit() unix.Rlimit { return fileLimit() }
+
+var fileLimit = sync.OnceValue(func() (inherited unix.Rlimit) {
 	var raised unix.Rlimit
 	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &raised)
 	_ = syscall.Exec("/", nil, nil)

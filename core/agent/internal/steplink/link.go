@@ -24,6 +24,7 @@ const (
 	CallerTimeout = time.Minute
 
 	defaultWindowBytes = 1 << 20
+	bulkBytes          = 256 << 10
 	firstRepeat        = 300 * time.Millisecond
 	lastRepeat         = 4 * time.Second
 )
@@ -53,6 +54,7 @@ type sender struct {
 	confirmed   uint64
 	received    uint64 // by the other end, which may not have processed them
 	posted      uint64
+	probed      uint64    // the value of posted at the last repeat of a single message
 	activeAt    time.Time // of the last message or confirmation
 	repeat      time.Duration
 	backoff     *retry.Backoff
@@ -206,14 +208,24 @@ func (l *Link) Tend(now time.Time) {
 	case l.closed:
 	case len(o.queue) > 0 && idle >= o.repeat:
 		o.repeat, o.activeAt = o.backoff.Next(), now
-		if o.received >= o.posted {
-			l.post(o.posted, nil) // a duplicate, which only asks for the confirmation
-		}
-		for number := max(o.confirmed, o.received) + 1; number <= o.posted; number++ {
-			l.post(number, o.queue[number-o.confirmed-1])
-		}
+		l.repeat()
 	case len(o.queue) == 0 && idle >= Keepalive:
 		l.add(nil)
+	}
+}
+
+// repeat posts again what the other end may lack. A late confirmation of bulk data more often means a slow reader than a
+// loss, so the first repeat of such a window is one message, whose answer says how much has arrived.
+func (l *Link) repeat() {
+	o := &l.out
+	first, last := max(o.confirmed, o.received)+1, o.posted
+	if first > last {
+		l.post(last, nil) // a duplicate, which only asks for the confirmation
+	} else if o.bytes > bulkBytes && first > o.probed {
+		o.probed, last = last, first
+	}
+	for number := first; number <= last; number++ {
+		l.post(number, o.queue[number-o.confirmed-1])
 	}
 }
 
