@@ -106,7 +106,7 @@ func (c *crew) launchLocked() (sessions []int32, err error) {
 	}
 	c.left = len(c.tasks)
 	for _, t := range c.tasks {
-		sessions = append(sessions, int32(t.process.PID))
+		sessions = append(sessions, int32(t.pid))
 		t.startPumps()
 		go c.await(t)
 	}
@@ -135,11 +135,6 @@ func (c *crew) startTasks() (err error) {
 		c.tasks = append(c.tasks, t)
 		if err := t.start(environment, bindings[i]); err != nil {
 			return failed(rank, err)
-		}
-	}
-	for _, t := range c.tasks { // only now, so that the execs overlap
-		if err := t.executed(); err != nil {
-			return failed(t.rank, err)
 		}
 	}
 	return nil
@@ -247,7 +242,7 @@ func (c *crew) signal(sig unix.Signal) {
 func (c *crew) livePIDs() (pids []int) {
 	for _, t := range c.tasks {
 		if !t.exited {
-			pids = append(pids, t.process.PID)
+			pids = append(pids, t.pid)
 		}
 	}
 	return pids

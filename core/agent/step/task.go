@@ -31,8 +31,7 @@ type task struct {
 	rank        uint32
 	local       int
 	environment []string
-	process     *spawn.Process // nil: it was not started
-	checked     bool           // executed was called
+	pid         int // 0: it was not started
 	streams
 
 	// The crew's mutex guards these.
@@ -85,7 +84,11 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	if binding.Notice != "" {
 		t.notify(strings.TrimSuffix(binding.Notice, "\n"))
 	}
-	t.process, err = spawn.Start(command)
+	t.pid, err = spawn.Start(command)
+	if failed, ok := errors.AsType[*os.PathError](err); ok {
+		errno, _ := errors.AsType[syscall.Errno](failed.Err)
+		return execError{err, errno}
+	}
 	return err
 }
 
@@ -131,26 +134,11 @@ func findProgram(name string, environment []string, directory string) (string, e
 	return "", execError{fmt.Errorf("command %q is not in the PATH %q", name, path), unix.ENOENT}
 }
 
-// executed waits for the task's exec.
-func (t *task) executed() error {
-	t.checked = true
-	err := t.process.Executed()
-	if failed, ok := errors.AsType[*os.PathError](err); ok {
-		errno, _ := errors.AsType[syscall.Errno](failed.Err)
-		return execError{err, errno}
-	}
-	return err
-}
-
 // discard undoes start, for a step that cannot run.
 func (t *task) discard() {
-	if t.process != nil {
-		_ = unix.Kill(t.process.PID, unix.SIGKILL) // it may not have its own group yet
+	if t.pid != 0 {
 		t.signalGroup(unix.SIGKILL)
-		if !t.checked {
-			_ = t.executed()
-		}
-		_, _ = reap(t.process.PID)
+		_, _ = reap(t.pid)
 	}
 	for _, p := range t.pumps {
 		_ = p.file.Close()
@@ -158,7 +146,7 @@ func (t *task) discard() {
 }
 
 func (t *task) signalGroup(sig unix.Signal) {
-	if !t.groupGone && unix.Kill(-t.process.PID, sig) == unix.ESRCH {
+	if !t.groupGone && unix.Kill(-t.pid, sig) == unix.ESRCH {
 		t.groupGone = t.exited
 	}
 }
@@ -173,7 +161,7 @@ func reap(pid int) (status unix.WaitStatus, used unix.Rusage) {
 
 // wait returns how the task ended, with the exit code that a shell would give.
 func (t *task) wait() *wire.TaskEnd {
-	status, used := reap(t.process.PID)
+	status, used := reap(t.pid)
 	t.crew.mu.Lock()
 	t.exited = true
 	t.signalGroup(0)
@@ -196,7 +184,7 @@ func RunUserProlog(path string, environment []string) ([]string, error) {
 // runEpilogs runs the user's task epilog, then the node's.
 func (t *task) runEpilogs() (problems []error) {
 	users := hook.Tasks{Epilog: t.crew.order.GetStep().GetOptions().GetEpilog(), Timeout: userHookTimeout}
-	environment := append(t.environment, fmt.Sprint("SLURM_TASK_PID=", t.process.PID))
+	environment := append(t.environment, fmt.Sprint("SLURM_TASK_PID=", t.pid))
 	for _, hooks := range []hook.Tasks{users, t.crew.hooks} {
 		if err := hooks.After(environment, t.crew.order.GetDirectory()); err != nil {
 			problems = append(problems, err)

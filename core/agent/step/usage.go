@@ -60,7 +60,7 @@ func (c *crew) sample() (pids []int, rss uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range c.tasks {
-		t.noteUsage(now[t.process.PID])
+		t.noteUsage(now[t.pid])
 	}
 	return slices.Concat(trees...), rss
 }

@@ -19,6 +19,7 @@ func Run(app *cli.App, words []string) int {
 	if line.Help {
 		return reportError(app.ErrWriter, writeHelp(app.Writer, app, line.Path))
 	}
+	dropUnusedOptions(line)
 	return reportError(app.ErrWriter, app.RunContext(context.Background(), line.Words(app.Name)))
 }
 

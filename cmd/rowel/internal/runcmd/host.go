@@ -2,6 +2,7 @@ package runcmd
 
 import (
 	"os/signal"
+	"runtime/debug"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
@@ -20,6 +21,7 @@ func Host() *cli.Command {
 		Hidden: true,
 		Usage:  "run tasks of a job for callers on other nodes; agents start it",
 		Action: func(c *cli.Context) error {
+			collectLess()
 			a, err := allocationFromEnv()
 			if err != nil {
 				return err
@@ -48,3 +50,6 @@ func Host() *cli.Command {
 		},
 	}
 }
+
+// collectLess trades a few megabytes for the garbage collections that would slow down a short step, or one with much output.
+func collectLess() { debug.SetGCPercent(400) }

@@ -49,6 +49,7 @@ For a new job of one task, Ctrl-C cancels the job, and a second Ctrl-C detaches 
 }
 
 func runJob(c *cli.Context, now time.Time) error {
+	collectLess()
 	if c.String("mpi") == batch.ListMPI || !c.IsSet("mpi") && os.Getenv("SLURM_MPI_TYPE") == batch.ListMPI {
 		fmt.Fprintf(c.App.Writer, "MPI plugin types are...\n\t%s\n", strings.Join(step.MPITypes(os.Environ()), "\n\t"))
 		return nil

@@ -7,150 +7,84 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// child is what a forked process needs until its exec. The fork copies one thread of the Go runtime, so the functions in
-// this file must not allocate, grow the stack, write pointers or call anything but raw system calls.
+// child is the system calls that a forked process makes, the last of which is its exec. It has one thread of the Go
+// runtime and may share the parent's memory, so it must not allocate, grow its stack or write pointers.
 type child struct {
-	path, dir  *byte
-	argv, envp []*byte
-	pids       []*[pidDigits]byte // within envp
-	files      []uintptr
-	failure    uintptr // a pipe
-	spare      uintptr // above all of these descriptors
-	terminal   bool
-
-	cpus, memoryNodes []uintptr
-	memoryMode        uintptr
-	umask             int
-	limits            []limit
-
-	// Scratch space, which keeps the stack frames small.
-	mask, saved   uint64
-	defaultAction [8]uint64 // a struct sigaction of zeros
-	report        [2]uint32
+	calls   []call
+	memory  []unsafe.Pointer   // that the calls refer to; it keeps that alive and on the heap
+	pids    []*[pidDigits]byte // within the environment
+	failure uintptr            // the descriptor that gets report
+	report  [2]uint32          // the index of the call that failed, and its errno
 }
 
-type limit struct {
-	resource uintptr
-	value    unix.Rlimit
-}
-
-type stage uint32
-
-const (
-	stageSession stage = iota
-	stageFiles
-	stageDirectory
-	stageCPUs
-	stageMemory
-	stageLimits
-	stageExec
-)
-
-var stageNames = map[stage]string{
-	stageSession: "start a session", stageFiles: "set up standard streams", stageDirectory: "enter the working directory",
-	stageCPUs: "bind to CPUs", stageMemory: "bind to NUMA nodes", stageLimits: "set resource limits",
+type call struct {
+	number, a, b, c, d uintptr
+	purpose            string // for the error; empty: a failure is harmless
+	newFailure         bool   // after it, b is the descriptor for the report
 }
 
 const (
-	maskBytes  = 8
+	maskBytes  = 8 // of the kernel's signal mask
 	lastSignal = 64
 )
 
-// fork returns only in the parent. Signals are blocked around it, so that no handler of Go's runs in the child.
-//
-//go:nosplit
-//go:norace
+func (c *child) add(purpose string, number uintptr, arguments ...uintptr) {
+	var all [4]uintptr
+	copy(all[:], arguments)
+	c.calls = append(c.calls, call{number: number, a: all[0], b: all[1], c: all[2], d: all[3], purpose: purpose})
+}
+
+// address returns a pointer as the argument of a call.
+func address[T any](c *child, p *T) uintptr {
+	c.memory = append(c.memory, unsafe.Pointer(p))
+	return uintptr(unsafe.Pointer(p))
+}
+
+// fork returns only in the parent, whose thread must be locked. Signals are blocked around it, so that no handler of Go's
+// runs in the child.
 func (c *child) fork() (pid uintptr, errno syscall.Errno) {
-	c.mask = ^uint64(0)
-	_ = call(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&c.mask)), uintptr(unsafe.Pointer(&c.saved)), maskBytes)
-	pid, _, errno = syscall.RawSyscall6(unix.SYS_CLONE, uintptr(unix.SIGCHLD), 0, 0, 0, 0, 0)
-	if pid != 0 || errno != 0 {
-		_ = call(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&c.saved)), 0, maskBytes)
-		return pid, errno
+	var all, saved unix.Sigset_t
+	for i := range all.Val {
+		all.Val[i] = ^all.Val[i]
 	}
-	failed, errno := c.exec()
-	c.report[0], c.report[1] = uint32(failed), uint32(errno)
-	_ = call(unix.SYS_WRITE, c.failure, uintptr(unsafe.Pointer(&c.report)), unsafe.Sizeof(c.report), 0)
+	_ = unix.PthreadSigmask(unix.SIG_SETMASK, &all, &saved)
+	pid, errno = c.split()
+	_ = unix.PthreadSigmask(unix.SIG_SETMASK, &saved, nil)
+	return pid, errno
+}
+
+// split creates the child, which may share this stack frame until its exec. The parent therefore only returns the results.
+//
+//go:noinline
+//go:nosplit
+//go:norace
+func (c *child) split() (uintptr, syscall.Errno) {
+	pid, failure := clone()
+	if pid != 0 || failure != 0 {
+		return pid, syscall.Errno(failure)
+	}
+	pid, _, _ = syscall.RawSyscall6(unix.SYS_GETPID, 0, 0, 0, 0, 0, 0)
+	c.writePID(pid)
+	for i := range c.calls {
+		call := &c.calls[i]
+		_, _, errno := syscall.RawSyscall6(call.number, call.a, call.b, call.c, call.d, 0, 0)
+		if errno != 0 && call.purpose != "" {
+			c.report[0], c.report[1] = uint32(i), uint32(errno)
+			break
+		}
+		if call.newFailure {
+			c.failure = call.b
+		}
+	}
+	_, _, _ = syscall.RawSyscall6(unix.SYS_WRITE, c.failure, uintptr(unsafe.Pointer(&c.report)), unsafe.Sizeof(c.report), 0, 0, 0)
 	for {
-		_ = call(unix.SYS_EXIT_GROUP, 127, 0, 0, 0)
+		_, _, _ = syscall.RawSyscall6(unix.SYS_EXIT_GROUP, 127, 0, 0, 0, 0, 0)
 	}
-}
-
-// exec sets the process up and executes the program. It returns only if that fails.
-//
-//go:nosplit
-//go:norace
-func (c *child) exec() (stage, syscall.Errno) {
-	if errno := call(unix.SYS_SETSID, 0, 0, 0, 0); errno != 0 {
-		return stageSession, errno
-	}
-	if errno := c.arrangeFiles(); errno != 0 {
-		return stageFiles, errno
-	}
-	if c.dir != nil {
-		if errno := call(unix.SYS_CHDIR, uintptr(unsafe.Pointer(c.dir)), 0, 0, 0); errno != 0 {
-			return stageDirectory, errno
-		}
-	}
-	if c.cpus != nil {
-		size := uintptr(len(c.cpus) * wordBits / 8)
-		if errno := call(unix.SYS_SCHED_SETAFFINITY, 0, size, uintptr(unsafe.Pointer(unsafe.SliceData(c.cpus))), 0); errno != 0 {
-			return stageCPUs, errno
-		}
-	}
-	if c.memoryMode != 0 {
-		nodes := uintptr(unsafe.Pointer(unsafe.SliceData(c.memoryNodes)))
-		if errno := call(unix.SYS_SET_MEMPOLICY, c.memoryMode, nodes, uintptr(len(c.memoryNodes)*wordBits), 0); errno != 0 {
-			return stageMemory, errno
-		}
-	}
-	for i := range c.limits {
-		if errno := call(unix.SYS_PRLIMIT64, 0, c.limits[i].resource, uintptr(unsafe.Pointer(&c.limits[i].value)), 0); errno != 0 {
-			return stageLimits, errno
-		}
-	}
-	if c.umask >= 0 {
-		_ = call(unix.SYS_UMASK, uintptr(c.umask), 0, 0, 0)
-	}
-	c.writePID()
-	for signal := uintptr(1); signal <= lastSignal; signal++ {
-		_ = call(unix.SYS_RT_SIGACTION, signal, uintptr(unsafe.Pointer(&c.defaultAction)), 0, maskBytes)
-	}
-	c.mask = 0
-	_ = call(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&c.mask)), 0, maskBytes)
-	return stageExec, call(unix.SYS_EXECVE, uintptr(unsafe.Pointer(c.path)),
-		uintptr(unsafe.Pointer(unsafe.SliceData(c.argv))), uintptr(unsafe.Pointer(unsafe.SliceData(c.envp))), 0)
-}
-
-// arrangeFiles gives the files their numbers, by way of spare ones so that none overwrites another.
-//
-//go:nosplit
-//go:norace
-func (c *child) arrangeFiles() syscall.Errno {
-	if errno := call(unix.SYS_DUP3, c.failure, c.spare, unix.O_CLOEXEC, 0); errno != 0 {
-		return errno
-	}
-	c.failure = c.spare
-	for i, fd := range c.files {
-		if errno := call(unix.SYS_DUP3, fd, c.spare+1+uintptr(i), unix.O_CLOEXEC, 0); errno != 0 {
-			return errno
-		}
-	}
-	for i := range c.files {
-		if errno := call(unix.SYS_DUP3, c.spare+1+uintptr(i), uintptr(i), 0, 0); errno != 0 {
-			return errno
-		}
-	}
-	if c.terminal {
-		return call(unix.SYS_IOCTL, 0, unix.TIOCSCTTY, 0, 0)
-	}
-	return 0
 }
 
 //go:nosplit
 //go:norace
-func (c *child) writePID() {
-	pid, _, _ := syscall.RawSyscall6(unix.SYS_GETPID, 0, 0, 0, 0, 0, 0)
+func (c *child) writePID(pid uintptr) {
 	var digits uint
 	for rest := pid; rest > 0; rest /= 10 {
 		digits++
@@ -160,13 +94,4 @@ func (c *child) writePID() {
 			text[i] = byte('0' + rest%10)
 		}
 	}
-}
-
-// call makes a system call. Its pointer arguments point into the child, which is on the heap and in use.
-//
-//go:nosplit
-//go:norace
-func call(number, a, b, c, d uintptr) syscall.Errno {
-	_, _, errno := syscall.RawSyscall6(number, a, b, c, d, 0, 0)
-	return errno
 }

@@ -36,102 +36,140 @@ type Command struct {
 	Limits      map[int]uint64 // soft limits by RLIMIT_ number, capped at the hard ones
 }
 
-// Process is a child that may not have executed its program yet. The caller must wait for it.
-type Process struct {
-	PID     int
-	path    string
-	failure *os.File // the child writes a stage and an errno here
-}
-
 // pidDigits is the room for a PID and its terminating NUL.
 const pidDigits = 11
 
-// Start forks a process and returns without waiting for its exec.
-func Start(c *Command) (*Process, error) {
-	child, err := prepare(c)
-	if err != nil {
-		return nil, err
-	}
-	var pipe [2]int
+// Start forks a process and returns its PID once it has executed its program. The caller must wait for it. An error of
+// exec itself is an *os.PathError.
+func Start(c *Command) (pid int, err error) {
+	var pipe [2]int // the child reports a failure here; its exec closes the pipe
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
-		return nil, os.NewSyscallError("pipe", err)
+		return 0, os.NewSyscallError("pipe", err)
 	}
-	child.failure = uintptr(pipe[1])
-	child.spare = max(child.failure, slices.Max(append([]uintptr{uintptr(len(c.Files))}, child.files...))) + 1
-	runtime.LockOSThread()
-	syscall.ForkLock.Lock()
-	pid, errno := child.fork()
-	syscall.ForkLock.Unlock()
-	runtime.UnlockOSThread()
+	status := os.NewFile(uintptr(pipe[0]), "exec status")
+	defer status.Close()
+	child, err := prepare(c, uintptr(pipe[1]))
+	if err == nil {
+		pid, err = forkLocked(child)
+	}
 	runtime.KeepAlive(c.Files)
 	_ = unix.Close(pipe[1])
-	if errno != 0 {
-		_ = unix.Close(pipe[0])
-		return nil, os.NewSyscallError("fork", errno)
+	if err != nil {
+		return 0, err
 	}
-	return &Process{PID: int(pid), path: c.Path, failure: os.NewFile(uintptr(pipe[0]), "exec status")}, nil
-}
-
-// Executed waits until the process has executed its program, or returns why it could not. It is called once. An error
-// of exec itself is an *os.PathError.
-func (p *Process) Executed() error {
-	defer p.failure.Close()
 	var report [8]byte
-	if _, err := io.ReadFull(p.failure, report[:]); errors.Is(err, io.EOF) {
-		return nil
-	} else if err != nil {
-		return err
+	if _, err := io.ReadFull(status, report[:]); err != nil {
+		return pid, nil
 	}
-	failed, errno := stage(binary.NativeEndian.Uint32(report[:])), syscall.Errno(binary.NativeEndian.Uint32(report[4:]))
-	if failed == stageExec {
-		return &os.PathError{Op: "exec", Path: p.path, Err: errno}
+	for err = unix.EINTR; err == unix.EINTR; {
+		_, err = unix.Wait4(pid, nil, 0, nil)
 	}
-	return fmt.Errorf("%s: %w", stageNames[failed], errno)
+	failed, errno := int(binary.NativeEndian.Uint32(report[:])), syscall.Errno(binary.NativeEndian.Uint32(report[4:]))
+	if failed == len(child.calls)-1 {
+		return 0, &os.PathError{Op: "exec", Path: c.Path, Err: errno}
+	}
+	return 0, fmt.Errorf("%s: %w", child.calls[failed].purpose, errno)
 }
 
-// prepare allocates all that the child needs.
-func prepare(c *Command) (*child, error) {
-	if slices.ContainsFunc(slices.Concat(c.Args, c.Env, []string{c.Path, c.Dir}), hasNUL) {
+func forkLocked(c *child) (int, error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	syscall.ForkLock.Lock()
+	defer syscall.ForkLock.Unlock()
+	pid, errno := c.fork()
+	runtime.KeepAlive(c)
+	if errno != 0 {
+		return 0, os.NewSyscallError("fork", errno)
+	}
+	return int(pid), nil
+}
+
+// prepare lists the child's system calls.
+func prepare(command *Command, failure uintptr) (*child, error) {
+	if slices.ContainsFunc(command.Args, hasNUL) || slices.ContainsFunc(command.Env, hasNUL) || hasNUL(command.Path+command.Dir) {
 		return nil, errors.New("the command or its environment contains a NUL byte")
 	}
-	child := &child{
-		path: cString(c.Path), terminal: c.Terminal, umask: -1,
-		cpus: bitmap(c.CPUs), memoryMode: uintptr(c.MemoryMode), memoryNodes: bitmap(c.MemoryNodes),
+	c := &child{failure: failure, calls: make([]call, 0, lastSignal+32)}
+	c.add("start a session", unix.SYS_SETSID)
+	c.addFiles(command)
+	if command.Dir != "" {
+		c.add("enter the working directory", unix.SYS_CHDIR, address(c, cString(command.Dir)))
 	}
-	for _, arg := range c.Args {
-		child.argv = append(child.argv, cString(arg))
+	if cpus := bitmap(command.CPUs); cpus != nil {
+		c.add("bind to CPUs", unix.SYS_SCHED_SETAFFINITY, 0, uintptr(len(cpus)*wordBits/8), address(c, &cpus[0]))
 	}
-	for _, variable := range c.Env {
-		child.envp = append(child.envp, cString(variable))
+	if nodes := bitmap(command.MemoryNodes); command.MemoryMode != 0 {
+		c.add("bind to NUMA nodes", unix.SYS_SET_MEMPOLICY,
+			uintptr(command.MemoryMode), address(c, unsafe.SliceData(nodes)), uintptr(len(nodes)*wordBits))
 	}
-	for _, name := range c.PIDVariables {
+	if err := c.addLimits(command); err != nil {
+		return nil, err
+	}
+	zeros := address(c, new([8]uint64)) // the default action of a signal, and an empty mask
+	for signal := range uintptr(lastSignal) {
+		c.add("", unix.SYS_RT_SIGACTION, signal+1, zeros, 0, maskBytes)
+	}
+	c.add("unblock signals", unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, zeros, 0, maskBytes)
+	argv, envp := cStrings(command.Args), cStrings(command.Env)
+	for _, name := range command.PIDVariables {
 		entry := append([]byte(name+"="), make([]byte, pidDigits)...)
-		child.envp, child.pids = append(child.envp, &entry[0]), append(child.pids, (*[pidDigits]byte)(entry[len(name)+1:]))
+		envp, c.pids = append(envp, &entry[0]), append(c.pids, (*[pidDigits]byte)(entry[len(name)+1:]))
 	}
-	child.argv, child.envp = append(child.argv, nil), append(child.envp, nil)
-	if c.Dir != "" {
-		child.dir = cString(c.Dir)
+	argv, envp = append(argv, nil), append(envp, nil)
+	c.add("exec", unix.SYS_EXECVE, address(c, cString(command.Path)), address(c, &argv[0]), address(c, &envp[0]))
+	return c, nil
+}
+
+// addFiles gives the files their numbers, by way of spare ones so that none overwrites another.
+func (c *child) addFiles(command *Command) {
+	const purpose = "set up standard streams"
+	spare := max(c.failure, uintptr(len(command.Files))) + 1
+	for _, file := range command.Files {
+		spare = max(spare, file.Fd()+1)
 	}
-	if c.Umask != nil {
-		child.umask = *c.Umask
+	c.add(purpose, unix.SYS_DUP3, c.failure, spare, unix.O_CLOEXEC)
+	c.calls[len(c.calls)-1].newFailure = true
+	for i, file := range command.Files {
+		c.add(purpose, unix.SYS_DUP3, file.Fd(), spare+1+uintptr(i), unix.O_CLOEXEC)
 	}
-	for _, file := range c.Files {
-		child.files = append(child.files, file.Fd())
+	for i := range uintptr(len(command.Files)) {
+		c.add(purpose, unix.SYS_DUP3, spare+1+i, i)
 	}
-	child.limits = []limit{{unix.RLIMIT_NOFILE, FileLimit()}}
-	for resource, soft := range c.Limits {
-		var now unix.Rlimit
-		if err := unix.Getrlimit(resource, &now); err != nil {
-			return nil, os.NewSyscallError("getrlimit", err)
+	if command.Terminal {
+		c.add("take the terminal", unix.SYS_IOCTL, 0, unix.TIOCSCTTY)
+	}
+}
+
+func (c *child) addLimits(command *Command) error {
+	const purpose = "set resource limits"
+	if files := FileLimit(); files.Max != 0 {
+		c.add("", unix.SYS_PRLIMIT64, 0, unix.RLIMIT_NOFILE, address(c, &files))
+	}
+	for resource, soft := range command.Limits {
+		limit := new(unix.Rlimit)
+		if err := unix.Getrlimit(resource, limit); err != nil {
+			return fmt.Errorf("%s: %w", purpose, err)
 		}
-		child.limits = append(child.limits, limit{uintptr(resource), unix.Rlimit{Cur: min(soft, now.Max), Max: now.Max}})
+		limit.Cur = min(soft, limit.Max)
+		c.add(purpose, unix.SYS_PRLIMIT64, 0, uintptr(resource), address(c, limit))
 	}
-	return child, nil
+	if command.Umask != nil {
+		c.add("", unix.SYS_UMASK, uintptr(*command.Umask))
+	}
+	return nil
+}
+
+func cStrings(texts []string) []*byte {
+	pointers := make([]*byte, len(texts), len(texts)+4)
+	for i, text := range texts {
+		pointers[i] = cString(text)
+	}
+	return pointers
 }
 
 func hasNUL(s string) bool { return strings.IndexByte(s, 0) >= 0 }
 
-func cString(s string) *byte { return &append([]byte(s), 0)[0] }
+func cString(s string) *byte { return &append(append(make([]byte, 0, len(s)+1), s...), 0)[0] }
 
 // bitmap returns the numbers as the kernel's bit mask, with a spare word because set_mempolicy ignores the last bit.
 func bitmap(numbers []int) []uintptr {

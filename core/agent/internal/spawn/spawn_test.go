@@ -25,18 +25,15 @@ func shell(t *testing.T, c Command, script string) (pid int, output string) {
 	defer r.Close()
 	c.Path, c.Args, c.Files = "/bin/sh", []string{"sh", "-c", script}, []*os.File{os.Stdin, w, w, w}
 	c.Env = append(c.Env, "PATH=/usr/bin:/bin")
-	p, err := Start(&c)
+	pid, err = Start(&c)
 	_ = w.Close()
-	if err == nil {
-		defer func() { _, _ = unix.Wait4(p.PID, nil, 0, nil) }()
-		err = p.Executed()
-	}
 	if err != nil {
 		t.Error(err)
 		return 0, ""
 	}
 	text, _ := io.ReadAll(r)
-	return p.PID, strings.Join(strings.Fields(string(text)), " ")
+	_, _ = unix.Wait4(pid, nil, 0, nil)
+	return pid, strings.Join(strings.Fields(string(text)), " ")
 }
 
 func TestProcessIsSetUpBeforeExec(t *testing.T) {
@@ -90,11 +87,7 @@ func TestFailuresNameTheirStage(t *testing.T) {
 		{Command{Path: "/bin/sh", CPUs: []int{8000}}, "bind to CPUs: invalid argument"},
 		{Command{Path: "/bin/sh", Args: []string{"a\x00b"}}, "NUL byte"},
 	} {
-		p, err := Start(&test.command)
-		if err == nil {
-			err = p.Executed()
-			_, _ = unix.Wait4(p.PID, nil, 0, nil)
-		}
+		_, err := Start(&test.command)
 		if _, isExec := errors.AsType[*fs.PathError](err); err == nil || !strings.Contains(err.Error(), test.want) ||
 			isExec != strings.HasPrefix(test.want, "exec") {
 			t.Errorf("error %v, want %s", err, test.want)
