@@ -43,7 +43,8 @@ func TestStepsAreListedMeasuredSignalledAndCancelled(t *testing.T) {
 	c.wantLines("squeue -hs -o %i,%j,%A,%N", "1.1,long,2,n[1-2] 1.batch,batch,1,n1")
 	c.wantLines("squeue -h --steps=1.1,1.0 -O stepid,stepstate", "1.1 RUNNING")
 	c.wantLines("squeue -hs -w n2 -o %i", "1.1")
-	c.wantLines("sacct -nP -j 1 -o jobid,state,exitcode", "1|RUNNING|0:0 1.batch|RUNNING|0:0 1.0|FAILED|1:0 1.1|RUNNING|0:0")
+	c.wantLines("sacct -nP -j 1 -o jobid,state,exitcode",
+		"1|RUNNING|0:0 1.batch|RUNNING|0:0 1.0|FAILED|1:0 1.1|RUNNING|0:0")
 	c.wantLines("sstat -nP -o jobid,ntasks 1", "1.1|2")
 	c.wantLines("sstat -anp -o jobid,nodelist -j 1", "1.batch|n1| 1.1|n[1-2]|")
 	for _, step := range []string{"1.batch", "1.1"} {

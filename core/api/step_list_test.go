@@ -42,7 +42,9 @@ func TestStepsOfHistoryAndStateComeOnceAcrossPages(t *testing.T) {
 }
 
 func TestStepsAreAsPrivateAsTheirJob(t *testing.T) {
-	for privacy, ofOther := range map[string]string{core.OthersFull: "[secret]", core.OthersRedacted: "[]", core.OthersHidden: "none"} {
+	for privacy, ofOther := range map[string]string{
+		core.OthersFull: "[secret]", core.OthersRedacted: "[]", core.OthersHidden: "none",
+	} {
 		r, id := populated(t, privacy)
 		r.must(core.RecordSteps{Steps: stepsOf(r.store.View().Job(id), 0, 1)})
 		for uid, want := range map[uint32]string{ownerUID: "[secret]", otherUID: ofOther} {

@@ -54,11 +54,14 @@ type stepService struct{ *Server }
 func (s stepService) Signal(
 	ctx context.Context, request *connect.Request[wire.SignalStepRequest],
 ) (*connect.Response[wire.ControlResponse], error) {
-	type call = func(context.Context, *connect.Request[wire.SignalStepRequest]) (*connect.Response[wire.ControlResponse], error)
+	type response = connect.Response[wire.ControlResponse]
+	type call = func(context.Context, *connect.Request[wire.SignalStepRequest]) (*response, error)
 	return onLeader(ctx, s.Server, request, func(l *rpc.Conn) call { return l.Steps.Signal }, s.signalStep)
 }
 
-func (s stepService) signalStep(ctx context.Context, id identity, q *wire.SignalStepRequest) (*wire.ControlResponse, error) {
+func (s stepService) signalStep(
+	ctx context.Context, id identity, q *wire.SignalStepRequest,
+) (*wire.ControlResponse, error) {
 	selected, err := s.selection(id, q.GetJobs())
 	switch {
 	case err != nil:
@@ -76,7 +79,8 @@ func (s stepService) signalStep(ctx context.Context, id identity, q *wire.Signal
 			err = nil // as with cancelling a finished job
 		}
 		for _, job := range jobs {
-			if failed := s.config.Steps.Managers.SignalStep(ctx, job, core.StepID(q.GetStep()), q.GetSignal(), id.User); failed != nil {
+			failed := s.config.Steps.Managers.SignalStep(ctx, job, core.StepID(q.GetStep()), q.GetSignal(), id.User)
+			if failed != nil {
 				err = failed
 				continue
 			}

@@ -15,7 +15,9 @@ func (a *agent) reportStep(job core.JobID, clock time.Time, ends ...*wire.JobRep
 	step := wire.FromStep(&core.Step{
 		Name: "a.out", State: core.JobCompleted, StartedAt: clock.Add(-2 * time.Minute), EndedAt: clock.Add(-time.Minute),
 	})
-	steps := []*wire.StepReport{{Range: &wire.StepRange{Job: uint64(job), Attempt: 1, End: 9}, Steps: []*wire.StepRecord{step}}}
+	steps := []*wire.StepReport{{
+		Range: &wire.StepRange{Job: uint64(job), Attempt: 1, End: 9}, Steps: []*wire.StepRecord{step},
+	}}
 	a.say(&wire.AgentMessage{
 		SentAt: wire.FromTime(clock), Kind: &wire.AgentMessage_Reports{Reports: &wire.JobReports{Steps: steps, Reports: ends}},
 	})
@@ -28,7 +30,8 @@ func TestStepsPrecedeTheEndOfTheirJobOnTheLeadersClock(t *testing.T) {
 		defer a.hangUp()
 		id := r.start("n1")
 		a.launched()
-		a.reportStep(id, time.Now().Add(5*time.Hour), wire.FromReport(core.JobReport{Job: id, Attempt: 1, State: core.JobCompleted}))
+		end := wire.FromReport(core.JobReport{Job: id, Attempt: 1, State: core.JobCompleted})
+		a.reportStep(id, time.Now().Add(5*time.Hour), end)
 		if ack := a.next().GetAck(); len(ack.GetSteps()) != 1 {
 			t.Fatalf("first acknowledgement: %v", ack)
 		}
@@ -105,7 +108,8 @@ func TestLiveStepsSkipsNodesThatDoNotAnswer(t *testing.T) {
 		}()
 		began := time.Now()
 		steps, unreachable, err := r.LiveSteps(t.Context(), jobs, false, false)
-		if err != nil || len(steps) != 1 || steps[0].Job != jobs[0].ID || !slices.Equal(unreachable, []string{"gone", "hung"}) {
+		if err != nil || len(steps) != 1 || steps[0].Job != jobs[0].ID ||
+			!slices.Equal(unreachable, []string{"gone", "hung"}) {
 			t.Errorf("steps %+v, unreachable %v, %v", steps, unreachable, err)
 		}
 		if waited := time.Since(began); waited != 3*time.Second {

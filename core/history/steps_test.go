@@ -40,7 +40,9 @@ func steps(t *testing.T, h *history.History, jobs ...core.JobID) (all []core.Ste
 // otherWithSteps is other for a controller that has steps.
 type otherWithSteps struct{ other }
 
-func (o otherWithSteps) EndedSteps(_ context.Context, after history.Mark, limit int) ([]core.StepBatch, history.Mark, error) {
+func (o otherWithSteps) EndedSteps(
+	_ context.Context, after history.Mark, limit int,
+) ([]core.StepBatch, history.Mark, error) {
 	return o.History.EndedSteps(after, limit)
 }
 

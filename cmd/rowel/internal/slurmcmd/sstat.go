@@ -34,7 +34,9 @@ its lowest running step, or for its batch script if it has none. A step that is 
 		Flags: remote.Flags(
 			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`LIST` of jobs or steps, such as 7,8.0,9.batch"},
 			&cli.BoolFlag{Name: "allsteps", Aliases: []string{"a"}, Usage: "show all running steps of each job"},
-			&cli.StringFlag{Name: "format", Aliases: []string{"o", "fields"}, Usage: "`LIST` of columns, such as jobid,maxrss%20"},
+			&cli.StringFlag{
+				Name: "format", Aliases: []string{"o", "fields"}, Usage: "`LIST` of columns, such as jobid,maxrss%20",
+			},
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 			&cli.BoolFlag{Name: "parsable", Aliases: []string{"p"}, Usage: "end each value with |"},
 			&cli.BoolFlag{Name: "parsable2", Aliases: []string{"P"}, Usage: "separate values with |"},

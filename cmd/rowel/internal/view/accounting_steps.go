@@ -17,7 +17,7 @@ func AccountingFields(now time.Time) []columns.Field[Record] {
 	ofStep := stepValues(now)
 	for _, f := range jobAccountingFields(now) {
 		stepValue := ofStep[f.Name]
-		fields = append(fields, columns.Field[Record]{Name: f.Name, Title: f.Title, Width: f.Width, Value: func(r Record) string {
+		value := func(r Record) string {
 			switch {
 			case r.Step == nil:
 				return f.Value(r.Job)
@@ -25,7 +25,8 @@ func AccountingFields(now time.Time) []columns.Field[Record] {
 				return ""
 			}
 			return stepValue(r)
-		}})
+		}
+		fields = append(fields, columns.Field[Record]{Name: f.Name, Title: f.Title, Width: f.Width, Value: value})
 	}
 	return append(fields, StepUsageFields()...)
 }

@@ -21,14 +21,17 @@ func TestStepRecordsOfAnAttempt(t *testing.T) {
 	step := core.Step{
 		StepKey: core.StepKey{Job: 9, Attempt: 2}, Name: "a.out", State: core.JobFailed, ExitCode: 1,
 		Tasks: 2, CPUs: 2, NodeCount: 1, GPUs: 1, StartedAt: start, EndedAt: start.Add(5 * time.Second),
-		Usage: core.StepUsage{UserTime: 7 * time.Second, SystemTime: time.Second, MaxRSS: 3072, MaxRSSTask: 1, TotalRSS: 4096, Tasks: 2},
+		Usage: core.StepUsage{
+			UserTime: 7 * time.Second, SystemTime: time.Second, MaxRSS: 3072, MaxRSSTask: 1, TotalRSS: 4096, Tasks: 2,
+		},
 	}
 	earlier, otherCluster := step, step
 	earlier.Attempt = 1
 	otherCluster.ID, otherCluster.JobSubmittedAt = 1, start
 	records := append([]Record{{Job: job}}, StepRecords(job, []core.Step{earlier, step, otherCluster})...)
 
-	const format = "jobid,jobidraw,jobname,user,account,state,exitcode,cputimeraw,usercpu,maxrss,maxrsstask,averss,avecpu,alloctres"
+	const format = "jobid,jobidraw,jobname,user,account,state,exitcode,cputimeraw," +
+		"usercpu,maxrss,maxrsstask,averss,avecpu,alloctres"
 	layout, err := columns.ParseNames(AccountingFields(job.EndedAt), format, "%")
 	if err != nil {
 		t.Fatal(err)
