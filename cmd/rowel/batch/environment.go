@@ -23,6 +23,9 @@ var loginVariables = [...]string{"HOME", "LOGNAME", "PATH", "SHELL", "USER"}
 // given by an empty value, yes, or a number other than 0.
 func Variables(environment []string) ([]Setting, error) {
 	current := variableMap(environment)
+	if hint := withoutOuterJob(variableMap(environment))["SLURM_HINT"]; hint != "" && current["SBATCH_HINT"] == "" {
+		current["SBATCH_HINT"] = hint // sbatch reads both
+	}
 	options := Options()
 	var settings []Setting
 	for i := range options {
