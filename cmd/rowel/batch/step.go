@@ -69,6 +69,9 @@ func (r *Request) Step(argv []string, by Submitter) (*Step, error) {
 		return nil, err
 	}
 	request.Asked, request.Relative = r.shape(), r.steps.relative
+	if binding := s.Options.Tasks.Binding; binding.TasksPerGpu == 0 && request.Asked.Gres == nil && r.gpus == "" {
+		binding.TasksPerGpu = request.Inherited.GetTasksPerGpu()
+	}
 	request.Exact, request.TimeLimitSeconds = r.steps.exact || r.spec.Exclusive, uint32(r.spec.TimeLimit/time.Second)
 	request.Overlap = r.steps.overlap || slices.Contains(r.given, "oversubscribe")
 	request.Whole = r.steps.whole

@@ -79,12 +79,18 @@ func (p *planner) bindGenerated(kind string) {
 		return
 	}
 	of := map[string]func(cpu) int{"threads": idOf, "cores": coreOf, "sockets": socketOf, "ldoms": numaOf}[kind]
-	for task, own := range p.distributor(usable, kind).assign(len(p.ranks), p.cpusPerTask()) {
+	for task, own := range p.distributor(usable, kind).assign(len(p.ranks), p.cpusPerTask(usable)) {
 		p.bound[task] = having(usable, of, distinct(own, of))
 	}
 }
 
-func (p *planner) cpusPerTask() int { return max(1, int(p.options.GetCpusPerTask())) }
+// cpusPerTask returns the step's --cpus-per-task, or else the job's if the usable CPUs suffice for that.
+func (p *planner) cpusPerTask(usable []cpu) int {
+	if p.options.GetCpusPerTask() == 0 && p.jobCPUsPerTask <= len(usable)/len(p.ranks) {
+		return max(1, p.jobCPUsPerTask)
+	}
+	return max(1, int(p.options.GetCpusPerTask()))
+}
 
 // usableCPUs applies --threads-per-core, unless that leaves the tasks too few CPUs.
 func (p *planner) usableCPUs() (usable []cpu) {
@@ -94,7 +100,7 @@ func (p *planner) usableCPUs() (usable []cpu) {
 			usable = append(usable, c)
 		}
 	}
-	if len(usable) < len(p.ranks)*p.cpusPerTask() {
+	if len(usable) < len(p.ranks)*p.cpusPerTask(usable) {
 		return p.cpus
 	}
 	return usable
@@ -103,7 +109,7 @@ func (p *planner) usableCPUs() (usable []cpu) {
 // defaultKind returns the binding that other options imply, or else Slurm's automatic one. Empty: the tasks share
 // all usable CPUs. A single task is often a launcher's daemon or a multithreaded program, so it always gets all.
 func (p *planner) defaultKind(usable []cpu) string {
-	need := len(p.ranks) * p.cpusPerTask()
+	need := len(p.ranks) * p.cpusPerTask(usable)
 	switch {
 	case len(p.ranks) == 1:
 		return ""
@@ -113,7 +119,7 @@ func (p *planner) defaultKind(usable []cpu) string {
 		return "cores"
 	case p.options.GetTasksPerSocket() > 0:
 		return "sockets"
-	case strings.Contains(p.options.GetDistribution(), ":") && p.options.GetCpusPerTask() > 0:
+	case strings.Contains(p.options.GetDistribution(), ":") && (p.options.GetCpusPerTask() > 0 || p.cpusPerTask(usable) > 1):
 		return "threads"
 	case !p.job.GetConfined():
 		return "" // the CPUs are not reserved, and several agents may share the machine

@@ -46,7 +46,7 @@ func (p *planner) distributor(usable []cpu, kind string) *distributor {
 	}
 	cores := len(distinct(usable, coreOf))
 	threads := (len(usable) + cores - 1) / cores
-	if kind == "cores" && d.tasksPerCore == 0 && len(p.ranks)*((p.cpusPerTask()+threads-1)/threads) <= cores {
+	if kind == "cores" && d.tasksPerCore == 0 && len(p.ranks)*((p.cpusPerTask(usable)+threads-1)/threads) <= cores {
 		d.tasksPerCore = 1
 	}
 	return d

@@ -3,6 +3,7 @@ package bind
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -28,6 +29,8 @@ type planner struct {
 	options *wire.TaskBinding
 	ranks   []uint32
 
+	jobCPUsPerTask int
+
 	cpus  []cpu   // of the step; none if the node offers more CPUs than it has
 	bound [][]cpu // of each task; nil: not bound
 	tasks []Task
@@ -47,6 +50,8 @@ func plan(h host, environment []string, share *wire.StepShare, options *wire.Tas
 	}
 	p := &planner{host: h, job: job, options: options, ranks: ranks}
 	p.node, _ = lookup(environment, "SLURMD_NODENAME")
+	perTask, _ := lookup(environment, "ROWEL_CPUS_PER_TASK")
+	p.jobCPUsPerTask, _ = strconv.Atoi(perTask)
 	p.bound, p.tasks = make([][]cpu, len(ranks)), make([]Task, len(ranks))
 	p.cpus = p.jobCPUs()
 	gpus := gpusOf(job)

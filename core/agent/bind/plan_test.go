@@ -121,6 +121,16 @@ func TestCPUBindingFollowsWhatTheJobHas(t *testing.T) {
 	}
 }
 
+func TestJobsCPUsPerTaskApplyWhereTheyFit(t *testing.T) {
+	environment := append(JobVariables(wholeNode()), "ROWEL_CPUS_PER_TASK=2")
+	for tasks, want := range map[int][]int{2: {0, 1}, 3: {0}} {
+		planned, err := plan(wholeHost(), environment, nil, &binding{ThreadsPerCore: 1}, make([]uint32, tasks))
+		if err != nil || !slices.Equal(planned[0].CPUs, want) {
+			t.Errorf("%d tasks: got %v, %v; want CPUs %v first", tasks, planned, err, want)
+		}
+	}
+}
+
 func TestCPUBindingIsReported(t *testing.T) {
 	tasks, err := plan(wholeHost(), append(JobVariables(wholeNode()), "SLURMD_NODENAME=n1"), nil, &binding{CpuBind: "v,cores"}, []uint32{4, 5})
 	if err != nil {
