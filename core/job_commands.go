@@ -101,10 +101,11 @@ type UpdateJobs struct {
 	Changes JobChanges
 	By      string
 	Size    *JobSize // as admission rules amended it; nil: unchanged. Feature level 4.
+	Running bool     // a new time limit also applies to jobs that have started. Feature level 4.
 }
 
-// JobChanges are the new values of what is not nil. Jobs that run take a new name and
-// comment only.
+// JobChanges are the new values of what is not nil. Jobs that have started take only a name, a comment, and a time
+// limit with its deadline.
 type JobChanges struct {
 	Name      *string
 	Comment   *string

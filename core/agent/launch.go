@@ -21,12 +21,13 @@ type job struct {
 	attempt spool.Attempt
 	done    chan struct{} // closed when it is over and its end is in the outbox
 
-	mu      sync.Mutex       // guards all below
-	shim    *shim.Client     // nil: it has none yet
-	stopped *core.JobReport  // what to report of a job that was told to end
-	left    bool             // this agent goes; the next one will ask after the job
-	paused  *wire.SuspendJob // the last order to suspend it or let it run on; nil: none came
-	moved   *wire.Share      // its share after a change of CPUs; nil: unchanged
+	mu      sync.Mutex         // guards all below
+	shim    *shim.Client       // nil: it has none yet
+	stopped *core.JobReport    // what to report of a job that was told to end
+	left    bool               // this agent goes; the next one will ask after the job
+	paused  *wire.SuspendJob   // the last order to suspend it or let it run on; nil: none came
+	moved   *wire.Share        // its share after a change of CPUs; nil: unchanged
+	limit   *wire.SetTimeLimit // the last change of its time limit; nil: none came
 	steps   jobSteps
 }
 
@@ -176,6 +177,9 @@ func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	if j.paused != nil {
 		_ = c.Suspend(j.paused)
 	}
+	if j.limit != nil {
+		_ = c.SetTimeLimit(j.limit)
+	}
 	j.openSteps(order)
 	return true
 }
@@ -217,7 +221,10 @@ func (j *job) isLeft() bool {
 
 // stop tells the job to end; its report will be the given one with the exit status
 // added. The first to call decides. It does not wait for the end.
-func (j *job) stop(report core.JobReport) {
+func (j *job) stop(report core.JobReport) { j.stopFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED) }
+
+// stopFor is stop with the cause for the notice in the job's output.
+func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.stopped != nil {
@@ -226,7 +233,7 @@ func (j *job) stop(report core.JobReport) {
 	report.Job, report.Attempt = j.attempt.Job, j.attempt.Number
 	j.stopped = &report
 	if j.shim != nil {
-		_ = j.shim.End(report)
+		_ = j.shim.EndFor(report, cause)
 	}
 }
 

@@ -126,6 +126,8 @@ func (a *Agent) hello() *wire.AgentHello {
 		Cluster: a.cluster.Load(),
 		Steps:   a.relay.support(),
 
+		TimeLimits: a.timeLimitSupport(),
+
 		StepQueries: true,
 	}
 }
@@ -277,6 +279,10 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 		if j := a.running(kind.Suspend.GetJob(), kind.Suspend.GetAttempt()); j != nil {
 			j.suspend(kind.Suspend)
 		}
+	case *wire.ControllerMessage_TimeLimit:
+		if j := a.running(kind.TimeLimit.GetJob(), kind.TimeLimit.GetAttempt()); j != nil {
+			j.setTimeLimit(kind.TimeLimit)
+		}
 	case *wire.ControllerMessage_Signal:
 		if j := a.running(kind.Signal.GetJob(), kind.Signal.GetAttempt()); j != nil {
 			j.signal(kind.Signal)
@@ -308,7 +314,7 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 // terminate ends a job at the controller's word; one that does not run here is ignored.
 func (a *Agent) terminate(order *wire.Terminate) {
 	if j := a.running(order.GetJob(), order.GetAttempt()); j != nil {
-		j.stop(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()})
+		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause())
 	}
 }
 

@@ -34,6 +34,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 		return nil, err
 	}
 	view := s.config.View()
+	asked.Running = asked.Changes.TimeLimit != nil
 	previews, err := view.PreviewUpdate(asked)
 	if err != nil {
 		return nil, err
@@ -46,6 +47,11 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	for i := range previews {
 		var command core.UpdateJobs
 		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, id, view, asked, &previews[i])
+		if done.Errors[i] == nil {
+			var more []string
+			more, done.Errors[i] = s.checkRunning(view, &command, &previews[i])
+			notes[i] = append(notes[i], more...)
+		}
 		if err := done.Errors[i]; err != nil && core.KindOf(err) == core.Unavailable {
 			return nil, err
 		} else if err == nil && len(previews[i].Jobs) > 0 {
@@ -96,7 +102,7 @@ func addToBatch(batches []updateBatch, command core.UpdateJobs, ref core.JobRef,
 }
 
 func sameChanges(a, b *core.UpdateJobs) bool {
-	return reflect.DeepEqual(a.Changes, b.Changes) && reflect.DeepEqual(a.Size, b.Size)
+	return reflect.DeepEqual(a.Changes, b.Changes) && reflect.DeepEqual(a.Size, b.Size) && a.Running == b.Running
 }
 
 // admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
@@ -147,6 +153,9 @@ func (s *Server) askRulesOnUpdate(ctx context.Context, update activation.Update,
 func amendUpdate(c core.UpdateJobs, given, amended *core.JobSpec, pending bool) core.UpdateJobs {
 	setIfChanged(&c.Changes.Name, given.Name, amended.Name)
 	setIfChanged(&c.Changes.Comment, given.Comment, amended.Comment)
+	if c.Running {
+		setIfChanged(&c.Changes.TimeLimit, given.TimeLimit, amended.TimeLimit)
+	}
 	if pending {
 		setIfChanged(&c.Changes.Partition, strings.Join(given.Partitions(), ","), strings.Join(amended.Partitions(), ","))
 		setIfChanged(&c.Changes.Account, given.Account, amended.Account)

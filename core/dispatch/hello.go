@@ -65,6 +65,8 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 		return core.Errorf(core.KindOf(err), "register node %s: %w", s.node, err)
 	}
 	s.tenure.steps.nodes.announce(registration, hello.GetSteps())
+	s.setsTimeLimits = hello.GetTimeLimits() != nil
+	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())
 	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
 	s.checks = checksFor(s.tenure.view(), s.node)
 	s.push(welcome(s.tenure.config, s.tenure.binding(), s.checks))

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"sync"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -20,6 +21,9 @@ type told struct {
 	attempt   uint32
 	standing  standing
 	suspended bool // it was told to stop the job's processes for now
+
+	hasLimit bool // it was told the time limit in this session
+	limit    time.Duration
 }
 
 // ledger keeps what one agent and its controller told each other about jobs, so that

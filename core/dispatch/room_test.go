@@ -36,6 +36,8 @@ type room struct {
 	refuse  func(core.ReportJobs) error // guarded by mu; nil: refuses nothing
 	batches []core.ReportJobs           // guarded by mu; all that were proposed
 	shown   *state.View                 // guarded by mu; nil: the store's
+
+	timeLimits *wire.TimeLimitSupport // announced by the agents that connect
 }
 
 // inRoom runs a test in a bubble of virtual time with a leader's room in it.
@@ -270,7 +272,7 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 		close(a.ended)
 	}()
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
-		Node: wire.FromRegisterNode(registration(node, incarnation)), Running: running,
+		Node: wire.FromRegisterNode(registration(node, incarnation)), Running: running, TimeLimits: r.timeLimits,
 	}}})
 	return a
 }

@@ -79,7 +79,7 @@ func (r *router) reconcile(join joining) {
 			continue
 		}
 		if job == nil || !job.State.Allocated() || job.Attempt != run.number || firstNode(job) != s.node {
-			s.push(terminate(run, "the cluster does not hold this attempt as running here"))
+			s.push(withCause(job, terminate(run, "the cluster does not hold this attempt as running here")))
 			continue
 		}
 		r.note(s, job, launched)
@@ -102,6 +102,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 		return
 	}
 	standing := s.ledger.of(job)
+	r.tellTimeLimit(s, job)
 	switch {
 	case job.State != core.JobCompleting && standing == 0 && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
@@ -114,7 +115,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	case standing == launched && (job.State == core.JobSuspended) != s.ledger.entry(job.ID).suspended && job.State != core.JobCompleting:
 		r.suspend(s, job)
 	case job.State == core.JobCompleting && standing == launched:
-		s.push(terminate(attempt{job.ID, job.Attempt}, why(job)))
+		s.push(withCause(job, terminate(attempt{job.ID, job.Attempt}, why(job))))
 		r.note(s, job, terminating)
 	case job.State == core.JobCompleting && standing == 0:
 		// The agent lists all it ever received, so it never heard of this one and never
@@ -136,7 +137,7 @@ func (r *router) settle(job *core.Job) {
 		return
 	}
 	if entry.standing == launched {
-		holder.push(terminate(attempt{job.ID, entry.attempt}, why(job)))
+		holder.push(withCause(job, terminate(attempt{job.ID, entry.attempt}, why(job))))
 	}
 	holder.ledger.remove(job.ID)
 	delete(r.holders, job.ID)
@@ -153,7 +154,9 @@ func (r *router) suspend(s *session, job *core.Job) {
 	if s.ledger.of(job) != launched {
 		return // a job that could not be launched
 	}
-	s.ledger.set(job.ID, told{attempt: job.Attempt, standing: launched, suspended: job.State == core.JobSuspended})
+	entry := s.ledger.entry(job.ID)
+	entry.suspended = job.State == core.JobSuspended
+	s.ledger.set(job.ID, entry)
 	s.push(suspension(job))
 }
 
@@ -172,6 +175,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		return
 	}
 	r.note(s, job, launched)
+	s.ledger.setLimit(job)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: &wire.Launch{
 		Job: wire.FromJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
@@ -228,6 +232,27 @@ func why(job *core.Job) string {
 		return job.Message
 	}
 	return "the job is " + job.State.String()
+}
+
+// killCause returns why the processes of a job, which may be nil, must end.
+func killCause(job *core.Job) wire.KillCause {
+	switch {
+	case job == nil || job.CancelledBy != "":
+		return wire.KillCause_KILL_CAUSE_UNSPECIFIED
+	case job.State != core.JobCompleting: // the attempt ended without a report from its first node
+		return wire.KillCause_KILL_CAUSE_NODE_FAILURE
+	case job.Paused().PreemptedBy != 0:
+		return wire.KillCause_KILL_CAUSE_PREEMPTION
+	case job.RequeuedBy == "" || job.Reason == core.ReasonJobLaunchFailure:
+		return wire.KillCause_KILL_CAUSE_NODE_FAILURE
+	}
+	return wire.KillCause_KILL_CAUSE_REQUEUE
+}
+
+// withCause completes a Terminate message for a job's first node, which writes the kill notice.
+func withCause(job *core.Job, m *wire.ControllerMessage) *wire.ControllerMessage {
+	m.GetTerminate().Cause = killCause(job)
+	return m
 }
 
 func terminate(a attempt, why string) *wire.ControllerMessage {

@@ -41,6 +41,8 @@ type session struct {
 	ending sync.Once
 	done   chan struct{} // closed by end
 	cause  error         // why, set before done closes
+
+	setsTimeLimits bool // the agent obeys SetTimeLimit; set before the router gets the session
 }
 
 func newSession(t *tenure, address string, stream Stream) *session {

@@ -34,6 +34,8 @@ type tenure struct {
 
 	refused   map[string]bool // guarded by mu; nodes whose refusal was logged since refusedAt
 	refusedAt time.Time       // guarded by mu
+
+	timeLimits sync.Map // the *wire.TimeLimitSupport of each node's last hello, by name
 }
 
 // joining is a session that has been welcomed and what its agent says it has.

@@ -8,6 +8,7 @@ import "hash/crc32"
 // decided. A collision costs a wait until the next safety cycle.
 func (p *picture) fingerprint() uint64 {
 	h := mix(mix(uint64(len(p.nodes)), uint64(len(p.jobs))), uint64(p.Running.Len()))
+	h = mix(h, p.timeLimits)
 	for i, node := range p.nodes {
 		in := uint64(0)
 		if node.Schedulable() {

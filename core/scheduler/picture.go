@@ -70,6 +70,8 @@ type picture struct {
 	changed []int                        // rows of nodes whose records are others than in the last picture
 	strings map[string]uint32            // see sharedString
 	lasting struct{ strings, bytes int } // of the dictionary: names of nodes and of what they have
+
+	timeLimits uint64 // a hash of those of the running jobs
 }
 
 // candidate is a pending record that could start now.
@@ -282,7 +284,9 @@ func (p *picture) drawRunning(allocated iter.Seq[*core.Job]) {
 	c.Job, c.Node, c.CPUs = c.Job[:0], c.Node[:0], c.CPUs[:0]
 	c.Memory, c.End, c.Priority = c.Memory[:0], c.End[:0], c.Priority[:0]
 	c.Demand, c.Level, c.Ending = c.Demand[:0], c.Level[:0], c.Ending[:0]
+	p.timeLimits = 0
 	for job := range allocated {
+		p.timeLimits = mix(p.timeLimits, uint64(job.Spec.TimeLimit))
 		level, ending := p.levels.of(p.gate.levelOf(job.Spec)), uint8(0)
 		end, priority := abi.Never, p.order.Of(job)
 		if at, limited := job.ExpectedEnd(); limited {

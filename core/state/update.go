@@ -8,15 +8,20 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 	if err := validateChanges(&c.Changes); err != nil {
 		return core.Controlled{}, err
 	}
-	changed := map[*core.JobSpec]*core.JobSpec{}
+	type original struct {
+		spec    *core.JobSpec
+		started bool // only the time limit of a pending job is completed from its partition
+	}
+	changed := map[original]*core.JobSpec{}
 	return e.controlJobs(c.JobSelection, c.By, control{
 		refuse: func(job *core.Job) error { return e.refuseUpdate(job, &c) },
 		change: func(job *core.Job) bool {
-			spec := changed[job.Spec]
+			key := original{job.Spec, c.Running && job.State != core.JobPending}
+			spec := changed[key]
 			if spec == nil {
 				spec = updated(&c, job.Spec)
 				_ = e.revise(job, spec) // which was not refused
-				changed[job.Spec] = spec
+				changed[key] = spec
 			}
 			awaits := e.awaits(spec)
 			job = e.editJob(job.ID)
@@ -51,13 +56,11 @@ func validateChanges(c *core.JobChanges) error {
 
 // updatable returns why a record's state, or the caller's role, forbids an update.
 func updatable(job *core.Job, c *core.UpdateJobs) error {
-	naming := c.Changes
-	naming.Name, naming.Comment = nil, nil
 	switch {
 	case job.State.Terminal():
 		return core.Errorf(core.Conflict, "job %s is %s: nothing of it can be changed any more", job.DisplayID(), job.State)
-	case job.State != core.JobPending && (!naming.Empty() || c.Size != nil):
-		return core.Errorf(core.Conflict, "job %s is %s: only its name and comment can still be changed", job.DisplayID(), job.State)
+	case job.State != core.JobPending:
+		return updatableWhileRunning(job, c)
 	case c.Changes.MaxAtOnce != nil && !job.ArrayMaster():
 		return core.Errorf(core.Conflict, "job %s has no elements that wait, so no limit to how many run at once", job.DisplayID())
 	case c.Changes.Priority != nil && *c.Changes.Priority > job.Priority && c.Owner != nil:

@@ -15,6 +15,8 @@ type UpdatePreview struct {
 	// Running array elements are included: they may be requeued before the update is applied.
 	Jobs    []core.Job
 	Pending bool // at least one record is pending
+
+	Started []*core.Job // the records that have started and accept the update, unchanged
 }
 
 // PreviewUpdate returns a preview for each reference of an update, in order. Without references it returns one
@@ -54,6 +56,9 @@ func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef) UpdatePreview {
 		if passes(&c.Filter, job) {
 			refused := updatable(job, c)
 			err, possible = cmp.Or(err, refused), possible || refused == nil
+			if refused == nil && job.State != core.JobPending {
+				preview.Started = append(preview.Started, job)
+			}
 		}
 		preview.Pending = preview.Pending || job.State == core.JobPending
 		if !job.State.Terminal() && !seen[job.Spec] {

@@ -26,6 +26,62 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Why a job or step is killed, for the notice in its output.
+type KillCause int32
+
+const (
+	KillCause_KILL_CAUSE_UNSPECIFIED  KillCause = 0 // cancelled
+	KillCause_KILL_CAUSE_TIME_LIMIT   KillCause = 1
+	KillCause_KILL_CAUSE_PREEMPTION   KillCause = 2
+	KillCause_KILL_CAUSE_REQUEUE      KillCause = 3
+	KillCause_KILL_CAUSE_NODE_FAILURE KillCause = 4
+)
+
+// Enum value maps for KillCause.
+var (
+	KillCause_name = map[int32]string{
+		0: "KILL_CAUSE_UNSPECIFIED",
+		1: "KILL_CAUSE_TIME_LIMIT",
+		2: "KILL_CAUSE_PREEMPTION",
+		3: "KILL_CAUSE_REQUEUE",
+		4: "KILL_CAUSE_NODE_FAILURE",
+	}
+	KillCause_value = map[string]int32{
+		"KILL_CAUSE_UNSPECIFIED":  0,
+		"KILL_CAUSE_TIME_LIMIT":   1,
+		"KILL_CAUSE_PREEMPTION":   2,
+		"KILL_CAUSE_REQUEUE":      3,
+		"KILL_CAUSE_NODE_FAILURE": 4,
+	}
+)
+
+func (x KillCause) Enum() *KillCause {
+	p := new(KillCause)
+	*p = x
+	return p
+}
+
+func (x KillCause) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (KillCause) Descriptor() protoreflect.EnumDescriptor {
+	return file_core_wire_agent_proto_enumTypes[0].Descriptor()
+}
+
+func (KillCause) Type() protoreflect.EnumType {
+	return &file_core_wire_agent_proto_enumTypes[0]
+}
+
+func (x KillCause) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use KillCause.Descriptor instead.
+func (KillCause) EnumDescriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{0}
+}
+
 type SignalScope int32
 
 const (
@@ -59,11 +115,11 @@ func (x SignalScope) String() string {
 }
 
 func (SignalScope) Descriptor() protoreflect.EnumDescriptor {
-	return file_core_wire_agent_proto_enumTypes[0].Descriptor()
+	return file_core_wire_agent_proto_enumTypes[1].Descriptor()
 }
 
 func (SignalScope) Type() protoreflect.EnumType {
-	return &file_core_wire_agent_proto_enumTypes[0]
+	return &file_core_wire_agent_proto_enumTypes[1]
 }
 
 func (x SignalScope) Number() protoreflect.EnumNumber {
@@ -72,7 +128,7 @@ func (x SignalScope) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SignalScope.Descriptor instead.
 func (SignalScope) EnumDescriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{1}
 }
 
 type OutputStream int32
@@ -108,11 +164,11 @@ func (x OutputStream) String() string {
 }
 
 func (OutputStream) Descriptor() protoreflect.EnumDescriptor {
-	return file_core_wire_agent_proto_enumTypes[1].Descriptor()
+	return file_core_wire_agent_proto_enumTypes[2].Descriptor()
 }
 
 func (OutputStream) Type() protoreflect.EnumType {
-	return &file_core_wire_agent_proto_enumTypes[1]
+	return &file_core_wire_agent_proto_enumTypes[2]
 }
 
 func (x OutputStream) Number() protoreflect.EnumNumber {
@@ -121,7 +177,7 @@ func (x OutputStream) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OutputStream.Descriptor instead.
 func (OutputStream) EnumDescriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{2}
 }
 
 type AgentMessage struct {
@@ -283,6 +339,7 @@ type AgentHello struct {
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                              // everything whose end is not acknowledged
 	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                              // not set: the node has never registered, or its agent is older than this field
+	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"`     // not set: the node cannot change the time limit of a running job
 	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"` // the agent answers StepQuery
 	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                 // not set: neither managed steps nor direct links
 	unknownFields protoimpl.UnknownFields
@@ -336,6 +393,13 @@ func (x *AgentHello) GetRunning() []*RunningJob {
 func (x *AgentHello) GetCluster() *ClusterBinding {
 	if x != nil {
 		return x.Cluster
+	}
+	return nil
+}
+
+func (x *AgentHello) GetTimeLimits() *TimeLimitSupport {
+	if x != nil {
+		return x.TimeLimits
 	}
 	return nil
 }
@@ -620,6 +684,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_Checks
 	//	*ControllerMessage_LeaderTime
 	//	*ControllerMessage_StepQuery
+	//	*ControllerMessage_TimeLimit
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -779,6 +844,15 @@ func (x *ControllerMessage) GetStepQuery() *StepQuery {
 	return nil
 }
 
+func (x *ControllerMessage) GetTimeLimit() *SetTimeLimit {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_TimeLimit); ok {
+			return x.TimeLimit
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -835,6 +909,10 @@ type ControllerMessage_StepQuery struct {
 	StepQuery *StepQuery `protobuf:"bytes,30,opt,name=step_query,json=stepQuery,proto3,oneof"`
 }
 
+type ControllerMessage_TimeLimit struct {
+	TimeLimit *SetTimeLimit `protobuf:"bytes,40,opt,name=time_limit,json=timeLimit,proto3,oneof"`
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -860,6 +938,8 @@ func (*ControllerMessage_Checks) isControllerMessage_Kind() {}
 func (*ControllerMessage_LeaderTime) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_StepQuery) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_TimeLimit) isControllerMessage_Kind() {}
 
 type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -1263,6 +1343,7 @@ type Terminate struct {
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Why           string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	Cause         KillCause              `protobuf:"varint,4,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1318,6 +1399,119 @@ func (x *Terminate) GetWhy() string {
 	return ""
 }
 
+func (x *Terminate) GetCause() KillCause {
+	if x != nil {
+		return x.Cause
+	}
+	return KillCause_KILL_CAUSE_UNSPECIFIED
+}
+
+// Replace the time limit of a running job. It may be repeated.
+type SetTimeLimit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Seconds       uint64                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // of run time since the start, without suspensions; 0: unlimited
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTimeLimit) Reset() {
+	*x = SetTimeLimit{}
+	mi := &file_core_wire_agent_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTimeLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTimeLimit) ProtoMessage() {}
+
+func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
+func (*SetTimeLimit) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *SetTimeLimit) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *SetTimeLimit) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *SetTimeLimit) GetSeconds() uint64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
+}
+
+// The agent obeys SetTimeLimit.
+type TimeLimitSupport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Except        []*RunningJob          `protobuf:"bytes,1,rep,name=except,proto3" json:"except,omitempty"` // jobs of older shims
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimeLimitSupport) Reset() {
+	*x = TimeLimitSupport{}
+	mi := &file_core_wire_agent_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimeLimitSupport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimeLimitSupport) ProtoMessage() {}
+
+func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
+func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *TimeLimitSupport) GetExcept() []*RunningJob {
+	if x != nil {
+		return x.Except
+	}
+	return nil
+}
+
 // Stop a job's processes, or let them run on. It may be repeated.
 type SuspendJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1330,7 +1524,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1536,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1549,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1392,7 +1586,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1598,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1611,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1459,7 +1653,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1665,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1678,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -1515,7 +1709,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1527,7 +1721,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1540,7 +1734,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -1587,7 +1781,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1793,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1806,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -1635,7 +1829,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1841,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1854,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -1712,12 +1906,14 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vstep_answer\x18\x1e \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswer\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xec\x01\n" +
+	"\x04kind\"\xa9\x02\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
 	"\arunning\x18\x02 \x03(\v2\x14.rowel.v1.RunningJobR\arunning\x122\n" +
-	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12!\n" +
+	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12;\n" +
+	"\vtime_limits\x18( \x01(\v2\x1a.rowel.v1.TimeLimitSupportR\n" +
+	"timeLimits\x12!\n" +
 	"\fstep_queries\x18\x1e \x01(\bR\vstepQueries\x12+\n" +
 	"\x05steps\x18\n" +
 	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\"a\n" +
@@ -1740,7 +1936,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
-	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\"\xa0\x05\n" +
+	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\"\xd9\x05\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -1759,7 +1955,9 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vleader_time\x18\v \x01(\v2\x14.rowel.v1.LeaderTimeH\x00R\n" +
 	"leaderTime\x124\n" +
 	"\n" +
-	"step_query\x18\x1e \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQueryB\x06\n" +
+	"step_query\x18\x1e \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x127\n" +
+	"\n" +
+	"time_limit\x18( \x01(\v2\x16.rowel.v1.SetTimeLimitH\x00R\ttimeLimitB\x06\n" +
 	"\x04kind\"\xc9\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
@@ -1794,11 +1992,18 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
 	"mpiDefault\x12!\n" +
-	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\"I\n" +
+	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\"t\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
-	"\x03why\x18\x03 \x01(\tR\x03why\"V\n" +
+	"\x03why\x18\x03 \x01(\tR\x03why\x12)\n" +
+	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"T\n" +
+	"\fSetTimeLimit\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
+	"\aseconds\x18\x03 \x01(\x04R\aseconds\"@\n" +
+	"\x10TimeLimitSupport\x12,\n" +
+	"\x06except\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x06except\"V\n" +
 	"\n" +
 	"SuspendJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -1828,7 +2033,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x12\n" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error*Z\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error*\x92\x01\n" +
+	"\tKillCause\x12\x1a\n" +
+	"\x16KILL_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15KILL_CAUSE_TIME_LIMIT\x10\x01\x12\x19\n" +
+	"\x15KILL_CAUSE_PREEMPTION\x10\x02\x12\x16\n" +
+	"\x12KILL_CAUSE_REQUEUE\x10\x03\x12\x1b\n" +
+	"\x17KILL_CAUSE_NODE_FAILURE\x10\x04*Z\n" +
 	"\vSignalScope\x12\x1c\n" +
 	"\x18SIGNAL_SCOPE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13SIGNAL_SCOPE_SCRIPT\x10\x01\x12\x14\n" +
@@ -1853,98 +2064,105 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 20)
+	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 22)
 	file_core_wire_agent_proto_goTypes   = []any{
-		SignalScope(0),                // 0: rowel.v1.SignalScope
-		OutputStream(0),               // 1: rowel.v1.OutputStream
-		(*AgentMessage)(nil),          // 2: rowel.v1.AgentMessage
-		(*AgentHello)(nil),            // 3: rowel.v1.AgentHello
-		(*ClusterBinding)(nil),        // 4: rowel.v1.ClusterBinding
-		(*RunningJob)(nil),            // 5: rowel.v1.RunningJob
-		(*Heartbeat)(nil),             // 6: rowel.v1.Heartbeat
-		(*JobReports)(nil),            // 7: rowel.v1.JobReports
-		(*ControllerMessage)(nil),     // 8: rowel.v1.ControllerMessage
-		(*Welcome)(nil),               // 9: rowel.v1.Welcome
-		(*Checks)(nil),                // 10: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 11: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 12: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 13: rowel.v1.Launch
-		(*SlurmSettings)(nil),         // 14: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 15: rowel.v1.Terminate
-		(*SuspendJob)(nil),            // 16: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 17: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 18: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 19: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 20: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 21: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 22: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 23: rowel.v1.StepAnswer
-		(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 25: rowel.v1.RegisterNode
-		(*StepSupport)(nil),           // 26: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 27: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 28: rowel.v1.JobReport
-		(*StepReport)(nil),            // 29: rowel.v1.StepReport
-		(*StepJob)(nil),               // 30: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 31: rowel.v1.StepQuery
-		(*Activation)(nil),            // 32: rowel.v1.Activation
-		(*Job)(nil),                   // 33: rowel.v1.Job
-		(*Payload)(nil),               // 34: rowel.v1.Payload
-		(*StepRange)(nil),             // 35: rowel.v1.StepRange
+		KillCause(0),                  // 0: rowel.v1.KillCause
+		SignalScope(0),                // 1: rowel.v1.SignalScope
+		OutputStream(0),               // 2: rowel.v1.OutputStream
+		(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
+		(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
+		(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
+		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
+		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
+		(*JobReports)(nil),            // 8: rowel.v1.JobReports
+		(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 10: rowel.v1.Welcome
+		(*Checks)(nil),                // 11: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 14: rowel.v1.Launch
+		(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 16: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
+		(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
+		(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 31: rowel.v1.JobReport
+		(*StepReport)(nil),            // 32: rowel.v1.StepReport
+		(*StepJob)(nil),               // 33: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
+		(*Activation)(nil),            // 35: rowel.v1.Activation
+		(*Job)(nil),                   // 36: rowel.v1.Job
+		(*Payload)(nil),               // 37: rowel.v1.Payload
+		(*StepRange)(nil),             // 38: rowel.v1.StepRange
 	}
 )
 
 var file_core_wire_agent_proto_depIdxs = []int32{
-	3,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
-	6,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
-	7,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	21, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	22, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	23, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	24, // 6: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	25, // 7: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	5,  // 8: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	4,  // 9: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	26, // 10: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	24, // 11: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	27, // 12: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	28, // 13: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	29, // 14: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	9,  // 15: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	13, // 16: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	15, // 17: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	18, // 18: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	19, // 19: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	20, // 20: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	16, // 21: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	17, // 22: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	22, // 23: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	30, // 24: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	10, // 25: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	12, // 26: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	31, // 27: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	4,  // 28: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	10, // 29: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	11, // 30: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	32, // 31: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	24, // 32: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	24, // 33: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	33, // 34: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	34, // 35: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	14, // 36: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 37: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	5,  // 38: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	35, // 39: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	33, // 40: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	1,  // 41: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	2,  // 42: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	8,  // 43: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	43, // [43:44] is the sub-list for method output_type
-	42, // [42:43] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
+	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
+	8,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
+	24, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	25, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	26, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	27, // 6: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	28, // 7: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	6,  // 8: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	5,  // 9: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	18, // 10: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	29, // 11: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	27, // 12: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	30, // 13: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	31, // 14: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	32, // 15: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	10, // 16: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	14, // 17: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	16, // 18: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	21, // 19: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	22, // 20: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	23, // 21: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	19, // 22: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	20, // 23: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	25, // 24: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	33, // 25: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	11, // 26: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	13, // 27: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	34, // 28: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	17, // 29: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	5,  // 30: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	11, // 31: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	12, // 32: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	35, // 33: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	27, // 34: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	27, // 35: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	36, // 36: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	37, // 37: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	15, // 38: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 39: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 40: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 41: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 42: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	38, // 43: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	36, // 44: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 45: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 46: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	9,  // 47: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	47, // [47:48] is the sub-list for method output_type
+	46, // [46:47] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -1980,14 +2198,15 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_Checks)(nil),
 		(*ControllerMessage_LeaderTime)(nil),
 		(*ControllerMessage_StepQuery)(nil),
+		(*ControllerMessage_TimeLimit)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   20,
+			NumEnums:      3,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

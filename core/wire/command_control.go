@@ -36,7 +36,7 @@ func fromControlCommand(command core.Command) (*Command, error) {
 			return nil, err
 		}
 		changes, err := FromJobChanges(&c.Changes)
-		return &Command{Kind: &Command_UpdateJobs{&UpdateJobs{Jobs: jobs, Changes: changes, By: c.By, Size: fromJobSize(c.Size), State: fromStateChanges(c.State)}}}, err
+		return &Command{Kind: &Command_UpdateJobs{&UpdateJobs{Jobs: jobs, Changes: changes, By: c.By, Size: fromJobSize(c.Size), Running: c.Running, State: fromStateChanges(c.State)}}}, err
 	}
 	return nil, nil
 }
@@ -79,7 +79,7 @@ func toControlCommand(message *Command) (core.Command, error) {
 		}
 		changes, err := ToJobChanges(kind.UpdateJobs.GetChanges())
 		size := toJobSize(kind.UpdateJobs.GetSize())
-		return core.UpdateJobs{JobSelection: jobs, Changes: changes, By: kind.UpdateJobs.GetBy(), Size: size, State: toStateChanges(kind.UpdateJobs.GetState())}, err
+		return core.UpdateJobs{JobSelection: jobs, Changes: changes, By: kind.UpdateJobs.GetBy(), Size: size, Running: kind.UpdateJobs.GetRunning(), State: toStateChanges(kind.UpdateJobs.GetState())}, err
 	}
 	return nil, nil
 }

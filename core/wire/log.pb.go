@@ -1408,7 +1408,8 @@ type UpdateJobs struct {
 	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
 	Changes       *JobChanges            `protobuf:"bytes,2,opt,name=changes,proto3" json:"changes,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
-	Size          *JobSize               `protobuf:"bytes,4,opt,name=size,proto3" json:"size,omitempty"` // as admission rules amended it; absent: unchanged
+	Size          *JobSize               `protobuf:"bytes,4,opt,name=size,proto3" json:"size,omitempty"`        // as admission rules amended it; absent: unchanged
+	Running       bool                   `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"` // a new time limit also applies to jobs that have started
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1476,6 +1477,13 @@ func (x *UpdateJobs) GetSize() *JobSize {
 		return x.Size
 	}
 	return nil
+}
+
+func (x *UpdateJobs) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
 }
 
 // The fields of JobSpec and Terms that give a job's size.
@@ -4097,14 +4105,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"ResumeJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"\xcc\x01\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"\xe6\x01\n" +
 	"\n" +
 	"UpdateJobs\x12+\n" +
 	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12.\n" +
 	"\achanges\x18\x02 \x01(\v2\x14.rowel.v1.JobChangesR\achanges\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12%\n" +
-	"\x04size\x18\x04 \x01(\v2\x11.rowel.v1.JobSizeR\x04size\"\xe3\x03\n" +
+	"\x04size\x18\x04 \x01(\v2\x11.rowel.v1.JobSizeR\x04size\x12\x18\n" +
+	"\arunning\x18\x05 \x01(\bR\arunning\"\xe3\x03\n" +
 	"\aJobSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12\x14\n" +

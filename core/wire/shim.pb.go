@@ -35,6 +35,7 @@ type ShimRequest struct {
 	//	*ShimRequest_End
 	//	*ShimRequest_Suspend
 	//	*ShimRequest_Signal
+	//	*ShimRequest_TimeLimit
 	//	*ShimRequest_Step
 	//	*ShimRequest_StepQuery
 	//	*ShimRequest_StartHost
@@ -117,6 +118,15 @@ func (x *ShimRequest) GetSignal() *SignalJob {
 	return nil
 }
 
+func (x *ShimRequest) GetTimeLimit() *SetTimeLimit {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimRequest_TimeLimit); ok {
+			return x.TimeLimit
+		}
+	}
+	return nil
+}
+
 func (x *ShimRequest) GetStep() *StepMessage {
 	if x != nil {
 		if x, ok := x.Kind.(*ShimRequest_Step); ok {
@@ -173,6 +183,10 @@ type ShimRequest_Signal struct {
 	Signal *SignalJob `protobuf:"bytes,4,opt,name=signal,proto3,oneof"`
 }
 
+type ShimRequest_TimeLimit struct {
+	TimeLimit *SetTimeLimit `protobuf:"bytes,40,opt,name=time_limit,json=timeLimit,proto3,oneof"`
+}
+
 type ShimRequest_Step struct {
 	Step *StepMessage `protobuf:"bytes,5,opt,name=step,proto3,oneof"` // for the job's step manager
 }
@@ -196,6 +210,8 @@ func (*ShimRequest_End) isShimRequest_Kind() {}
 func (*ShimRequest_Suspend) isShimRequest_Kind() {}
 
 func (*ShimRequest_Signal) isShimRequest_Kind() {}
+
+func (*ShimRequest_TimeLimit) isShimRequest_Kind() {}
 
 func (*ShimRequest_Step) isShimRequest_Kind() {}
 
@@ -714,6 +730,7 @@ func (x *Device) GetNumaNodes() []uint32 {
 type EndJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Report        *JobReport             `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
+	Cause         KillCause              `protobuf:"varint,2,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"` // unspecified: it follows from the report
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -753,6 +770,13 @@ func (x *EndJob) GetReport() *JobReport {
 		return x.Report
 	}
 	return nil
+}
+
+func (x *EndJob) GetCause() KillCause {
+	if x != nil {
+		return x.Cause
+	}
+	return KillCause_KILL_CAUSE_UNSPECIFIED
 }
 
 type ShimNews struct {
@@ -871,10 +895,11 @@ func (*ShimNews_StepAnswer) isShimNews_Kind() {}
 
 type ShimHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Running       *RunningJob            `protobuf:"bytes,1,opt,name=running,proto3" json:"running,omitempty"`                                // unset: it owns no job
-	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`                                    // what that has of the node
-	ManagesSteps  bool                   `protobuf:"varint,3,opt,name=manages_steps,json=managesSteps,proto3" json:"manages_steps,omitempty"` // that job has a step manager in this shim
-	Uid           uint32                 `protobuf:"varint,4,opt,name=uid,proto3" json:"uid,omitempty"`                                       // of that job
+	Running       *RunningJob            `protobuf:"bytes,1,opt,name=running,proto3" json:"running,omitempty"`                                      // unset: it owns no job
+	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`                                          // what that has of the node
+	SetsTimeLimit bool                   `protobuf:"varint,40,opt,name=sets_time_limit,json=setsTimeLimit,proto3" json:"sets_time_limit,omitempty"` // it obeys SetTimeLimit
+	ManagesSteps  bool                   `protobuf:"varint,3,opt,name=manages_steps,json=managesSteps,proto3" json:"manages_steps,omitempty"`       // that job has a step manager in this shim
+	Uid           uint32                 `protobuf:"varint,4,opt,name=uid,proto3" json:"uid,omitempty"`                                             // of that job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -923,6 +948,13 @@ func (x *ShimHello) GetShare() *Share {
 	return nil
 }
 
+func (x *ShimHello) GetSetsTimeLimit() bool {
+	if x != nil {
+		return x.SetsTimeLimit
+	}
+	return false
+}
+
 func (x *ShimHello) GetManagesSteps() bool {
 	if x != nil {
 		return x.ManagesSteps
@@ -941,12 +973,14 @@ var File_core_wire_shim_proto protoreflect.FileDescriptor
 
 const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\"\x85\x03\n" +
+	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\"\xbe\x03\n" +
 	"\vShimRequest\x12$\n" +
 	"\x03run\x18\x01 \x01(\v2\x10.rowel.v1.RunJobH\x00R\x03run\x12$\n" +
 	"\x03end\x18\x02 \x01(\v2\x10.rowel.v1.EndJobH\x00R\x03end\x120\n" +
 	"\asuspend\x18\x03 \x01(\v2\x14.rowel.v1.SuspendJobH\x00R\asuspend\x12-\n" +
-	"\x06signal\x18\x04 \x01(\v2\x13.rowel.v1.SignalJobH\x00R\x06signal\x12+\n" +
+	"\x06signal\x18\x04 \x01(\v2\x13.rowel.v1.SignalJobH\x00R\x06signal\x127\n" +
+	"\n" +
+	"time_limit\x18( \x01(\v2\x16.rowel.v1.SetTimeLimitH\x00R\ttimeLimit\x12+\n" +
 	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x124\n" +
 	"\n" +
 	"step_query\x18\x06 \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x125\n" +
@@ -1008,19 +1042,21 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
 	"visible_id\x18\x05 \x01(\tR\tvisibleId\x12\x1d\n" +
 	"\n" +
-	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"5\n" +
+	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"`\n" +
 	"\x06EndJob\x12+\n" +
-	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\"\xd2\x01\n" +
+	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x12)\n" +
+	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"\xd2\x01\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
 	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
 	"\x04step\x18\x03 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswerB\x06\n" +
-	"\x04kind\"\x99\x01\n" +
+	"\x04kind\"\xc1\x01\n" +
 	"\tShimHello\x12.\n" +
 	"\arunning\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\arunning\x12%\n" +
-	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\x12#\n" +
+	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\x12&\n" +
+	"\x0fsets_time_limit\x18( \x01(\bR\rsetsTimeLimit\x12#\n" +
 	"\rmanages_steps\x18\x03 \x01(\bR\fmanagesSteps\x12\x10\n" +
 	"\x03uid\x18\x04 \x01(\rR\x03uidB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
@@ -1050,13 +1086,15 @@ var (
 		(*ShimHello)(nil),           // 8: rowel.v1.ShimHello
 		(*SuspendJob)(nil),          // 9: rowel.v1.SuspendJob
 		(*SignalJob)(nil),           // 10: rowel.v1.SignalJob
-		(*StepMessage)(nil),         // 11: rowel.v1.StepMessage
-		(*StepQuery)(nil),           // 12: rowel.v1.StepQuery
-		(*RunningJob)(nil),          // 13: rowel.v1.RunningJob
-		(*Launch)(nil),              // 14: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 15: google.protobuf.Duration
-		(*JobReport)(nil),           // 16: rowel.v1.JobReport
-		(*StepAnswer)(nil),          // 17: rowel.v1.StepAnswer
+		(*SetTimeLimit)(nil),        // 11: rowel.v1.SetTimeLimit
+		(*StepMessage)(nil),         // 12: rowel.v1.StepMessage
+		(*StepQuery)(nil),           // 13: rowel.v1.StepQuery
+		(*RunningJob)(nil),          // 14: rowel.v1.RunningJob
+		(*Launch)(nil),              // 15: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 16: google.protobuf.Duration
+		(*JobReport)(nil),           // 17: rowel.v1.JobReport
+		KillCause(0),                // 18: rowel.v1.KillCause
+		(*StepAnswer)(nil),          // 19: rowel.v1.StepAnswer
 	}
 )
 
@@ -1065,31 +1103,33 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	6,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
 	9,  // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
 	10, // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
-	11, // 4: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
-	12, // 5: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
-	13, // 6: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
-	4,  // 7: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
-	14, // 8: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
-	15, // 9: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
-	3,  // 10: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
-	2,  // 11: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	15, // 12: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	15, // 13: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	5,  // 14: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	13, // 15: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
-	3,  // 16: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
-	16, // 17: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	8,  // 18: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	16, // 19: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	11, // 20: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
-	17, // 21: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	13, // 22: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 23: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	11, // 4: rowel.v1.ShimRequest.time_limit:type_name -> rowel.v1.SetTimeLimit
+	12, // 5: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
+	13, // 6: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
+	14, // 7: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
+	4,  // 8: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
+	15, // 9: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
+	16, // 10: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
+	3,  // 11: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
+	2,  // 12: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
+	16, // 13: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	16, // 14: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	5,  // 15: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	14, // 16: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
+	3,  // 17: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
+	17, // 18: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	18, // 19: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
+	8,  // 20: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	17, // 21: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	12, // 22: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	19, // 23: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	14, // 24: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 25: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1106,6 +1146,7 @@ func file_core_wire_shim_proto_init() {
 		(*ShimRequest_End)(nil),
 		(*ShimRequest_Suspend)(nil),
 		(*ShimRequest_Signal)(nil),
+		(*ShimRequest_TimeLimit)(nil),
 		(*ShimRequest_Step)(nil),
 		(*ShimRequest_StepQuery)(nil),
 		(*ShimRequest_StartHost)(nil),

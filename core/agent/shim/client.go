@@ -35,6 +35,8 @@ type Client struct {
 	running spool.Attempt // when it was called; zero: none
 	hello   *wire.ShimHello
 
+	setsTimeLimit bool
+
 	sending sync.Mutex // one message at a time goes out
 }
 
@@ -89,6 +91,7 @@ func Call(s *spool.Spool, name string) (*Client, error) {
 		return nil, fmt.Errorf("shim %s does not say hello: %w", name, err)
 	}
 	_ = conn.SetReadDeadline(time.Time{})
+	c.setsTimeLimit = news.GetHello().GetSetsTimeLimit()
 	if running := news.GetHello().GetRunning(); running != nil {
 		c.running, c.hello = spool.ToAttempt(running), news.GetHello()
 	}
@@ -109,7 +112,21 @@ func (c *Client) Run(order *wire.RunJob) error {
 // End tells a job to end. Its report will be the given one with the exit status added,
 // unless it was told before.
 func (c *Client) End(report core.JobReport) error {
-	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_End{End: &wire.EndJob{Report: wire.FromReport(report)}}})
+	return c.EndFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED)
+}
+
+// EndFor is End with the cause for the notice in the job's output.
+func (c *Client) EndFor(report core.JobReport, cause wire.KillCause) error {
+	end := &wire.EndJob{Report: wire.FromReport(report), Cause: cause}
+	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_End{End: end}})
+}
+
+// SetsTimeLimit reports whether the shim obeys SetTimeLimit. Older ones ignore it.
+func (c *Client) SetsTimeLimit() bool { return c.setsTimeLimit }
+
+// SetTimeLimit replaces a job's time limit. It may be repeated.
+func (c *Client) SetTimeLimit(order *wire.SetTimeLimit) error {
+	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_TimeLimit{TimeLimit: order}})
 }
 
 // Suspend stops a job's processes or lets them run on. It may be repeated.

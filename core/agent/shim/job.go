@@ -35,6 +35,7 @@ type job struct {
 	family   *family
 	group    func(cgroup.Limits) (*cgroup.Group, error)
 	logger   hclog.Logger
+	clock    *limitClock
 	steps    *steps // nil: the job has no step manager here
 
 	confinement confinement
@@ -44,7 +45,8 @@ type job struct {
 	process   *process // nil: not started yet
 	suspended bool
 	host      host
-	alarms    []*alarm // that do not go on while it is suspended
+	cause     wire.KillCause // set with stopped
+	notices   *os.File       // for kill notices while the job has processes; nil: none are written
 }
 
 func newJob(order *wire.RunJob) (*job, error) {
@@ -52,14 +54,16 @@ func newJob(order *wire.RunJob) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &job{
+	j := &job{
 		attempt:  spool.Attempt{Job: info.ID, Number: info.Attempt},
 		info:     info,
 		payload:  wire.ToPayload(order.GetLaunch().GetPayload()),
 		node:     order.GetNode(),
 		killWait: order.GetKillWait().AsDuration(),
 		order:    order,
-	}, nil
+	}
+	j.clock = j.newLimitClock()
+	return j, nil
 }
 
 // run carries the attempt to its end and leaves that in the spool.
@@ -136,7 +140,9 @@ func (j *job) work(acc account) core.JobReport {
 	go func() { held <- mostMemory(group, over) }()
 	status, stuck := j.await(p)
 	close(over)
-	report := j.ending(status, group != nil && group.OutOfMemory())
+	outOfMemory := group != nil && group.OutOfMemory()
+	j.noteEnd(outOfMemory)
+	report := j.ending(status, outOfMemory)
 	report.Usage, report.SystemTime = j.family.takeUsage()
 	report.Usage.MaxRSS = max(report.Usage.MaxRSS, <-held)
 	if report.State == core.JobFailed && report.Message == "" {
@@ -186,16 +192,8 @@ func (j *job) await(p *process) (status unix.WaitStatus, stuck int) {
 	if err := j.record.Started(mark); err != nil {
 		j.logger.Warn("spool record not updated", "job", j.attempt, "error", err)
 	}
-	if limit := j.info.Spec.TimeLimit; limit != core.Unlimited {
-		defer j.alarm(limit, func() { j.stop(timeLimitReached(limit)) })()
-		if terms := j.info.Spec.On(); terms.Signal != 0 {
-			scope := wire.SignalScope_SIGNAL_SCOPE_UNSPECIFIED
-			if terms.ToScript {
-				scope = wire.SignalScope_SIGNAL_SCOPE_SCRIPT
-			}
-			defer j.alarm(limit-terms.Notice, func() { j.signal(unix.Signal(terms.Signal), scope) })()
-		}
-	}
+	j.clock.setRunning(true)
+	defer j.clock.setRunning(false)
 	over := make(chan struct{})
 	defer close(over)
 	go j.watchSpool(over, spoolCheck)
@@ -229,13 +227,17 @@ func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 
 // stop tells the job to end; its report will be the given one with the exit status
 // added. The first to call decides. It does not wait for the end.
-func (j *job) stop(report core.JobReport) {
+func (j *job) stop(report core.JobReport) { j.stopFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED) }
+
+// stopFor is stop with a cause that does not follow from the report.
+func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.stopped != nil {
 		return
 	}
-	j.stopped = &report
+	j.stopped, j.cause = &report, cmp.Or(cause, causeOf(report))
+	j.noteKill()
 	if j.process != nil {
 		j.terminate(report)
 	}
@@ -280,11 +282,4 @@ func exitOf(status unix.WaitStatus) (code, signal int32) {
 		return 0, int32(status.Signal())
 	}
 	return int32(status.ExitStatus()), 0
-}
-
-func timeLimitReached(limit time.Duration) core.JobReport {
-	return core.JobReport{
-		State: core.JobTimeout, Reason: core.ReasonTimeLimit,
-		Message: fmt.Sprintf("it reached its time limit of %v", limit),
-	}
 }

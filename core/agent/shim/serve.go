@@ -112,7 +112,7 @@ func (s *server) converse(conn *net.UnixConn) (busy bool) {
 	defer conn.Close()
 	s.mu.Lock()
 	s.conn = conn
-	hello := &wire.ShimHello{}
+	hello := &wire.ShimHello{SetsTimeLimit: true}
 	if s.job != nil {
 		hello.Running, hello.Share = s.job.attempt.Message(), s.job.share()
 		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
@@ -179,7 +179,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 			return err
 		}
 		if j := s.job; j != nil && j.attempt == spool.Reported(report) {
-			go j.stop(report) // it looks at every process of the machine
+			go j.stopFor(report, kind.End.GetCause()) // it looks at every process of the machine
 		}
 	case *wire.ShimRequest_Suspend:
 		if j := s.job; j != nil && j.is(kind.Suspend.GetJob(), kind.Suspend.GetAttempt()) {
@@ -188,6 +188,10 @@ func (s *server) obey(request *wire.ShimRequest) error {
 	case *wire.ShimRequest_Move:
 		if j := s.job; j != nil && j.is(kind.Move.GetJob().GetJob(), kind.Move.GetJob().GetAttempt()) {
 			j.move(kind.Move.GetShare())
+		}
+	case *wire.ShimRequest_TimeLimit:
+		if j := s.job; j != nil && j.is(kind.TimeLimit.GetJob(), kind.TimeLimit.GetAttempt()) {
+			j.clock.setLimit(time.Duration(kind.TimeLimit.GetSeconds()) * time.Second)
 		}
 	case *wire.ShimRequest_Signal:
 		if j := s.job; j != nil && j.is(kind.Signal.GetJob(), kind.Signal.GetAttempt()) {

@@ -6,6 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/notice"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -47,17 +48,9 @@ func (j *job) stepProcesses(spareHost bool) spared {
 // terminate begins to end the job's processes; the caller holds mu. A host passes SIGTERM on to its tasks.
 func (j *job) terminate(why core.JobReport) {
 	if j.steps != nil {
-		j.steps.Stop(why, stepCause(why))
+		j.steps.Stop(why, notice.DueTo(j.cause))
 	}
 	j.process.terminate(j.killWait, j.stepProcesses(false))
-}
-
-// stepCause returns Slurm's words for why a step is cancelled along with its job.
-func stepCause(why core.JobReport) string {
-	if why.State == core.JobTimeout {
-		return "DUE TO TIME LIMIT"
-	}
-	return ""
 }
 
 // signal sends a signal to the job's script, to its steps, or to all its processes. Outside strict mode, the steps of

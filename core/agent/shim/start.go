@@ -72,7 +72,7 @@ func (j *job) start(c command) (*process, error) {
 	if err != nil {
 		return nil, explainExec(err, c.path, j.payload.Script)
 	}
-	j.process = p
+	j.process, j.notices = p, j.noticeFile(c)
 	j.launchHost()
 	if j.suspended {
 		j.halt()

@@ -2,7 +2,6 @@ package shim
 
 import (
 	"os"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -31,9 +30,7 @@ func (j *job) suspend(suspended bool) {
 	if j.steps != nil {
 		j.steps.Suspend(suspended)
 	}
-	for _, a := range j.alarms {
-		a.hold(suspended)
-	}
+	j.clock.setSuspended(suspended)
 	if j.process != nil {
 		j.halt()
 	}
@@ -54,39 +51,5 @@ func (j *job) halt() {
 			return
 		}
 		known = members
-	}
-}
-
-// alarm is something that happens when the job has run for a while. The job's mutex guards it.
-type alarm struct {
-	timer *time.Timer
-	left  time.Duration // when since was
-	since time.Time     // zero: it is held
-}
-
-// alarm has ring called when the job has run so long, unless cancel is called before.
-func (j *job) alarm(after time.Duration, ring func()) (cancel func()) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	a := &alarm{timer: time.AfterFunc(after, ring), left: after, since: time.Now()}
-	a.hold(j.suspended)
-	j.alarms = append(j.alarms, a)
-	return func() {
-		j.mu.Lock()
-		defer j.mu.Unlock()
-		a.timer.Stop()
-		j.alarms = nil // they all end together
-	}
-}
-
-// hold stops the time of an alarm, or lets it go on.
-func (a *alarm) hold(held bool) {
-	switch {
-	case held && !a.since.IsZero() && a.timer.Stop():
-		a.left -= time.Since(a.since)
-		a.since = time.Time{}
-	case !held && a.since.IsZero():
-		a.since = time.Now()
-		a.timer.Reset(a.left)
 	}
 }

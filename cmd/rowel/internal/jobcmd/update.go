@@ -25,13 +25,14 @@ func Update(now command.Clock) *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "change what jobs ask for",
 		ArgsUsage: "JOB...",
-		Description: command.Manual(`Changes pending jobs; of running ones only the name and the comment can still be changed. Only operators raise a
-priority. --nice sets the priority anew. Jobs are named by number (7), element (7_3) or elements (7_[1-3]).
+		Description: command.Manual(`Changes pending jobs; of running ones only the name, the comment and the time limit. Only operators extend a running
+job or raise a priority. --nice sets the priority anew. Jobs are named by number (7), element (7_3) or elements (7_[1-3]).
 Admission rules and limits judge the changed job as they judge a submission.`,
 			`rowel update 7 --time=2:00:00 --partition=long
+			rowel update 7 --time=+30
 			rowel update 12 --array-limit=20`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "time", Aliases: []string{"t"}, Usage: "`LIMIT` time limit, as submit takes it"},
+			&cli.StringFlag{Name: "time", Aliases: []string{"t"}, Usage: "`LIMIT` time limit, as submit takes it; +LIMIT and -LIMIT add and subtract"},
 			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` name"},
 			&cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` partition, or a comma-separated list"},
 			&cli.StringFlag{Name: "comment", Usage: "`TEXT` remark; empty for none"},
@@ -66,6 +67,9 @@ Admission rules and limits judge the changed job as they judge a submission.`,
 						return core.Controlled{}, err
 					}
 					changes.Priority = &priority
+				}
+				if _, relative, _ := parseTimeChange(c.String("time")); relative {
+					return updateRelative(ctx, client, jobs.Refs, changes)
 				}
 				return client.Update(ctx, jobs, changes)
 			})
@@ -151,11 +155,10 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 		changes.Dependencies = &core.Dependencies{List: list, AnyOf: anyOf}
 	}
 	if c.IsSet("time") {
-		limit, err := notation.ParseTimeLimit(c.String("time"))
+		limit, _, err := parseTimeChange(c.String("time"))
 		if err != nil {
 			return core.JobChanges{}, command.UsageErrorf("%s: --time: %w", command.Name(c), err)
 		}
-		limit = limit.Truncate(time.Second)
 		changes.TimeLimit = &limit
 	}
 	if changes.Empty() && !c.Bool("first") {

@@ -151,7 +151,9 @@ func fromUpdate(args []string) ([]string, error) {
 		if !ok {
 			return nil, fmt.Errorf("%.80q is not KEY=VALUE", arg)
 		}
-		key = strings.ToLower(key)
+		if key = strings.ToLower(key); key == "timelimit+" || key == "timelimit-" {
+			key, value = "timelimit", key[len(key)-1:]+value
+		}
 		given[key] = value
 		if option := jobUpdates[key]; option != "" {
 			jobOptions = append(jobOptions, "--"+option+"="+value)

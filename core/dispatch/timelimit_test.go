@@ -1,0 +1,75 @@
+package dispatch_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func (r *room) setTimeLimit(id core.JobID, limit time.Duration) {
+	r.apply(core.UpdateJobs{
+		JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}},
+		Changes:      core.JobChanges{TimeLimit: &limit}, By: "root", Running: true,
+	})
+}
+
+func (a *agent) toldTimeLimit(id core.JobID, seconds uint64) {
+	a.t.Helper()
+	if order := a.next().GetTimeLimit(); order.GetJob() != uint64(id) || order.GetSeconds() != seconds {
+		a.t.Errorf("the agent is told %v, want %d s for job %d", order, seconds, id)
+	}
+}
+
+func TestTimeLimitReachesTheAgent(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.timeLimits = &wire.TimeLimitSupport{}
+		a := r.connect("n1", "a1")
+		id := r.start("n1")
+		a.launched()
+		r.setTimeLimit(id, time.Minute)
+		a.toldTimeLimit(id, 60)
+		r.suspend(id)
+		a.suspended(id, true)
+		a.nothing()
+		a.hangUp()
+
+		if note, err := r.CheckTimeLimitChange(r.job(id)); note == "" || err != nil {
+			t.Errorf("for an unreachable agent: note %q, %v", note, err)
+		}
+		r.setTimeLimit(id, time.Hour)
+		a = r.connect("n1", "a1", running(id)...)
+		defer a.hangUp()
+		a.suspended(id, true)
+		a.toldTimeLimit(id, 3600)
+		a.nothing()
+	})
+}
+
+func TestOlderAgentsAndShimsKeepTheirTimeLimits(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.node("n1")
+		id := r.start("n1")
+		for _, r.timeLimits = range []*wire.TimeLimitSupport{nil, {Except: running(id)}} {
+			a := r.connect("n1", "a1", running(id)...)
+			if _, err := r.CheckTimeLimitChange(r.job(id)); core.KindOf(err) != core.Conflict {
+				t.Errorf("with support %v: %v", r.timeLimits, err)
+			}
+			a.hangUp()
+		}
+	})
+}
+
+func TestRequeueIsToldAsTheCause(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		a := r.connect("n1", "a1")
+		defer a.hangUp()
+		id := r.start("n1")
+		a.launched()
+		r.apply(core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, By: "root"})
+		if got := a.next().GetTerminate().GetCause(); got != wire.KillCause_KILL_CAUSE_REQUEUE {
+			t.Errorf("the cause is %v", got)
+		}
+	})
+}
