@@ -94,6 +94,7 @@ func newApp(now command.Clock) *cli.App {
 		raftcmd.Raft(now),
 		runcmd.Contain(),
 		runcmd.Task(),
+		runcmd.ReceiveFile(),
 
 		slurmcmd.Squeue(now),
 		slurmcmd.Sinfo(),
@@ -102,6 +103,7 @@ func newApp(now command.Clock) *cli.App {
 		slurmcmd.Sprio(),
 		slurmcmd.Sshare(),
 		slurmcmd.Scontrol(),
+		runcmd.Broadcast(),
 		slurmcmd.SlurmLinks(),
 
 		command.Completion(),
