@@ -2,7 +2,7 @@
 // It works as the job's user and within the job's limits from the first file that it unpacks.
 //
 // The program shares the node's processes, network and devices; its root is the image's, and its
-// /tmp the job's temporary directory. That is what Pyxis gives the users of Slurm.
+// /tmp the job's temporary directory. It also gets the node's resolver, the user's name, and GPU drivers.
 package container
 
 import (
@@ -33,11 +33,7 @@ const scriptName = "/tmp/.rowel-script"
 // Exec replaces this process by the runtime with a command in the image that the environment asks
 // for. script says that the command begins with a file of the node's. It returns only with an error.
 func Exec(argv, environment []string, script bool) error {
-	asked := map[string]string{}
-	for _, variable := range environment {
-		name, value, _ := strings.Cut(variable, "=")
-		asked[name] = value
-	}
+	asked := variablesOf(environment)
 	runtime, err := findRuntime()
 	if err != nil {
 		return err
@@ -50,7 +46,7 @@ func Exec(argv, environment []string, script bool) error {
 	if err != nil {
 		return fmt.Errorf("directory for the container: %w", err)
 	}
-	image, err := open(asked[Image], filepath.Join(bundle, "rootfs"))
+	image, err := openOnce(asked[Image], tmp)
 	if err != nil {
 		return fmt.Errorf("container image %s: %w", asked[Image], err)
 	}
@@ -68,6 +64,9 @@ func Exec(argv, environment []string, script bool) error {
 		asked[Root] = "1" // it knows no container without a root, and a user has one identity to give
 	}
 	spec, err := specOf(image, argv, asked, tmp)
+	if err == nil {
+		err = complete(spec, image, asked, bundle)
+	}
 	if err != nil {
 		return err
 	}
@@ -84,8 +83,21 @@ func Exec(argv, environment []string, script bool) error {
 	} else {
 		words = append(words, "--log", filepath.Join(bundle, "log")) // its warnings; errors come here too
 	}
-	words = append(words, "run", "--bundle", bundle, filepath.Base(bundle)[1:])
+	words = append(words, "run", "--bundle", bundle)
+	if asked["PMI_FD"] == "3" {
+		words = append(words, "--preserve-fds", "1")
+	}
+	words = append(words, filepath.Base(bundle)[1:])
 	return fmt.Errorf("run %s: %w", runtime, syscall.Exec(runtime, words, os.Environ()))
+}
+
+func variablesOf(environment []string) map[string]string {
+	variables := map[string]string{}
+	for _, variable := range environment {
+		name, value, _ := strings.Cut(variable, "=")
+		variables[name] = value
+	}
+	return variables
 }
 
 // findRuntime looks for the program that keeps the container within the job's control group. With

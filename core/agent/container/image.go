@@ -14,10 +14,10 @@ import (
 
 // image is a root file system with what its maker says of it.
 type image struct {
-	root        string
-	shared      bool // others may use the same files: they are not written to
-	environment []string
-	workdir     string
+	Root        string
+	Shared      bool // others may use the same files: they are not written to
+	Environment []string
+	Workdir     string
 }
 
 // refName is the annotation by which a layout names its images.
@@ -26,19 +26,17 @@ const refName = "org.opencontainers.image.ref.name"
 // open finds out what a path holds, and unpacks it to root unless it is a root itself. An image of
 // a layout that has several is named behind a colon.
 func open(path, root string) (*image, error) {
-	tag := ""
-	if at := strings.LastIndexByte(path, ':'); at > 0 {
-		if _, err := os.Lstat(path); err != nil {
-			path, tag = path[:at], path[at+1:]
-		}
-	}
+	path, tag := splitTag(path)
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
 	}
 	if info.IsDir() && !isLayout(path) {
 		root, err := filepath.Abs(path)
-		return &image{root: root, shared: true}, err
+		if err == nil {
+			root, err = filepath.EvalSymlinks(root)
+		}
+		return &image{Root: root, Shared: true}, err
 	}
 	if info.IsDir() {
 		return unpackLayout(path, tag, root)
@@ -61,7 +59,17 @@ func open(path, root string) (*image, error) {
 		}
 		return unpackImage(i, root+".image")
 	}
-	return &image{root: root}, nil
+	return &image{Root: root}, nil
+}
+
+// splitTag cuts PATH:TAG, unless a file has that whole name.
+func splitTag(name string) (path, tag string) {
+	if at := strings.LastIndexByte(name, ':'); at > 0 {
+		if _, err := os.Lstat(name); err != nil {
+			return name[:at], name[at+1:]
+		}
+	}
+	return name, ""
 }
 
 func isLayout(dir string) bool {
@@ -127,7 +135,7 @@ func unpackImage(from v1.Image, root string) (*image, error) {
 			return nil, err
 		}
 	}
-	return &image{root: root, environment: config.Config.Env, workdir: config.Config.WorkingDir}, nil
+	return &image{Root: root, Environment: config.Config.Env, Workdir: config.Config.WorkingDir}, nil
 }
 
 func unpackLayer(layer v1.Layer, root string) error {

@@ -25,7 +25,7 @@ func specOf(i *image, argv []string, asked map[string]string, tmp string) (*spec
 	}
 	cwd := asked[Workdir]
 	if cwd == "" {
-		cwd = i.workdir
+		cwd = i.Workdir
 	}
 	if !filepath.IsAbs(cwd) {
 		cwd = "/" + cwd
@@ -33,7 +33,7 @@ func specOf(i *image, argv []string, asked map[string]string, tmp string) (*spec
 	terminal := term.IsTerminal(int(os.Stdin.Fd()))
 	return &specs.Spec{
 		Version: "1.0.0",
-		Root:    &specs.Root{Path: i.root, Readonly: i.shared},
+		Root:    &specs.Root{Path: i.Root, Readonly: i.Shared},
 		Process: &specs.Process{
 			Terminal: terminal, Args: argv, Cwd: cwd, Env: environmentOf(i, asked), NoNewPrivileges: true,
 			User: specs.User{UID: inside, GID: group},
@@ -51,7 +51,7 @@ func specOf(i *image, argv []string, asked map[string]string, tmp string) (*spec
 func environmentOf(i *image, asked map[string]string) []string {
 	variables := maps.Clone(asked)
 	kept := strings.Split(asked[Keep], ",")
-	for _, variable := range i.environment {
+	for _, variable := range i.Environment {
 		name, value, _ := strings.Cut(variable, "=")
 		if !slices.Contains(kept, name) {
 			variables[name] = value
@@ -70,6 +70,9 @@ func environmentOf(i *image, asked map[string]string) []string {
 // mountsOf returns what every container has of its node, and what was asked for.
 func mountsOf(asked map[string]string, tmp string) ([]specs.Mount, error) {
 	mounts := []specs.Mount{bind("/proc", "/proc"), bind("/sys", "/sys", "ro"), bind("/dev", "/dev"), bind(tmp, "/tmp")}
+	if _, pmix := asked["PMIX_RANK"]; pmix { // its server names session directories by their paths on the node
+		mounts = append(mounts, bind(tmp, tmp))
+	}
 	if home := asked["HOME"]; asked[Home] == "1" && home != "" {
 		mounts = append(mounts, bind(home, home))
 	}
@@ -87,6 +90,36 @@ func mountsOf(asked map[string]string, tmp string) ([]specs.Mount, error) {
 		mounts = append(mounts, bind(parts[0], parts[1], parts[2:]...))
 	}
 	return mounts, nil
+}
+
+// complete adds the node's files and GPU drivers to a container, and makes sure that all can be mounted.
+func complete(spec *specs.Spec, i *image, asked map[string]string, bundle string) error {
+	etc, err := etcMounts(i, bundle)
+	if err != nil {
+		return fmt.Errorf("files in the container's /etc: %w", err)
+	}
+	gpus, err := gpuEdits(asked, os.Stderr)
+	if err != nil {
+		return err
+	}
+	spec.Mounts, spec.Hooks = slices.Concat(etc, gpus.Mounts, spec.Mounts), gpus.Hooks
+	for _, variable := range gpus.Process.Env {
+		name, _, _ := strings.Cut(variable, "=")
+		replaced := func(other string) bool { return strings.HasPrefix(other, name+"=") }
+		spec.Process.Env = append(slices.DeleteFunc(spec.Process.Env, replaced), variable)
+	}
+	for n := range spec.Mounts {
+		if spec.Mounts[n].Destination, err = resolve(i.Root, spec.Mounts[n].Destination); err != nil {
+			return err
+		}
+	}
+	if !i.Shared {
+		return nil
+	}
+	if err := useSkeleton(spec, filepath.Join(bundle, "root")); err != nil {
+		return fmt.Errorf("mount points for image %s: %w", i.Root, err)
+	}
+	return nil
 }
 
 func bind(source, target string, options ...string) specs.Mount {

@@ -8,23 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path"
-	"strings"
 
 	"github.com/klauspost/compress/zstd"
+	layers "github.com/moby/go-archive"
 )
 
-// Marks of a layer for what is no more of the layers below it: see the OCI image specification.
-const (
-	goneMark   = ".wh."         // before the name of a file
-	opaqueMark = ".wh..wh..opq" // in a directory: all that was in it
-)
-
-// unpack writes the files of a tar archive, plain or compressed, over what is in a directory. Nothing in
-// the archive reaches beyond that. Files are the user's, whoever owned them, and can be read and replaced by the user;
-// devices are left out: containers have the node's.
+// unpack applies a tar archive, plain or compressed, as an OCI layer to a directory. Nothing in the archive reaches
+// beyond that directory.
 func unpack(archive io.Reader, dir string) error {
 	plain, err := decompress(archive)
 	if err != nil {
@@ -33,24 +24,16 @@ func unpack(archive io.Reader, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(dir)
+	filtered, filter := io.Pipe()
+	defer filtered.Close()
+	go func() { filter.CloseWithError(makeUnprivileged(filter, plain)) }()
+	if _, err = layers.UnpackLayer(dir, filtered, &layers.TarOptions{NoLchown: true}); err == nil {
+		_, err = io.Copy(io.Discard, filtered) // for an error that follows the last entry
+	}
 	if err != nil {
-		return err
+		return fmt.Errorf("unpack: %w", err)
 	}
-	defer root.Close()
-	for files := tar.NewReader(plain); ; {
-		header, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			_, err := io.Copy(io.Discard, plain) // a checksum may stand behind the archive's end
-			return err
-		}
-		if err == nil {
-			err = write(root, header, files)
-		}
-		if err != nil {
-			return fmt.Errorf("unpack: %w", err)
-		}
-	}
+	return nil
 }
 
 func decompress(archive io.Reader) (io.Reader, error) {
@@ -67,54 +50,39 @@ func decompress(archive io.Reader) (io.Reader, error) {
 	return buffered, nil
 }
 
-func write(root *os.Root, header *tar.Header, content io.Reader) error {
-	name := strings.TrimPrefix(path.Clean("/"+header.Name), "/")
-	if name == "" {
-		return nil
-	}
-	dir, base := path.Split(name)
-	if base == opaqueMark {
-		return empty(root, path.Clean(dir))
-	}
-	if gone, marked := strings.CutPrefix(base, goneMark); marked {
-		return root.RemoveAll(path.Join(dir, gone))
-	}
-	if err := root.MkdirAll(path.Clean(dir), 0o755); err != nil {
-		return err
-	}
-	there, err := root.Lstat(name)
-	isDir := header.Typeflag == tar.TypeDir
-	if err == nil && !(isDir && there.IsDir()) {
-		if err := root.RemoveAll(name); err != nil {
-			return err
+// makeUnprivileged copies a tar archive in a form that any user can unpack, read, change and remove: without devices,
+// set-ID bits and extended attributes, and with access for the owner.
+func makeUnprivileged(to io.Writer, from io.Reader) error {
+	in, out := tar.NewReader(from), tar.NewWriter(to)
+	for {
+		h, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			if _, err := io.Copy(io.Discard, from); err != nil { // a checksum may follow the archive's end
+				return err
+			}
+			return out.Close()
 		}
-	}
-	mode := header.FileInfo().Mode().Perm() | 0o400
-	switch header.Typeflag {
-	case tar.TypeDir:
-		return errors.Join(root.MkdirAll(name, 0o755), root.Chmod(name, mode|0o700))
-	case tar.TypeSymlink:
-		return root.Symlink(header.Linkname, name)
-	case tar.TypeLink:
-		return root.Link(strings.TrimPrefix(path.Clean("/"+header.Linkname), "/"), name)
-	case tar.TypeReg:
-		file, err := root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 		if err != nil {
 			return err
 		}
-		_, err = io.Copy(file, content)
-		return errors.Join(err, file.Chmod(mode), file.Close())
+		entry := &tar.Header{
+			Typeflag: h.Typeflag, Name: h.Name, Linkname: h.Linkname, Mode: h.Mode&0o777 | 0o400,
+			ModTime: h.ModTime, Format: tar.FormatPAX,
+		}
+		switch h.Typeflag {
+		case tar.TypeReg, tar.TypeGNUSparse:
+			entry.Typeflag, entry.Size = tar.TypeReg, h.Size
+		case tar.TypeDir:
+			entry.Mode |= 0o700
+		case tar.TypeSymlink, tar.TypeLink:
+		default:
+			continue
+		}
+		if err := out.WriteHeader(entry); err != nil {
+			return err
+		}
+		if _, err := io.CopyN(out, in, entry.Size); err != nil {
+			return err
+		}
 	}
-	return nil
-}
-
-func empty(root *os.Root, dir string) error {
-	entries, err := fs.ReadDir(root.FS(), dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	for _, entry := range entries {
-		err = errors.Join(err, root.RemoveAll(path.Join(dir, entry.Name())))
-	}
-	return err
 }

@@ -11,7 +11,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
+
+var modified = time.Unix(1_600_000_000, 0)
 
 // archive writes files by name and content: "-> PATH" is a symbolic link, "= PATH" a hard one, and a name that
 // ends in a slash a directory.
@@ -21,7 +24,7 @@ func archive(t *testing.T, files ...[2]string) *bytes.Buffer {
 	packed := gzip.NewWriter(&text)
 	w := tar.NewWriter(packed)
 	for _, f := range files {
-		header := &tar.Header{Name: f[0], Mode: 0o644, Typeflag: tar.TypeReg, Size: int64(len(f[1]))}
+		header := &tar.Header{Name: f[0], Mode: 0o644, Typeflag: tar.TypeReg, Size: int64(len(f[1])), ModTime: modified}
 		if target, ok := strings.CutPrefix(f[1], "-> "); ok {
 			header.Typeflag, header.Linkname, header.Size = tar.TypeSymlink, target, 0
 		} else if target, ok := strings.CutPrefix(f[1], "= "); ok {
@@ -89,5 +92,23 @@ func TestArchiveThatIsCutShortIsRefused(t *testing.T) {
 	whole := archive(t, [2]string{"a", strings.Repeat("text", 1000)}).Bytes()
 	if err := unpack(bytes.NewReader(whole[:len(whole)-4]), filepath.Join(t.TempDir(), "root")); err == nil {
 		t.Error("an archive without its end was taken for whole")
+	}
+}
+
+func TestLayersFollowTheOCISpecification(t *testing.T) {
+	root := t.TempDir()
+	for _, layer := range []*bytes.Buffer{
+		archive(t, [2]string{"run/", ""}, [2]string{"var/run", "-> /run"}, [2]string{"opt/old", "old"}),
+		archive(t, [2]string{"var/run/pid", "1"}, [2]string{"opt/new", "new"}, [2]string{"opt/.wh..wh..opq", ""}),
+	} {
+		must(t, unpack(layer, root))
+	}
+	for _, name := range []string{"run/pid", "opt/new"} {
+		if info, err := os.Stat(filepath.Join(root, name)); err != nil || !info.ModTime().Equal(modified) {
+			t.Errorf("%s: %v, %v", name, info, err)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(root, "opt/old")); err == nil {
+		t.Error("the opaque whiteout left a file of the lower layer")
 	}
 }
