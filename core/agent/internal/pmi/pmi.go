@@ -81,7 +81,7 @@ func WithoutInherited(environment []string) []string {
 			"PMIX_BFROP_BUFFER_TYPE":
 			return true
 		case shmVariable:
-			return strings.HasPrefix(value, "/dev/shm/rowel.")
+			return strings.Contains(value, "/"+shmPrefix)
 		}
 		return strings.HasPrefix(name, "PMIX_SERVER_URI")
 	})
@@ -100,7 +100,7 @@ func (s Step) app(rank uint32) uint32 {
 // nodesByRank validates the layout and returns the node of each rank.
 func (s Step) nodesByRank() ([]uint32, error) {
 	if len(s.Ranks) != len(s.Nodes) || s.Node < 0 || s.Node >= len(s.Nodes) {
-		return nil, fmt.Errorf("invalid step layout: node %d of %d, with ranks for %d", s.Node, len(s.Nodes), len(s.Ranks))
+		return nil, fmt.Errorf("invalid step layout: node %d of %d, ranks for %d", s.Node, len(s.Nodes), len(s.Ranks))
 	}
 	size := len(slices.Concat(s.Ranks...))
 	if s.Apps != nil && len(s.Apps) != size {

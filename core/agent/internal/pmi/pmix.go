@@ -5,16 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/pmix"
 )
-
-// shmVariable sets the directory of Open MPI's shared-memory files. Open MPI 5 accepts it as an alias.
-const shmVariable = "OMPI_MCA_btl_vader_backing_directory"
 
 // pmixServer listens for PMIx clients. It starts the helper when the first one connects, so that a step that does not
 // use PMIx pays only for the socket.
@@ -24,6 +19,7 @@ type pmixServer struct {
 	variables []string                // for every task
 	program   func() (string, error)  // finds the helper once
 	helper    func() (*helper, error) // starts the helper once
+	shm       sharedMemory
 
 	mu     sync.Mutex      // guards the fields below
 	joined map[uint32]bool // the local ranks that have connected; true until they finalise
@@ -32,13 +28,7 @@ type pmixServer struct {
 
 func newPMIx(s *Server) *pmixServer {
 	p := &pmixServer{server: s, joined: map[uint32]bool{}}
-	p.program = sync.OnceValues(func() (string, error) {
-		path, err := pmix.Find(s.ctx, s.step.Environment, s.step.Dir)
-		if err != nil {
-			return "", fmt.Errorf("node %s: %w", s.step.Nodes[s.step.Node], err)
-		}
-		return path, nil
-	})
+	p.program = sync.OnceValues(func() (string, error) { return pmix.Find(s.ctx, s.step.Environment, s.step.Dir) })
 	p.helper = sync.OnceValues(func() (*helper, error) { return startHelper(p) })
 	return p
 }
@@ -66,6 +56,9 @@ func listenPMIx(s *Server) (*pmixServer, error) {
 		p.variables = append(p.variables,
 			fmt.Sprintf("PMIX_SERVER_URI%s=%s.%d;tcp4://%s", version, s.step.serverName(), s.step.Node, listener.Addr()))
 	}
+	if p.shm = newSharedMemory(s.step); p.shm.path != "" {
+		p.variables = append(p.variables, shmVariable+"="+p.shm.path)
+	}
 	if s.solo {
 		p.variables = append(p.variables, "PMI_PORT="+listener.Addr().String(), "PMI_ID=0")
 	}
@@ -74,25 +67,6 @@ func listenPMIx(s *Server) (*pmixServer, error) {
 		p.variables = append(p.variables, "MPIR_CVAR_PMI_VERSION=1")
 	}
 	return p, nil
-}
-
-// separateSharedMemory gives Open MPI a directory of its own for shared-memory files if other nodes of the step may be
-// on this machine: it names these files by host name and local rank. It returns the directory, or "".
-func (p *pmixServer) separateSharedMemory() string {
-	step := p.server.step
-	host, _ := os.Hostname()
-	host, _, _ = strings.Cut(host, ".")
-	node, _, _ := strings.Cut(step.Nodes[step.Node], ".")
-	_, set := lookupEnv(step.Environment, shmVariable)
-	if _, newName := lookupEnv(step.Environment, "OMPI_MCA_btl_sm_backing_directory"); set || newName ||
-		host == node || len(step.Nodes) == 1 || len(step.Ranks[step.Node]) == 1 {
-		return ""
-	}
-	dir, err := os.MkdirTemp("/dev/shm", step.name()+".")
-	if err == nil {
-		p.variables = append(p.variables, shmVariable+"="+dir)
-	}
-	return dir
 }
 
 // serve passes connections to the helper until the Server is closed.
@@ -143,7 +117,7 @@ func (p *pmixServer) refuse(conn *net.TCPConn, err error) {
 
 func (p *pmixServer) fail(err error) {
 	step := p.server.step
-	p.server.abort(step.Ranks[step.Node][0], 1, err.Error())
+	p.server.abort(step.Ranks[step.Node][0], 1, fmt.Sprintf("node %s: %v", step.Nodes[step.Node], err))
 }
 
 // setJoined records that a rank has connected (true) or finalised (false).

@@ -39,7 +39,7 @@ func startHelper(p *pmixServer) (*helper, error) {
 	ready := make(chan error, 2)
 	if !s.spawn(func() {
 		err := h.run(program, ready)
-		err = fmt.Errorf("PMIx helper %s failed on node %s: %w", program, s.step.Nodes[s.step.Node], err)
+		err = fmt.Errorf("PMIx helper %s failed: %w", program, err)
 		ready <- err
 		p.fail(err)
 	}) {
@@ -51,6 +51,9 @@ func startHelper(p *pmixServer) (*helper, error) {
 // run returns the reason why the helper has ended.
 func (h *helper) run(program string, ready chan<- error) error {
 	s := h.pmix.server
+	if err := h.pmix.shm.moveToMemory(); err != nil {
+		return err
+	}
 	dir, err := os.MkdirTemp(s.step.Dir, "pmix.")
 	if err != nil {
 		return err

@@ -70,8 +70,8 @@ func TestLibPMIx(t *testing.T) {
 			first := c.servers[0]
 			first.Close()
 			left, _ := os.ReadDir(first.step.Dir)
-			if _, err := os.Stat(first.shmDir); len(left) > 0 || err == nil {
-				t.Errorf("files are left: %v, %s", left, first.shmDir)
+			if _, err := os.Stat(first.pmix.shm.target); len(left) > 0 || err == nil {
+				t.Errorf("files are left: %v, %s", left, first.pmix.shm.target)
 			}
 		})
 	}
@@ -131,13 +131,13 @@ func TestHelperStartsWithTheFirstConnection(t *testing.T) {
 	}
 	c = newCluster(t, step)
 	c.dialPMIx()
-	c.wantAbort(1, "failed on node n0: exit status 3: no libpmix")
+	c.wantAbort(1, "failed: exit status 3: no libpmix")
 }
 
 func TestMissingHelper(t *testing.T) {
 	environment := []string{pmix.Variable + "=/no/such/helper", withOpenMPI4(t)}
 	_, err := Start(Step{Type: PMIx, Nodes: []string{"n0"}, Ranks: [][]uint32{{0}}, Environment: environment}, nil)
-	if err == nil || !strings.Contains(err.Error(), "node n0: PMIx helper not found") {
+	if err == nil || !strings.Contains(err.Error(), "PMIx helper not found") {
 		t.Errorf("Start: %v", err)
 	}
 	if types := Types(environment); slices.Contains(types, PMIx) {
@@ -167,7 +167,8 @@ func TestPMIxPortIgnoresOtherUsers(t *testing.T) {
 	testenv.Root(t, "connect as another user")
 	c := newCluster(t, Step{Type: Auto, Ranks: [][]uint32{{0, 1}}, Environment: script(t, "exit 3")})
 	port := c.servers[0].pmix.listener.Addr().(*net.TCPAddr).Port
-	other := exec.CommandContext(c.ctx, testenv.Program(t, "bash", "bash"), "-c", fmt.Sprint("cat </dev/tcp/127.0.0.1/", port))
+	read := fmt.Sprint("cat </dev/tcp/127.0.0.1/", port)
+	other := exec.CommandContext(c.ctx, testenv.Program(t, "bash", "bash"), "-c", read)
 	other.Dir, other.SysProcAttr = "/", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	if err := errors.Join(other.Run(), context.Cause(c.ctx)); err != nil {
 		t.Fatalf("want the connection closed and the step running, got: %v", err)
@@ -179,7 +180,8 @@ func FuzzSocketOwner(f *testing.F) {
 	f.Add("0: 01000001:0010 01000001:0020 01 00000000:00000000 00:00000000 00000000  1000  0 4711")
 	f.Add("0: 01000001:0010 01000001:0020 06 00000000:00000000 03:00000F00 00000000     0  0 0")
 	f.Fuzz(func(t *testing.T, table string) {
-		if uid, _ := socketOwner(strings.NewReader(table), local, remote); uid != -1 && !slices.Contains(strings.Fields(table), "01") {
+		uid, _ := socketOwner(strings.NewReader(table), local, remote)
+		if uid != -1 && !slices.Contains(strings.Fields(table), "01") {
 			t.Fatalf("user %d owns a socket that is not established", uid)
 		}
 	})

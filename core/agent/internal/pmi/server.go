@@ -22,7 +22,6 @@ type Server struct {
 	store   *store      // nil unless PMI-1 and PMI-2 are served
 	pmix    *pmixServer // nil unless PMIx is served
 	solo    bool        // see solo.go
-	shmDir  string      // removed by Close
 	calls   calls
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -57,7 +56,6 @@ func Start(step Step, peers Peers) (*Server, error) {
 	if servePMIx && len(s.tasks) > 0 {
 		// Under Auto, a node without a loopback interface still runs steps.
 		if s.pmix, err = listenPMIx(s); err == nil {
-			s.shmDir = s.pmix.separateSharedMemory()
 			s.spawn(s.pmix.serve)
 		} else if !auto {
 			s.cancel()
@@ -142,8 +140,8 @@ func (s *Server) Close() {
 	s.mu.Unlock()
 	s.cancel()
 	s.running.Wait()
-	if s.shmDir != "" {
-		_ = os.RemoveAll(s.shmDir)
+	if s.pmix != nil {
+		_ = s.pmix.shm.remove()
 	}
 }
 
@@ -181,7 +179,7 @@ func (s *Server) abortCalled(rank uint32, exitCode, detail string) {
 		code = 1
 	}
 	message := fmt.Sprintf("task %d called MPI_Abort with code %d", rank, code)
-	if detail != "" && detail != "N/A" { // Open MPI's placeholder
+	if detail != "" && detail != "N/A" && detail != "abort" { // the placeholders of Open MPI and MPICH
 		message += ": " + detail
 	}
 	if !s.solo {

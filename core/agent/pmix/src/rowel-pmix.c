@@ -283,7 +283,7 @@ int main(int argc, char **argv) {
         printf("rowel-pmix protocol " PROTOCOL ", %s\n", PMIx_Get_version());
         return 0;
     }
-    if (argc != 3 || strcmp(argv[1], "serve")) fail("rowel-pmix", "srun starts this program; its only option is --version");
+    if (argc != 3 || strcmp(argv[1], "serve")) fail("rowel-pmix", "only srun starts this program; try --version");
     if (strcmp(argv[2], PROTOCOL)) fail("version mismatch", "rebuild the helper with \"rowel pmix-helper\"");
     /* Signals to the job are meant for its tasks, which need this server until they exit. */
     int ignored[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM, SIGXCPU, SIGPIPE};
