@@ -26,7 +26,7 @@ CHECKSUMS     := core/plugin/embedded/SHA256SUMS
 guests         = $(patsubst plugins/$(1)/%/main.go,bin/plugins/%.wasm,$(wildcard plugins/$(1)/*/main.go))
 KINDS         := policy check admission
 SHIPPED       := $(foreach kind,$(KINDS),$(call guests,$(kind)))
-PACKAGES       = $(filter-out $(MODULE)/test,$(shell go list ./...))
+PACKAGES       = $(filter-out $(MODULE)/test $(MODULE)/test/ecosystem,$(shell go list ./...))
 GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -type f \( -name '*.go' -o -name prelude.lua -o -name schema.json \) -not -name '*_test.go' -print)
 
 .DEFAULT_GOAL := build
@@ -88,13 +88,14 @@ test-short test test-install compat lint: export GOGC ?= 400
 
 test-short: plugins ## run the quick tests
 	@sh test/list-skips.sh go $(GOTEST) -short -p 4 $(PACKAGES)
-	@echo "Left to make test: slow tests, the cluster tests in test/, and kubernetes/."
+	@echo "Left to make test: slow tests, the cluster tests in test/ and test/ecosystem, and kubernetes/."
 
 test: plugins ## run all tests and list the skipped ones; RACE=1 adds the race detector
-	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes \
+		test-ecosystem
 
 # The parts of `make test`.
-.PHONY: test-short test-cluster test-packages test-race test-kubernetes
+.PHONY: test-short test-cluster test-packages test-race test-kubernetes test-ecosystem
 test-cluster:
 	@go $(GOTEST) ./test
 
@@ -107,6 +108,9 @@ test-race:
 
 test-kubernetes:
 	@go -C kubernetes $(GOTEST) ./...
+
+test-ecosystem: plugins ## test with Slurm's recordings, MPI, submitit and Snakemake, as root
+	@go $(GOTEST) ./test/ecosystem
 
 torture: plugins ## power cuts, partitions and kills for up to two hours, as root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
