@@ -80,6 +80,7 @@ func (r *relay) converse(conn *lobby.Guest) {
 		return
 	}
 	conn.LetIn(nil)
+	_ = conn.Conn.(*net.UnixConn).SetWriteBuffer(frame.SocketBuffer) // only for speed
 	gone := make(chan struct{})
 	defer func() {
 		close(gone)

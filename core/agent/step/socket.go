@@ -145,6 +145,7 @@ func (w *AgentWay) connect() (conn *net.UnixConn, err error) {
 	if err != nil {
 		return nil, err
 	}
+	_ = conn.SetWriteBuffer(frame.SocketBuffer) // only for speed
 	if err := frame.Write(conn, w.hello); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}

@@ -23,6 +23,9 @@ const (
 	MaxHeader = 64 << 10
 )
 
+// SocketBuffer is the send buffer for a Unix socket with frames. The default is smaller than one large frame.
+const SocketBuffer = 512 << 10
+
 const (
 	bodyField  = 10 // of wire.StepMessage
 	startField = 1  // of wire.StepBody

@@ -115,7 +115,13 @@ func (q *Queue) Close() []*Packet {
 
 // WriteBatch writes and releases packets, with few calls of w.Write. It skips a packet that cannot be encoded.
 func WriteBatch(w io.Writer, batch []*Packet) error {
-	buffer := getBuffer(2 * copyBelow)
+	largest := copyBelow
+	for _, p := range batch {
+		if p.body == nil { // it is encoded here
+			largest = max(largest, p.size)
+		}
+	}
+	buffer := getBuffer(copyBelow + largest)
 	defer putBuffer(buffer)
 	pending := (*buffer)[:0]
 	for _, p := range batch {
