@@ -36,10 +36,10 @@ func HookVariables(share *wire.Share) []string {
 }
 
 func gpuVariables(share *wire.Share) (variables []string) {
-	if !share.GetHidesGpus() {
+	gpus := gpusOf(share)
+	if !share.GetHidesGpus() || len(gpus) == 0 && share.GetStrict() {
 		return nil
 	}
-	gpus := gpusOf(share)
 	if len(gpus) > 0 {
 		variables = slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
 	}

@@ -24,9 +24,7 @@ func (p *planner) bindGPUs(gpus []*wire.Device) error {
 	}
 	if len(gpus) == 0 {
 		p.unset("STEP_GPUS", "GPUS_ON_NODE")
-		if p.job.GetHidesGpus() {
-			p.set(recorded(vendorVariables(p.job, nil))...)
-		}
+		p.hideGPUs()
 		return nil
 	}
 	p.set(twins("GPUS_ON_NODE", strconv.Itoa(len(gpus)))...)
@@ -54,6 +52,23 @@ func (p *planner) bindGPUs(gpus []*wire.Device) error {
 		}
 	}
 	return nil
+}
+
+// hideGPUs serves a step without GPUs. Slurm removes the vendor variables then, which hides nothing.
+func (p *planner) hideGPUs() {
+	if !p.job.GetHidesGpus() {
+		return
+	}
+	for _, variable := range recorded(vendorVariables(p.job, nil)) {
+		if !p.job.GetStrict() {
+			p.set(variable)
+			continue
+		}
+		name, _, _ := strings.Cut(variable, "=")
+		for i := range p.tasks {
+			p.tasks[i].Unset = append(p.tasks[i].Unset, name)
+		}
+	}
 }
 
 // chooseGPUs returns positions in the step's GPUs. load counts the tasks that each has so far.

@@ -196,6 +196,10 @@ func TestGPUBinding(t *testing.T) {
 	if got := show(wholeHost(), strict, nil, &binding{VisibleGpus: narrowed}, 1, variable("CUDA_VISIBLE_DEVICES")); got != "0,1,2,3" {
 		t.Errorf("strict mode kept the script's value: %s", got)
 	}
+	removed := func(task Task) any { return slices.Contains(task.Unset, "CUDA_VISIBLE_DEVICES") }
+	if got := show(wholeHost(), strict, &wire.StepShare{}, &binding{}, 1, removed); got != "true" {
+		t.Errorf("strict mode left the variable of a step without GPUs: %s", got)
+	}
 }
 
 func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
@@ -209,6 +213,7 @@ func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
 		want      string
 	}{
 		{JobVariables(nil), ""},
+		{JobVariables(&wire.Share{HidesGpus: true, Strict: true}), ""},
 		{JobVariables(job("amd", "", false)), "SLURM_JOB_GPUS=3 ROCR_VISIBLE_DEVICES=3"},
 		{JobVariables(job("intel", "", false)), "SLURM_JOB_GPUS=3 ZE_AFFINITY_MASK=3"},
 		{JobVariables(job("nvidia", "3", true)), "SLURM_JOB_GPUS=3 CUDA_VISIBLE_DEVICES=0"},
