@@ -56,6 +56,7 @@ func useSkeleton(spec *specs.Spec, dir string) error {
 		return err
 	}
 	spec.Root.Path, spec.Mounts = dir, append(s.mounts, spec.Mounts...)
+	spec.Root.Readonly = spec.Hooks == nil // crun makes the root read-only before it runs hooks
 	return nil
 }
 
