@@ -141,6 +141,7 @@ var strictStepCases = []stepCase{
 	{"", `show SLURMD_NODENAME -wn3 -n2; show SLURM_STEP_NODELIST -n2 | uniq`, "n1 n3 n[1-2]"},
 	{"", `srun nosuch; echo $?; srun -O -n11 -l echo x | grep -c '^ 3: x'; srun -u -n1 sh -c 'test -t 1 && echo terminal'`, "2 1 terminal"},
 	{"", `srun -n1 sh -c 'sleep 60 & echo $! >pid'; await "! kill -0 $(cat pid)"; echo gone`, "gone"},
+	{"", `srun -wn2 -n1 -D /no/such pwd`, "/tmp"},
 }
 
 // stepCluster starts three nodes, and returns the directory of the Slurm commands.

@@ -140,6 +140,7 @@ func (j *job) work(acc account) core.JobReport {
 	go func() { held <- mostMemory(group, over) }()
 	status, stuck := j.await(p)
 	close(over)
+	j.steps.close() // before the epilog, which a step must not be able to touch
 	outOfMemory := group != nil && group.OutOfMemory()
 	j.noteEnd(outOfMemory)
 	report := j.ending(status, outOfMemory)

@@ -32,7 +32,8 @@ type crew struct {
 	input *inputFeed
 	peers *peers
 
-	synchronous bool // tell is done with the data when it returns
+	directory   string // of the tasks
+	synchronous bool   // tell is done with the data when it returns
 
 	mu         sync.Mutex // guards all below; launch holds it throughout
 	tasks      []*task
@@ -121,6 +122,15 @@ func (c *crew) startTasks() (err error) {
 	failed := func(rank uint32, err error) error {
 		return core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, c.node(), err)
 	}
+	var notice string
+	if c.directory = c.order.GetDirectory(); c.directory != "" {
+		if err := unix.Access(c.directory, unix.X_OK); err != nil && !c.strict() {
+			return failed(ranks[0], fmt.Errorf("working directory %s: %w", c.directory, err))
+		} else if err != nil {
+			notice = fmt.Sprintf("srun: error: %s: working directory %s: %v: using /tmp instead", c.node(), c.directory, err)
+			c.directory = "/tmp"
+		}
+	}
 	bindings, environment := make([]bind.Task, len(ranks)), c.environment()
 	if launch.GetShare() != nil {
 		if bindings, err = bind.Plan(os.Environ(), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
@@ -136,6 +146,9 @@ func (c *crew) startTasks() (err error) {
 		if err := t.start(environment, bindings[i]); err != nil {
 			return failed(rank, err)
 		}
+	}
+	if notice != "" {
+		c.tasks[0].notify(notice)
 	}
 	return nil
 }

@@ -68,14 +68,9 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	}
 	t.environment = amended(environment, append(omitted, binding.Unset...), append(own, binding.Set...))
 	command := &spawn.Command{
-		Env: t.environment, Dir: c.order.GetDirectory(), Files: t.descriptors, Terminal: c.order.GetTerminal() != nil,
+		Env: t.environment, Dir: c.directory, Files: t.descriptors, Terminal: c.order.GetTerminal() != nil,
 		PIDVariables: pidVariables, CPUs: binding.CPUs, MemoryMode: binding.MemoryMode, MemoryNodes: binding.MemoryNodes,
 		Umask: c.files.umask, Limits: limitsOf(t.environment),
-	}
-	if command.Dir != "" {
-		if err := unix.Access(command.Dir, unix.X_OK); err != nil { // else the program would seem to be missing
-			return fmt.Errorf("working directory %s: %w", command.Dir, err)
-		}
 	}
 	var err error
 	if command.Path, command.Args, err = t.program(); err != nil {
@@ -104,7 +99,7 @@ func (t *task) program() (path string, argv []string, err error) {
 	if _, contained := lookup(t.environment, container.Image); contained {
 		argv = append([]string{self, "contain", "--"}, argv...)
 	}
-	if path, err = findProgram(argv[0], t.environment, order.GetDirectory()); err != nil {
+	if path, err = findProgram(argv[0], t.environment, t.crew.directory); err != nil {
 		return "", nil, err
 	}
 	if t.crew.hooks.Prolog == "" && options.GetProlog() == "" {
@@ -186,7 +181,7 @@ func (t *task) runEpilogs() (problems []error) {
 	users := hook.Tasks{Epilog: t.crew.order.GetStep().GetOptions().GetEpilog(), Timeout: userHookTimeout}
 	environment := append(t.environment, fmt.Sprint("SLURM_TASK_PID=", t.pid))
 	for _, hooks := range []hook.Tasks{users, t.crew.hooks} {
-		if err := hooks.After(environment, t.crew.order.GetDirectory()); err != nil {
+		if err := hooks.After(environment, t.crew.directory); err != nil {
 			problems = append(problems, err)
 		}
 	}

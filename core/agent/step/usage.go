@@ -2,7 +2,6 @@ package step
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 )
 
 const (
-	firstSample = 250 * time.Millisecond
+	firstSample = 100 * time.Millisecond
 	lastSample  = 5 * time.Second // the interval doubles up to this
 	limitSample = time.Second     // or up to this in a step with a memory limit
 )
@@ -70,11 +69,12 @@ func (t *task) noteUsage(now procfs.Usage) {
 }
 
 // noteFinalUsage adds the kernel's figures. Their peak includes this process's memory, which the task had between fork
-// and exec, so it only counts if it is clearly the task's own or there is no sample.
+// and exec, so it only counts if it is higher than that.
 func (t *task) noteFinalUsage(used *unix.Rusage) {
 	final := procfs.Usage{User: time.Duration(used.Utime.Nano()), System: time.Duration(used.Stime.Nano())}
-	if peak := uint64(used.Maxrss) << 10; t.used.RSS == 0 || peak > procfs.Measure([]int{os.Getpid()}).RSS {
-		final.RSS = peak
+	var own unix.Rusage
+	if unix.Getrusage(unix.RUSAGE_SELF, &own) == nil && used.Maxrss > own.Maxrss {
+		final.RSS = uint64(used.Maxrss) << 10
 	}
 	t.noteUsage(final)
 }
@@ -96,7 +96,7 @@ func addUsage(sum, part *wire.StepUsage) {
 	sum.SystemMicroseconds += part.GetSystemMicroseconds()
 	sum.TotalRss += part.GetTotalRss()
 	sum.Tasks += part.GetTasks()
-	if part.GetMaxRss() > sum.GetMaxRss() {
+	if part.GetMaxRss() > sum.GetMaxRss() || sum.GetMaxRssNode() == "" {
 		sum.MaxRss, sum.MaxRssTask, sum.MaxRssNode = part.GetMaxRss(), part.GetMaxRssTask(), part.GetMaxRssNode()
 	}
 }

@@ -36,7 +36,7 @@ type gres struct {
 	allGPUs          bool      // no request: the step sees the job's GPUs
 }
 
-// Admit turns a request into a demand. An error says why the job can never run it.
+// Admit turns a request, which it takes over, into a demand. An error says why the job can never run it.
 func (p *Pool) Admit(request *wire.StepRequest) (*Demand, error) {
 	var refusal error
 	for _, shape := range p.shapes(request) {
@@ -49,6 +49,7 @@ func (p *Pool) Admit(request *wire.StepRequest) (*Demand, error) {
 			if err == nil {
 				d.wholeCores = wholeCores
 				if _, err = p.plan(d, false); err == nil {
+					request.Nodes, request.Exclude = nil, nil // they may be long, and the step may wait
 					return d, nil
 				}
 			}
@@ -66,7 +67,8 @@ func (p *Pool) shapes(request *wire.StepRequest) []*wire.StepShape {
 		job = nil
 	}
 	bare := proto.CloneOf(asked)
-	sizesItself := asked.GetTasks() > 0 || asked.GetTasksPerNode() > 0 || asked.GetTasksPerGpu() > 0 ||
+	sizesItself := asked.GetTasks() > 0 || asked.GetTasksPerNode() > 0 ||
+		asked.GetTasksPerGpu() > 0 && asked.GetGres()+asked.GetGresPerStep() != "" ||
 		asked.GetGresPerStep() != "" && asked.GetGresPerTask() != "" ||
 		request.GetDistribution() == wire.Distribution_DISTRIBUTION_ARBITRARY && len(request.GetNodes()) > 0
 	if !sizesItself {

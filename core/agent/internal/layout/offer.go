@@ -9,6 +9,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// maxOvercommit is the most tasks on a node that has fewer CPUs. It is the default of Slurm's MaxTasksPerNode.
+const maxOvercommit = 512
+
 // offer is what one node has available for a demand.
 type offer struct {
 	*node
@@ -29,7 +32,7 @@ func (p *Pool) offer(position int, d *Demand, respect bool) *offer {
 	o.freeCPUs = n.usableCPUs(d.cpuUnit(n), respect)
 	most := uint32(len(o.freeCPUs))
 	if d.request.GetOvercommit() && !d.fill {
-		most = core.MaxTasksPerJob
+		most = max(most, maxOvercommit)
 	}
 	most = min(most, cmp.Or(d.tasks, most), cmp.Or(d.shape.GetTasksPerNode(), most))
 	gpus := min(1, d.perStep.Count)
@@ -111,7 +114,7 @@ func (o *offer) lacksGres(wanted core.Gres) error {
 func (o *offer) takeCPUs(part *Part, tasks uint32) error {
 	d, free := o.demand, uint64(len(o.freeCPUs))
 	need := d.cpusFor(o.node, tasks)
-	if d.request.GetOvercommit() && !d.fill {
+	if d.request.GetOvercommit() && !d.fill && tasks <= maxOvercommit {
 		need = min(need, max(free, 1))
 	}
 	if part.ownGPUs {

@@ -67,6 +67,8 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 		answer.Undelivered = "the step manager has ended the step"
 		reply.Post(answer)
 		return
+	case s == nil && len(m.callers) >= 2*maxSteps:
+		return // it is repeated
 	case s == nil:
 		s = m.welcome(message, reply)
 	}
