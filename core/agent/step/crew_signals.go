@@ -1,0 +1,70 @@
+package step
+
+import (
+	"cmp"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// defaultKillWait is the time from SIGTERM to SIGKILL in a step without a manager.
+const defaultKillWait = 30 * time.Second
+
+// end terminates the tasks.
+func (c *crew) end() {
+	c.take(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{Terminate: true}}})
+}
+
+// terminate sends SIGTERM once, and SIGKILL after the kill wait; the caller holds mu.
+func (c *crew) terminate() {
+	if closed(c.terminated) {
+		return
+	}
+	close(c.terminated)
+	c.signal(unix.SIGTERM)
+	c.signal(unix.SIGCONT)
+	wait := time.Duration(c.order.GetStep().GetContext().GetKillWaitMilliseconds()) * time.Millisecond
+	go func() {
+		select {
+		case <-c.over:
+		case <-time.After(cmp.Or(wait, defaultKillWait)):
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.signal(unix.SIGKILL)
+		}
+	}()
+}
+
+// signal reaches each task's process group, and its descendants in other groups, once; the caller holds mu.
+func (c *crew) signal(sig unix.Signal) {
+	if sig == unix.SIGKILL && !closed(c.killed) {
+		defer close(c.killed)
+	}
+	var outside []procfs.Stat // found first: a process that dies loses its children
+	for _, tree := range procfs.Trees(c.livePIDs()) {
+		for _, pid := range tree[1:] {
+			if stat, err := procfs.Read(pid); err == nil && stat.Group != tree[0] {
+				outside = append(outside, stat)
+			}
+		}
+	}
+	for _, t := range c.tasks {
+		t.signalGroup(sig)
+	}
+	for _, stat := range outside {
+		procfs.Signal(stat, sig)
+	}
+}
+
+// livePIDs returns the PIDs of the tasks that have not exited; the caller holds mu.
+func (c *crew) livePIDs() (pids []int) {
+	for _, t := range c.tasks {
+		if !t.exited {
+			pids = append(pids, t.pid)
+		}
+	}
+	return pids
+}
