@@ -141,6 +141,7 @@ var strictStepCases = []stepCase{
 	{"", `show SLURMD_NODENAME -wn3 -n2; show SLURM_STEP_NODELIST -n2 | uniq`, "n1 n3 n[1-2]"},
 	{"", `srun nosuch; echo $?; srun -O -n11 -l echo x | grep -c '^ 3: x'; srun -u -n1 sh -c 'test -t 1 && echo terminal'`, "2 1 terminal"},
 	{"", `srun -n1 sh -c 'sleep 60 & echo $! >pid'; await "! kill -0 $(cat pid)"; echo gone`, "gone"},
+	{"", `srun -n3 sh -c 'exit $((SLURM_PROCID == 1))' 2>&1`, "srun: error: n2: task 1: Exited with exit code 1"},
 	{"", `srun -wn2 -n1 -D /no/such pwd`, "/tmp"},
 }
 
@@ -253,6 +254,19 @@ func TestStepIsKeptToItsMemory(t *testing.T) {
 %[1]s run --mem=30 bash -c "$hog 60; :" 2>e; echo $?; grep -c 'Out Of Memory' e
 %[1]s run --mem=400 bash -c "$hog 1.5; :"; echo $?`
 	if got, stderr := runScript(t, c, "/nonexistent", fmt.Sprintf(script, rowel), "--mem=1000"); got != "137 1 0" {
+		t.Errorf("got %q\n%s", got, stderr)
+	}
+}
+
+func TestTaskOnAnotherNodeIsReportedAsOutOfMemory(t *testing.T) {
+	testenv.Slow(t)
+	testenv.Root(t, "create cgroups")
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	c.addAgent("n2", 2)
+	script := rowel + ` run -wn2 -n1 sh -c 'ulimit -v 1000000; exec tail /dev/zero' 2>&1`
+	if got, stderr := runScript(t, c, "/nonexistent", script, "-N2", "--mem=200"); got != "srun: error: n2: task 0: Out Of Memory" {
 		t.Errorf("got %q\n%s", got, stderr)
 	}
 }

@@ -1202,12 +1202,13 @@ func (x *TaskOutput) GetData() []byte {
 type TaskEnd struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rank          uint32                 `protobuf:"varint,1,opt,name=rank,proto3" json:"rank,omitempty"`
-	ExitCode      uint32                 `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"` // 128+signal if a signal ended it
-	Problem       string                 `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`                    // why it did not start
-	Signal        int32                  `protobuf:"varint,4,opt,name=signal,proto3" json:"signal,omitempty"`                     // that ended it
-	InMpi         bool                   `protobuf:"varint,5,opt,name=in_mpi,json=inMpi,proto3" json:"in_mpi,omitempty"`          // it initialized MPI and did not finalize it
-	Usage         *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                        // of all tasks of the node; set when the last has exited
-	Errno         int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                       // with problem: of exec, if that failed
+	ExitCode      uint32                 `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`            // 128+signal if a signal ended it
+	Problem       string                 `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`                               // why it did not start
+	Signal        int32                  `protobuf:"varint,4,opt,name=signal,proto3" json:"signal,omitempty"`                                // that ended it
+	InMpi         bool                   `protobuf:"varint,5,opt,name=in_mpi,json=inMpi,proto3" json:"in_mpi,omitempty"`                     // it initialized MPI and did not finalize it
+	Usage         *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                                   // of all tasks of the node; set when the last has exited
+	Errno         int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                                  // with problem: of exec, if that failed
+	OutOfMemory   bool                   `protobuf:"varint,8,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"` // the kernel killed it, or a child whose failure it passed on, at the job's memory limit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1289,6 +1290,13 @@ func (x *TaskEnd) GetErrno() int32 {
 		return x.Errno
 	}
 	return 0
+}
+
+func (x *TaskEnd) GetOutOfMemory() bool {
+	if x != nil {
+		return x.OutOfMemory
+	}
+	return false
 }
 
 type EndHold struct {
@@ -1503,7 +1511,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"TaskOutput\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\bR\x05error\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\"\xc4\x01\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"\xe8\x01\n" +
 	"\aTaskEnd\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\rR\bexitCode\x12\x18\n" +
@@ -1511,7 +1519,8 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x06signal\x18\x04 \x01(\x05R\x06signal\x12\x15\n" +
 	"\x06in_mpi\x18\x05 \x01(\bR\x05inMpi\x12)\n" +
 	"\x05usage\x18\x06 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x14\n" +
-	"\x05errno\x18\a \x01(\x05R\x05errno\"&\n" +
+	"\x05errno\x18\a \x01(\x05R\x05errno\x12\"\n" +
+	"\rout_of_memory\x18\b \x01(\bR\voutOfMemory\"&\n" +
 	"\aEndHold\x12\x1b\n" +
 	"\texit_code\x18\x01 \x01(\rR\bexitCode\"q\n" +
 	"\vStepTransit\x12/\n" +

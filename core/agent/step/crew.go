@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
+	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
 	"github.com/rowelhq/rowel/core/wire"
@@ -28,6 +29,7 @@ type crew struct {
 	peers *peers
 
 	directory   string // of the tasks
+	oomKills    uint64 // in the job's cgroup before the tasks started
 	synchronous bool   // tell is done with the data when it returns
 
 	mu         sync.Mutex // guards all below; launch holds it throughout
@@ -117,6 +119,7 @@ func (c *crew) startTasks() (err error) {
 	failed := func(rank uint32, err error) error {
 		return core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, c.node(), err)
 	}
+	c.oomKills = cgroup.OwnOOMKills()
 	var notice string
 	if c.directory = c.order.GetDirectory(); c.directory != "" {
 		if err := unix.Access(c.directory, unix.X_OK); err != nil && !c.strict() {
@@ -203,6 +206,9 @@ func (c *crew) take(body *wire.StepBody) {
 // await tells the end of a task after the output that it has written.
 func (c *crew) await(t *task) {
 	end := t.wait()
+	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !closed(c.killed) {
+		end.OutOfMemory = cgroup.OwnOOMKills() > c.oomKills
+	}
 	if c.mpi != nil {
 		end.InMpi = c.mpi.Exited(t.rank)
 	}

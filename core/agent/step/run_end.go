@@ -91,15 +91,21 @@ func (r *run) launchFailed(end *wire.TaskEnd) {
 // errReported ends a step early whose exit code is set and whose cause is printed.
 var errReported = errors.New("the step has failed")
 
-// noteFailure queues the message about a failed task; the caller holds mu.
+// noteFailure queues the message about a killed task or, in strict mode, about any that failed; the caller holds mu.
 func (r *run) noteFailure(node string, end *wire.TaskEnd) {
-	if end.GetExitCode() == 0 || r.call.Options == nil {
+	var how string
+	switch {
+	case end.GetExitCode() == 0 || r.call.Options == nil:
 		return
-	}
-	how := fmt.Sprint("Exited with exit code ", end.GetExitCode())
-	if end.GetSignal() != 0 {
+	case end.GetOutOfMemory():
+		how, r.state = "Out Of Memory", wire.JobState_JOB_STATE_OUT_OF_MEMORY
+	case end.GetSignal() != 0:
 		name := syscall.Signal(end.GetSignal()).String()
 		how = strings.ToUpper(name[:1]) + name[1:]
+	case r.grant.GetContext().GetStrict() || r.call.Options.KillOnBadExit || end.GetInMpi():
+		how = fmt.Sprint("Exited with exit code ", end.GetExitCode())
+	default:
+		return
 	}
 	i := slices.IndexFunc(r.failures, func(f failure) bool { return f.node == node && f.how == how })
 	if i < 0 {

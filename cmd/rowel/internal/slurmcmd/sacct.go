@@ -94,19 +94,26 @@ func sacct(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		return jobflag.WriteRecords(c, layout, sacctRecords(jobs, steps, named))
+		return jobflag.WriteRecords(c, layout, sacctRecords(jobs, steps, named, showsID(layout)))
 	})
 }
 
-// sacctRecords returns each job followed by its steps, as far as refs name them. Outside strict mode a job
-// without steps stays one line, unless its batch script is named.
-func sacctRecords(jobs []*core.Job, list client.StepList, refs []jobflag.StepRef) []view.Record {
+// showsID reports whether a format tells the line of a job from those of its steps.
+func showsID(layout *columns.Layout[view.Record]) bool {
+	return slices.ContainsFunc(layout.Fields(), func(f *columns.Field[view.Record]) bool {
+		return f.Name == "JobID" || f.Name == "JobIDRaw"
+	})
+}
+
+// sacctRecords returns each job followed by its steps, as far as refs name them. Outside strict mode, and unless a step
+// is named, a job stays one line if it has no steps or the format has no ID.
+func sacctRecords(jobs []*core.Job, list client.StepList, refs []jobflag.StepRef, withID bool) []view.Record {
 	var records []view.Record
 	for _, job := range jobs {
 		steps := view.StepRecords(job, list.Steps)
 		onlyScript := len(steps) == 1 && steps[0].Step.ID == core.BatchStep
-		if onlyScript && !list.Strict && !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool {
-			return ref.Step != nil && namesRecord(ref, steps[0])
+		if (onlyScript || !withID) && len(steps) > 0 && !list.Strict && !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool {
+			return ref.Step != nil && slices.ContainsFunc(steps, func(r view.Record) bool { return namesRecord(ref, r) })
 		}) {
 			steps = nil
 		}
