@@ -125,9 +125,12 @@ func TestStepsDuringAnOutageReachEveryController(t *testing.T) {
 		r.start()
 	}
 	c.finish(id, 2*time.Minute)
-	const want = "gang|COMPLETED\nbatch|COMPLETED\nbefore|COMPLETED\nduring|COMPLETED\nduring|FAILED\n"
-	if got := c.rowel("sacct", "-nP", "-j", "1", "-o", "jobname,state"); got != want {
+	const want = "1|gang|COMPLETED\n1.batch|batch|COMPLETED\n1.0|before|COMPLETED\n1.1|during|COMPLETED\n1.2|during|FAILED\n"
+	if got := c.rowel("sacct", "-nP", "-j", "1", "-o", "jobid,jobname,state"); got != want {
 		t.Errorf("sacct:\n%swant\n%s", got, want)
+	}
+	if got := c.rowel("sacct", "-nP", "-j", "1", "-o", "state"); got != "COMPLETED\n" {
+		t.Errorf("sacct without an ID column: %q, want the job's line only", got)
 	}
 	for _, r := range c.replicas {
 		eventually(t, 30*time.Second, r.name+" has the steps", func() bool {
