@@ -2,7 +2,6 @@ package layout
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -44,7 +43,7 @@ func (p *Pool) plan(d *Demand, respect bool) ([]Part, error) {
 		}
 	}
 	if len(required)+len(optional) < max(1, d.minNodes) {
-		return nil, cmp.Or(lack, errors.New(noNodes))
+		return nil, cmp.Or(lack, fmt.Errorf("%s: too few nodes have room", noNodes))
 	}
 	var err error
 	for _, order := range []func(a, b *offer) int{byLoad, byPosition, bySize} {
@@ -137,7 +136,7 @@ func (d *Demand) countTasks(chosen []*offer) error {
 	}
 	counts, left := deal(chosen, d.tasks, func(o *offer) uint32 { return o.capacity })
 	if left > 0 {
-		return fmt.Errorf("%w; %d of the step's %d tasks fit", cmp.Or(chosen[0].limit, errors.New(noCPUs)), d.tasks-left, d.tasks)
+		return fmt.Errorf("%w; %d of the step's %d tasks fit", cmp.Or(chosen[0].limit, fmt.Errorf("%s: the nodes are full", noCPUs)), d.tasks-left, d.tasks)
 	}
 	left = d.tasks
 	for i, o := range chosen {
