@@ -3,7 +3,8 @@
 #
 # Runs the same commands on Rowel and on Slurm, in turn, and prints the medians as a Markdown table. Each has one
 # controller and four nodes of 16 CPUs on loopback, without cgroups or TLS, in private namespaces.
-# Requires root and Debian's slurm-wlm, munge, iproute2 and curl. RUNS sets the number of runs (default 11).
+# Requires root and Debian's slurm-wlm, munge, iproute2 and curl. RUNS sets the number of runs (default 11);
+# the output rows take a quarter of it.
 set -euo pipefail
 
 fail() {
@@ -114,9 +115,11 @@ chmod +x timed
 
 outside() { on "$1" ./timed "${@:2}"; }
 
-# inside times the second of two equal steps in a batch job of all four nodes.
+# inside times a step in a batch job of all four nodes, after a first step on each of them.
 inside() {
-	on "$1" sbatch --quiet --wait -N4 -n64 -o inside.out --wrap "${*:2} >/dev/null && ./timed ${*:2}" && cat inside.out
+	on "$1" sbatch --quiet -N4 -n64 -o inside.out --wrap "srun true && ./timed ${*:2}"
+	await_idle "$1"
+	cat inside.out
 }
 
 median() { sort -n "$1" | sed -n "$((runs / 2 + 1))p"; }
@@ -145,6 +148,7 @@ echo "| | $(srun --version) | Rowel | times faster |"
 echo "| --- | --- | --- | --- |"
 row "\`srun -N4 -n64 true\`, as a new job" 0 outside srun -N4 -n64 true
 row "the same in a batch job" 0 inside srun -N4 -n64 true
+runs=$((runs / 4 + 1))
 row "output of 4 tasks on 4 nodes, as a new job" 256 outside srun -N4 -n4 cat lines
 row "the same in a batch job" 256 inside srun -N4 -n4 cat lines
 echo

@@ -19,7 +19,7 @@ func TestCompletionOffersWhatMayFollow(t *testing.T) {
 		"queue --states RU":      "RUNNING",
 		"queue -t R --n":         "--noheader",
 		"submit --export A":      "ALL",
-		"submit --nice --mem":    "--mem --mem-per-cpu --mem-per-gpu",
+		"submit --nice --mem":    "--mem --mem-per-cpu --mem-per-gpu --mem-bind",
 		"submit --job-name ":     "",
 		"submit ":                "",
 		"submit x.sh --a":        "",

@@ -125,7 +125,7 @@ func TestSubmitRefusesBadScriptsWith65(t *testing.T) {
 		file("none", "echo hello\n"):                               "none: the script does not start with #!",
 		file("nul", "#!/bin/sh\n\x00\n"):                           "nul: the script has a NUL byte at offset 10",
 		file("empty", ""):                                          "empty: the script is empty",
-		file("hint", "#!/bin/sh\n#SBATCH --sockets-per-node=2\n"):  "hint: line 2: --sockets-per-node is not supported: sockets, cores and threads are not told apart",
+		file("hint", "#!/bin/sh\n#SBATCH --core-spec=2\n"):         "hint: line 2: --core-spec is not supported: jobs cannot reserve cores",
 		file("time", "#!/bin/sh\n#SBATCH --time=-1\n"):             `time: --time: "-1" is negative`,
 		file("large", "#!/bin/sh\n"+strings.Repeat("#", 4<<20)):    "large: the script is larger than 4 MiB",
 		file("cpus", "#!/bin/sh\n#SBATCH -n60000 -c60000\n"):       "the job asks for 3600000000 CPUs",
@@ -139,20 +139,20 @@ func TestSubmitRefusesBadScriptsWith65(t *testing.T) {
 
 func TestSubmitRefusesBadOptionsWith64(t *testing.T) {
 	for want, words := range map[string][]string{
-		`submit: --time: "-1" is negative`:                     {"--time=-1", "--wrap", "true"},
-		`submit: --ntasks: "0" is not`:                         {"-n0", "--wrap", "true"},
-		`submit: --mem: "lots" is not`:                         {"--mem", "lots", "--wrap", "true"},
-		`submit: --array: array "3-1"`:                         {"-a", "3-1", "--wrap", "true"},
-		`submit: --nice: "-5" is not`:                          {"--nice=-5", "--wrap", "true"},
-		`submit: --export: "A,,B" has an empty`:                {"--export=A,,B", "--wrap", "true"},
-		`submit: --wrap takes the place of`:                    {"--wrap", "true", "x.sh"},
-		`submit: --wrap: the value is empty`:                   {"--wrap", ""},
-		`submit: the command is missing`:                       {"--"},
-		`submit: job name is 10000 bytes long`:                 {"-J", strings.Repeat("x", 10000), "--wrap", "true"},
-		`submit: argument "\xff" is not valid UTF-8`:           {"--", "echo", "\xff"},
-		`--mem and --mem-per-cpu exclude each`:                 {"--mem=1", "--mem-per-cpu=1", "--wrap", "true"},
-		`submit: --sockets-per-node is not supported: sockets`: {"--sockets-per-node=2", "--wrap", "true"},
-		`submit: "--mem-per" may mean --mem-per-cpu`:           {"--mem-per=1", "--wrap", "true"},
+		`submit: --time: "-1" is negative`:           {"--time=-1", "--wrap", "true"},
+		`submit: --ntasks: "0" is not`:               {"-n0", "--wrap", "true"},
+		`submit: --mem: "lots" is not`:               {"--mem", "lots", "--wrap", "true"},
+		`submit: --array: array "3-1"`:               {"-a", "3-1", "--wrap", "true"},
+		`submit: --nice: "-5" is not`:                {"--nice=-5", "--wrap", "true"},
+		`submit: --export: "A,,B" has an empty`:      {"--export=A,,B", "--wrap", "true"},
+		`submit: --wrap takes the place of`:          {"--wrap", "true", "x.sh"},
+		`submit: --wrap: the value is empty`:         {"--wrap", ""},
+		`submit: the command is missing`:             {"--"},
+		`submit: job name is 10000 bytes long`:       {"-J", strings.Repeat("x", 10000), "--wrap", "true"},
+		`submit: argument "\xff" is not valid UTF-8`: {"--", "echo", "\xff"},
+		`--mem and --mem-per-cpu exclude each`:       {"--mem=1", "--mem-per-cpu=1", "--wrap", "true"},
+		`submit: --core-spec is not supported: jobs`: {"--core-spec=2", "--wrap", "true"},
+		`submit: "--mem-per" may mean --mem-per-cpu`: {"--mem-per=1", "--wrap", "true"},
 	} {
 		rowel(t, append([]string{"submit"}, words...)...).fails(t, 64, want)
 	}
