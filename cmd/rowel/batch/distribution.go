@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -63,17 +62,24 @@ func parseDistribution(text string) (d distribution, err error) {
 	return d, nil
 }
 
-// readText reads a small text file that a user has written.
-func readText(path string) (string, error) {
+// parseFile parses a small text file that a user has written. If that fails, an invisible character is the likely cause.
+func parseFile[T any](path string, parse func(string) (T, error)) (parsed T, err error) {
 	content, err := inputfile.ReadSmall(path)
 	if err != nil {
-		return "", err
+		return parsed, err
 	}
 	content = inputfile.TrimBOM(content)
-	if problem := cmp.Or(inputfile.CheckEncoding(content), inputfile.CheckCharacters(content)); problem != nil {
-		return "", fmt.Errorf("%s: %w", path, problem)
+	problem := inputfile.CheckEncoding(content)
+	if problem == nil {
+		if parsed, err = parse(string(content)); err == nil {
+			return parsed, nil
+		}
+		problem = inputfile.CheckCharacters(content)
 	}
-	return string(content), nil
+	if problem != nil {
+		err = problem
+	}
+	return parsed, fmt.Errorf("%s: %w", path, err)
 }
 
 // distribute sets the distribution over nodes. SLURM_HOSTFILE selects the arbitrary one, unless nodes are listed.
@@ -82,7 +88,7 @@ func (r *Request) distribute(request *wire.StepRequest, values map[string]string
 	switch hostfile := values["SLURM_HOSTFILE"]; {
 	case hostfile != "" && r.terms.NodeList == "":
 		request.Distribution = wire.Distribution_DISTRIBUTION_ARBITRARY
-		if request.Nodes, err = readHostfile(hostfile); err != nil {
+		if request.Nodes, err = parseFile(hostfile, parseHostfile); err != nil {
 			return fmt.Errorf("SLURM_HOSTFILE: %w", err)
 		}
 	case d.nodes == "arbitrary":
@@ -103,19 +109,8 @@ func (r *Request) distribute(request *wire.StepRequest, values map[string]string
 	return err
 }
 
-// readHostfile returns the node of each task. The file has host lists, each optionally followed by *COUNT, and comments
+// parseHostfile returns the node of each task. The file has host lists, each optionally followed by *COUNT, and comments
 // that begin with #.
-func readHostfile(path string) (nodes []string, err error) {
-	text, err := readText(path)
-	if err != nil {
-		return nil, err
-	}
-	if nodes, err = parseHostfile(text); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return nodes, nil
-}
-
 func parseHostfile(text string) (nodes []string, err error) {
 	hostItem := regexp.MustCompile(`(?:\[[^\]]*\]|[^\s,])+`) // commas within brackets separate nothing
 	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {

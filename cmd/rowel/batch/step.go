@@ -146,13 +146,7 @@ func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
 		QuitOnInterrupt: settings.quitOnInterrupt, Quiet: r.Quiet, Verbose: settings.verbose,
 	}
 	if settings.multiProg {
-		text, err := readText(argv[0])
-		if err == nil {
-			if s.Options.Tasks.Programs, err = step.ParsePrograms(text); err != nil {
-				err = fmt.Errorf("%s: %w", argv[0], err)
-			}
-		}
-		if err != nil {
+		if s.Options.Tasks.Programs, err = parseFile(argv[0], step.ParsePrograms); err != nil {
 			return nil, fmt.Errorf("--multi-prog: %w", err)
 		}
 	}

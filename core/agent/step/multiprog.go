@@ -50,6 +50,9 @@ func parseProgram(line string) (*wire.TaskProgram, error) {
 		return nil, fmt.Errorf("%.80q needs ranks and a program, as in \"0-3 ./worker\"", line)
 	}
 	program := &wire.TaskProgram{Argv: words[1:]}
+	if strings.ContainsRune(words[1], '\u00a0') {
+		return nil, fmt.Errorf("the program %.80q has a no-break space: use a plain one", words[1])
+	}
 	if words[0] == "*" {
 		return program, nil
 	}

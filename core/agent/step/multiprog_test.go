@@ -32,6 +32,7 @@ func TestInvalidProgramsAreRefusedWithTheirLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"# only\n":       "no programs",
 		"0 a\n1":         "line 2: \"1\" needs ranks and a program",
+		"0 a\u00a0b":     "line 1: the program",
 		"4-0 a":          "line 1: invalid ranks",
 		"0-3 a\n\n2 b":   "line 3: task 2 already has a program",
 		"* a\n0 b":       "line 2: the line with * must be the last",
