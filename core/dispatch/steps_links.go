@@ -29,7 +29,7 @@ func (d *Dispatch) OpenStepLinks(
 	case job == nil || !job.State.Allocated() || job.Attempt != q.GetAttempt():
 		return nil, core.Errorf(core.Conflict, "job %d does not run any more", q.GetJob())
 	case job.Spec.UID != uid:
-		return nil, core.Errorf(core.Denied, "job %s belongs to somebody else: its tasks are for its owner to start",
+		return nil, core.Errorf(core.Denied, "permission denied: only the owner of job %s can start steps in it",
 			job.DisplayID())
 	}
 	if _, known := t.steps.nodes.find(firstNode(job)); !known {
