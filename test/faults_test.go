@@ -103,7 +103,7 @@ func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
 			unready, noticed := leader.watchProbe(began)
 			acknowledged = append(acknowledged, c.submitSome("after", 20)...)
 			resumed := time.Since(began)
-			stop := c.keepSubmitting()
+			stop := c.keepSubmittingOf(fault.scriptBytes())
 			code := leader.wait(deadline)
 			acknowledged = append(acknowledged, stop()...)
 			if code != core.ExitCoreDied {
@@ -130,7 +130,7 @@ func TestFaultsEndASingleController(t *testing.T) {
 			began := time.Now()
 			fault.happens(r, d)
 			unready, noticed := r.watchProbe(began)
-			stop := c.keepSubmitting()
+			stop := c.keepSubmittingOf(fault.scriptBytes())
 			code := r.wait(deadline)
 			acknowledged = append(acknowledged, stop()...)
 			if code != core.ExitCoreDied {
@@ -300,12 +300,26 @@ func (c *cluster) submitSome(name string, n int) []core.JobID {
 // acknowledged. Refusals are expected: the controller is dying.
 func (c *cluster) keepSubmitting() (stop func() []core.JobID) {
 	c.t.Helper()
+	return c.keepSubmittingOf(1 << 10)
+}
+
+// scriptBytes is the size of the jobs that make a fault show. A full disk does so only once the 4 MiB that the log has
+// allocated in advance are used up, which must not take long on a loaded machine.
+func (a accident) scriptBytes() int {
+	if a.says == "no space left" {
+		return 16 << 10
+	}
+	return 1 << 10
+}
+
+func (c *cluster) keepSubmittingOf(scriptBytes int) (stop func() []core.JobID) {
+	c.t.Helper()
 	quit, done := make(chan struct{}), make(chan []core.JobID)
 	client, err := api.NewClient(c.addresses(), 50*time.Millisecond)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	job := c.script("stream", "# "+strings.Repeat("x", 1<<10)) // a full disk is felt once the log's 4 MiB in advance are used up
+	job := c.script("stream", "# "+strings.Repeat("x", scriptBytes))
 	go func() {
 		defer client.Close()
 		var ids []core.JobID

@@ -37,6 +37,10 @@ var exampleSteps = []exampleStep{
 	{command: "requeue", job: runningJob},
 	{command: "suspend", job: runningJob},
 	{command: "resume", job: suspendedJob},
+	{command: "update", job: `rowel update $job --time=10`},
+	{command: "sbcast", job: runningJob, before: `mkdir -p tmp scratch; touch model.bin solver`, replace: []string{
+		"sbcast model.bin", "alloc -- rowel sbcast model.bin",
+	}},
 	{command: "events", replace: []string{"rowel events -f", "for_a_moment rowel events -f"}},
 	{command: "top", replace: []string{"10s", "100ms"}},
 	{command: "scontrol", before: `export SLURM_JOB_NODELIST='n[1-2]'`},

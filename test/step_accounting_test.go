@@ -134,7 +134,7 @@ func TestStepsDuringAnOutageReachEveryController(t *testing.T) {
 	}
 	for _, r := range c.replicas {
 		eventually(t, 30*time.Second, r.name+" has the steps", func() bool {
-			return c.rowel("history", "--address", r.api, "--stale", "--steps", "-P", "--noheader", "-o", "jobname,state") == want
+			return c.rowel("history", "--address", r.api, "--stale", "--steps", "-P", "--noheader", "-o", "jobid,jobname,state") == want
 		})
 	}
 	eventually(t, time.Minute, "the spool has no step records", func() bool {

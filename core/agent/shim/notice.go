@@ -34,7 +34,7 @@ func (j *job) noticeFile(c command) *os.File {
 
 // noteKill tells the job's user that the job is being terminated; the caller holds mu.
 func (j *job) noteKill() {
-	writeNotice(j.notices, notice.Killed("JOB "+j.info.ID.String(), j.node, time.Now(), j.cause))
+	writeNotice(j.notices, notice.Killed("JOB "+j.attempt.Job.String(), j.node, time.Now(), j.cause))
 }
 
 // noteEnd is called when the job's processes are gone. It writes the last notice.
