@@ -189,7 +189,7 @@ func (r *review) essence(spec core.JobSpec) core.JobSpec {
 		Constraint: on.Constraint, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: on.Reservation,
 		Licenses: on.Licenses, GresPerTask: on.GresPerTask, GresPerJob: on.GresPerJob, CPUsPerGPU: on.CPUsPerGPU,
 		CPUsPerNode: on.CPUsPerNode, Overcommit: on.Overcommit, TmpMiB: on.TmpMiB, Contiguous: on.Contiguous,
-		Begin: on.Begin, End: on.End, Priority: on.Priority,
+		Begin: on.Begin, End: on.End, Priority: on.Priority, Layout: on.Layout,
 	}
 	return spec
 }

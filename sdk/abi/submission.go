@@ -48,9 +48,14 @@ type Submission struct {
 	Reservation      string   `json:"reservation,omitempty"`
 	Contiguous       bool     `json:"contiguous,omitempty"`
 	Spread           bool     `json:"spread_job,omitempty"`
-	Hints            []string `json:"hints,omitempty"`    // KEY=VALUE
-	Begin            int64    `json:"begin,omitempty"`    // Unix milliseconds
-	Deadline         int64    `json:"deadline,omitempty"` // Unix milliseconds
+	ThreadsPerCore   uint32   `json:"threads_per_core,omitempty"`
+	SocketsPerNode   uint32   `json:"sockets_per_node,omitempty"`
+	CoresPerSocket   uint32   `json:"cores_per_socket,omitempty"`
+	TasksPerSocket   uint32   `json:"ntasks_per_socket,omitempty"`
+	DisableBinding   bool     `json:"disable_binding,omitempty"` // --gres-flags=disable-binding
+	Hints            []string `json:"hints,omitempty"`           // KEY=VALUE
+	Begin            int64    `json:"begin,omitempty"`           // Unix milliseconds
+	Deadline         int64    `json:"deadline,omitempty"`        // Unix milliseconds
 	TimeMinSeconds   uint64   `json:"time_min_seconds,omitempty"`
 	Dependency       string   `json:"dependency,omitempty"` // such as "afterok:7,singleton"
 	KillOnInvalidDep bool     `json:"kill_on_invalid_dep,omitempty"`
@@ -157,6 +162,11 @@ type Amendment struct {
 	Reservation      *string   `json:"reservation,omitempty"`
 	Contiguous       *bool     `json:"contiguous,omitempty"`
 	Spread           *bool     `json:"spread_job,omitempty"`
+	ThreadsPerCore   *uint32   `json:"threads_per_core,omitempty"`
+	SocketsPerNode   *uint32   `json:"sockets_per_node,omitempty"`
+	CoresPerSocket   *uint32   `json:"cores_per_socket,omitempty"`
+	TasksPerSocket   *uint32   `json:"ntasks_per_socket,omitempty"`
+	DisableBinding   *bool     `json:"disable_binding,omitempty"`
 	Hints            *[]string `json:"hints,omitempty"`
 	Begin            *int64    `json:"begin,omitempty"`
 	Deadline         *int64    `json:"deadline,omitempty"`

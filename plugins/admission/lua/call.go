@@ -140,8 +140,8 @@ func (c *call) record(name string, get func(field string) lua.LValue, set func(l
 // unsetValue returns what Slurm shows for an option that Rowel does not have, when it is not given.
 func unsetValue(field string) lua.LValue {
 	switch field {
-	case "boards_per_node", "core_spec", "cores_per_socket", "ntasks_per_board", "ntasks_per_core", "ntasks_per_gpu",
-		"ntasks_per_socket", "ntasks_per_tres", "reboot", "sockets_per_board", "sockets_per_node", "threads_per_core":
+	case "boards_per_node", "core_spec", "ntasks_per_board", "ntasks_per_core", "ntasks_per_gpu",
+		"ntasks_per_tres", "reboot", "sockets_per_board":
 		return noVal16
 	case "cpu_freq_gov", "cpu_freq_max", "cpu_freq_min", "delay_boot", "het_job_offset", "max_cpus", "pack_job_offset":
 		return noVal

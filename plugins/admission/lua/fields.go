@@ -53,6 +53,11 @@ var fields = map[string]field{
 	"begin_time":      number("begin", 0, 1000, func(j *job) *int64 { return &j.Begin }),
 	"deadline":        number("deadline", 0, 1000, func(j *job) *int64 { return &j.Deadline }),
 
+	"threads_per_core":  number("threads_per_core", noVal16, 1, func(j *job) *uint32 { return &j.ThreadsPerCore }),
+	"sockets_per_node":  number("sockets_per_node", noVal16, 1, func(j *job) *uint32 { return &j.SocketsPerNode }),
+	"cores_per_socket":  number("cores_per_socket", noVal16, 1, func(j *job) *uint32 { return &j.CoresPerSocket }),
+	"ntasks_per_socket": number("ntasks_per_socket", noVal16, 1, func(j *job) *uint32 { return &j.TasksPerSocket }),
+
 	"gres":          tres("gres", func(j *job) *string { return &j.Gres }),
 	"tres_per_node": tres("gres", func(j *job) *string { return &j.Gres }),
 	"tres_per_job":  tres("gres_per_job", func(j *job) *string { return &j.GresPerJob }),
