@@ -118,6 +118,11 @@ type Rights struct {
 	OthersJobs string   `json:"others_jobs,omitempty"` // what users see of others' jobs; OthersFull when empty
 
 	FeedWriters []FeedWriter `json:"feed_writers,omitempty" hcl:"feed_writer"`
+
+	// LoginNodes is a host list of nodes whose agents authenticate any user, with at most RoleUser.
+	LoginNodes string `json:"login_nodes,omitempty"`
+	// AdminNodes is a host list of login nodes where users have their full role and root is an admin.
+	AdminNodes string `json:"admin_nodes,omitempty"`
 }
 
 // What viewers and users see of jobs that are not theirs.

@@ -169,6 +169,12 @@ func (c *specChecker) checkRights(r *Rights) {
 		}
 	}
 	c.checkFeedWriters(r.FeedWriters)
+	if r.LoginNodes != "" {
+		c.hosts("rights.login_nodes", r.LoginNodes)
+	}
+	if r.AdminNodes != "" {
+		c.hosts("rights.admin_nodes", r.AdminNodes)
+	}
 	c.oneOf("rights.others_jobs", r.OthersJobs, OthersFull, OthersRedacted, OthersHidden)
 }
 

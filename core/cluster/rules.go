@@ -19,6 +19,7 @@ type Rules struct {
 	users      map[string]*core.User
 	licenses   []Limit
 	nodes      map[string]*standing // what the specification says of nodes
+	trust      map[string]NodeTrust // of login and admin nodes
 
 	reservations []reservation // by name
 
@@ -38,6 +39,7 @@ func New(spec *core.ClusterSpec) *Rules {
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
 		accounts: make(map[string]*account, len(spec.Accounts)), users: make(map[string]*core.User, len(spec.Users)),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations),
+		trust: trustedNodes(&spec.Rights),
 	}
 	for i := range spec.Partitions {
 		p := newPartition(&spec.Partitions[i])

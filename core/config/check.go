@@ -193,6 +193,11 @@ func (k *checker) agent() {
 	if k.Agent.CPUs < 0 || k.Agent.CPUs > core.MaxCPUsPerTask {
 		k.addf("agent.cpus", "must be from 1 to %d, or 0 for what the machine has, not %d", core.MaxCPUsPerTask, k.Agent.CPUs)
 	}
+	if socket := k.Agent.Socket; socket == NoSocket && k.Agent.LoginOnly {
+		k.addf("agent.socket", "cannot be %q with agent.login_only: the agent would have nothing to do", NoSocket)
+	} else if socket != "" && socket != NoSocket && !filepath.IsAbs(socket) {
+		k.addf("agent.socket", "must be an absolute path or %q, not %.80q", NoSocket, socket)
+	}
 	if k.Agent.UnkillableTimeout <= 0 {
 		k.addf("agent.unkillable_timeout", "must be positive, not %v", k.Agent.UnkillableTimeout)
 	}

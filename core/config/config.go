@@ -148,7 +148,13 @@ type Agent struct {
 	DirectLinks bool   `hcl:"direct_links"` // false: step traffic uses the relay through the leader
 	Listen      string `hcl:"listen"`       // for direct links; empty: automatic
 	Advertise   string `hcl:"advertise"`    // empty: the listener's address
+
+	LoginOnly bool   `hcl:"login_only"` // only serve the socket: do not register, and run no jobs
+	Socket    string `hcl:"socket"`     // for local users; empty: the default path; NoSocket
 }
+
+// NoSocket as Agent.Socket leaves only the socket in the spool directory, which the node's jobs use.
+const NoSocket = "none"
 
 // Hooks are programs that a node's operator has run around jobs, each an absolute path or
 // empty.
