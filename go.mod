@@ -27,6 +27,7 @@ require (
 	github.com/klauspost/compress v1.20.2
 	github.com/moby/go-archive v0.3.3
 	github.com/opencontainers/runtime-spec v1.3.0
+	github.com/ncruces/go-strftime v1.2.2
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/procfs v0.22.0
 	github.com/rogpeppe/go-internal v1.16.0

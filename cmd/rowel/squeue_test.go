@@ -35,10 +35,10 @@ func TestSqueueHasSlurmsColumns(t *testing.T) {
 			t.Errorf("squeue %s: %s", options, diff)
 		}
 	}
-	rowel(t, "squeue", "-o", "%!").fails(t, 64, "has no letter after %")
-	rowel(t, "squeue", "-o", "%J").fails(t, 64, "%J is not known: there are %i, %A")
-	rowel(t, "squeue", "--sort=!").fails(t, 64, `"!" is not known: there are %i`)
-	rowel(t, "squeue", "-O", "jobs").fails(t, 64, `"jobs" is not known: there are JobArrayID`)
+	rowel(t, "squeue", "-o", "%!").fails(t, 64, "a letter must follow %")
+	rowel(t, "squeue", "-o", "%J").fails(t, 64, "unknown format letter %J: use %i, %A")
+	rowel(t, "squeue", "--sort=!").fails(t, 64, `unknown sort key "!": use %i`)
+	rowel(t, "squeue", "-O", "jobs").fails(t, 64, `unknown field "jobs": use JobArrayID`)
 }
 
 func TestSinfoHasSlurmsColumns(t *testing.T) {
@@ -92,7 +92,7 @@ func TestSacctHasSlurmsColumns(t *testing.T) {
 			t.Errorf("sacct %s asks for jobs since %v", options, since)
 		}
 	}
-	rowel(t, "sacct", "-o", "colour").fails(t, 64, `"colour" is not known`)
+	rowel(t, "sacct", "-o", "colour").fails(t, 64, `unknown field "colour"`)
 	if out := rowel(t, "sacct", "--helpformat").ok(t); !strings.Contains(out, "\nAllocTRES\n") {
 		t.Errorf("sacct --helpformat: %s", out)
 	}

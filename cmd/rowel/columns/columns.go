@@ -1,125 +1,139 @@
-// Package columns prints records in the columns that somebody asks for with -o, -O or
-// --format, as Slurm's commands do. What can be asked for is the caller's.
+// Package columns parses the -o, -O, --format and --sort options of Slurm's commands and prints records
+// accordingly. The caller defines the fields.
 package columns
 
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 )
 
-// Field is something that can be said of a record.
+// Field is one attribute of a record.
 type Field[T any] struct {
-	Letter string // that stands for it in "%i"; empty: none does
-	Name   string // that stands for it in a list of names, in any case
-	Title  string // in a header
-	Width  int    // in a list of names, unless told otherwise; below zero: to the left
+	Letter string // as in "%i"; empty: none
+	Name   string // in a list of names, in any case
+	Title  string // in the header
+	Width  int    // default in a list of names; negative: left-aligned
 	Value  func(T) string
+
+	Aliases []string         // further names
+	Compare func(a, b T) int // sort order; nil: by Value, with numbers compared as numbers
+
+	// UserText marks values that users choose, such as a job name. Delimiters in them are printed as "_".
+	UserText bool
 }
 
-// Layout is the columns that were asked for.
+// Layout is a parsed format.
 type Layout[T any] struct {
-	start   string // in front of the first
+	start   string // before the first column
 	columns []column[T]
 }
 
 type column[T any] struct {
 	*Field[T]
-	width int // 0: as long as the value; below zero: to the left
+	width int // 0: the value's length; negative: left-aligned
 	after string
 }
 
-// ParseLetters reads a format as squeue -o does: "%.18i %9P %t" is a column of 18 with its
-// values to the right, one of 9 with them to the left, and one as wide as they are.
+// ParseLetters parses a format of squeue -o. "%.18i %9P %t" has a right-aligned column of 18 characters, a
+// left-aligned one of 9, and one of any length. "%all" selects every field that has a letter, separated by "|".
 func ParseLetters[T any](fields []Field[T], format string) (*Layout[T], error) {
+	if strings.EqualFold(format, "%all") {
+		return allLetters(fields), nil
+	}
 	parts := strings.Split(format, "%")
 	l := &Layout[T]{start: parts[0]}
 	for _, part := range parts[1:] {
+		if part == "" { // Slurm drops a repeated or final %
+			continue
+		}
 		end := strings.IndexFunc(part, unicode.IsLetter)
 		if end < 0 {
-			return nil, fmt.Errorf("%.80q has no letter after %%: write it as in \"%%.18i %%t\"", format)
+			return nil, fmt.Errorf("invalid format %.80q: a letter must follow %%, as in \"%%.18i %%t\"", format)
 		}
-		var field *Field[T]
-		for i := range fields {
-			if fields[i].Letter == part[end:end+1] {
-				field = &fields[i]
-			}
-		}
+		field := byLetter(fields, part[end:end+1])
 		if field == nil {
-			return nil, fmt.Errorf("%%%.1s is not known: there are %s", part[end:], letters(fields))
+			return nil, fmt.Errorf("unknown format letter %%%.1s: use %s", part[end:], letters(fields))
 		}
-		width, err := parseWidth(part[:end])
-		if err != nil {
-			return nil, err
+		width, rest, err := parseWidth(part[:end])
+		if err != nil || rest != "" {
+			return nil, invalidWidth(part[:end])
 		}
 		l.columns = append(l.columns, column[T]{field, width, part[end+1:]})
 	}
 	return l, nil
 }
 
-// ParseNames reads a list of names as squeue -O and sacct --format do, each with a width
-// behind a sign: "jobid:8,state:.10" or "jobid%-8,state%10".
+// allLetters has the small letters first, in alphabetical order.
+func allLetters[T any](fields []Field[T]) *Layout[T] {
+	l := &Layout[T]{}
+	for _, letter := range "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" {
+		if field := byLetter(fields, string(letter)); field != nil {
+			l.columns = append(l.columns, column[T]{Field: field, after: "|"})
+		}
+	}
+	if n := len(l.columns); n > 0 {
+		l.columns[n-1].after = ""
+	}
+	return l
+}
+
+// ParseNames parses a list of names, each with an optional width after sign. With ":" it follows squeue -O, where
+// a suffix may follow the width: "jobid:8|,state:.10". With "%" it follows sacct: "jobid%-8,state%10".
 func ParseNames[T any](fields []Field[T], list string, sign string) (*Layout[T], error) {
 	l := &Layout[T]{}
 	for item := range strings.SplitSeq(list, ",") {
-		name, size, sized := strings.Cut(strings.TrimSpace(item), sign)
-		if name == "" {
+		name, size, sized := strings.Cut(item, sign)
+		if name = strings.TrimSpace(name); name == "" {
 			continue
 		}
-		var field *Field[T]
-		for i := range fields {
-			if strings.EqualFold(fields[i].Name, name) {
-				field = &fields[i]
-			}
-		}
+		field := byName(fields, name)
 		if field == nil {
-			return nil, fmt.Errorf("%.80q is not known: there are %s", name, names(fields))
+			return nil, fmt.Errorf("unknown field %.80q: use %s", name, names(fields))
 		}
-		width := field.Width
+		c := column[T]{Field: field, width: field.Width}
 		if sized {
 			var err error
-			if width, err = parseWidth(size); err != nil {
-				return nil, err
+			if c.width, c.after, err = parseWidth(size); err != nil || sign == "%" && strings.TrimSpace(c.after) != "" {
+				return nil, invalidWidth(size)
 			}
-			if sign == "%" { // where a number alone means to the right
-				width = -width
+			if sign == "%" { // a plain number aligns to the right
+				c.width, c.after = -c.width, ""
 			}
 		}
-		l.columns = append(l.columns, column[T]{Field: field, width: width})
+		l.columns = append(l.columns, c)
 	}
 	if len(l.columns) == 0 {
-		return nil, fmt.Errorf("%.80q names nothing: there are %s", list, names(fields))
+		return nil, fmt.Errorf("no field in %.80q: use %s", list, names(fields))
 	}
 	return l, nil
 }
 
-// ParseOrder reads what records are sorted by as squeue --sort does: letters by commas, with a minus for downwards. Numbers
-// are compared as such. An empty list leaves all as it is.
+// ParseOrder parses the comma-separated letters or names of squeue --sort. A leading minus reverses a key. With an
+// empty list all records compare as equal.
 func ParseOrder[T any](fields []Field[T], list string) (func(a, b T) int, error) {
 	type key struct {
-		value func(T) string
-		sign  int
+		*Field[T]
+		sign int
 	}
 	var keys []key
 	for _, item := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' }) {
-		letter, sign := strings.TrimLeft(item, "+-"), 1
+		name, sign := strings.TrimLeft(item, "+-"), 1
 		if strings.HasPrefix(item, "-") {
 			sign = -1
 		}
-		at := slices.IndexFunc(fields, func(f Field[T]) bool { return f.Letter != "" && f.Letter == letter })
-		if at < 0 {
-			return nil, fmt.Errorf("%.40q is not known: there are %s", item, letters(fields))
+		field := cmp.Or(byLetter(fields, name), byName(fields, name))
+		if field == nil {
+			return nil, fmt.Errorf("unknown sort key %.40q: use %s", item, letters(fields))
 		}
-		keys = append(keys, key{fields[at].Value, sign})
+		keys = append(keys, key{field, sign})
 	}
 	return func(a, b T) int {
 		for _, k := range keys {
-			if order := compare(k.value(a), k.value(b)); order != 0 {
+			if order := k.compare(a, b); order != 0 {
 				return order * k.sign
 			}
 		}
@@ -127,7 +141,11 @@ func ParseOrder[T any](fields []Field[T], list string) (func(a, b T) int, error)
 	}, nil
 }
 
-func compare(a, b string) int {
+func (f *Field[T]) compare(first, second T) int {
+	if f.Compare != nil {
+		return f.Compare(first, second)
+	}
+	a, b := f.Value(first), f.Value(second)
 	x, notX := strconv.ParseFloat(a, 64)
 	y, notY := strconv.ParseFloat(b, 64)
 	if notX == nil && notY == nil {
@@ -136,7 +154,7 @@ func compare(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// Fields returns what the columns say, in their order.
+// Fields returns the field of each column.
 func (l *Layout[T]) Fields() []*Field[T] {
 	fields := make([]*Field[T], len(l.columns))
 	for i := range l.columns {
@@ -145,113 +163,44 @@ func (l *Layout[T]) Fields() []*Field[T] {
 	return fields
 }
 
-// parseWidth reads "", "9" (to the left: -9) and ".18" or "-18" (18 and to the other side).
-func parseWidth(text string) (int, error) {
-	digits := strings.TrimLeft(text, ".-")
-	if digits == "" {
-		return 0, nil
-	}
-	n, err := strconv.ParseUint(digits, 10, 12)
-	if err != nil {
-		return 0, fmt.Errorf("%.40q is no width", text)
-	}
-	if digits != text {
-		return int(n), nil
-	}
-	return -int(n), nil
-}
-
-// Write prints the records, a line each, in columns of fixed width.
-func (l *Layout[T]) Write(w io.Writer, records []T, header bool) error {
-	var b strings.Builder
-	if header {
-		l.line(&b, func(f *Field[T]) string { return f.Title })
-	}
-	for _, record := range records {
-		l.line(&b, func(f *Field[T]) string { return printable(f.Value(record)) })
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
-}
-
-func (l *Layout[T]) line(b *strings.Builder, cell func(*Field[T]) string) {
-	b.WriteString(l.start)
-	for _, c := range l.columns {
-		b.WriteString(fit(cell(c.Field), c.width, "") + c.after)
-	}
-	b.WriteByte('\n')
-}
-
-// WriteRuled prints as sacct does: a space behind each column, a line below the titles, and
-// a plus at the end of what is cut off.
-func (l *Layout[T]) WriteRuled(w io.Writer, records []T, header bool) error {
-	var b strings.Builder
-	row := func(cell func(c column[T]) string) {
-		for _, c := range l.columns {
-			b.WriteString(fit(cell(c), c.width, "+") + " ")
+// parseWidth parses the width at the start of text: none (0), "9" (-9), ".18" or "-18" (18).
+func parseWidth(text string) (width int, rest string, err error) {
+	unsigned := strings.TrimLeft(text, ".-")
+	rest = strings.TrimLeft(unsigned, "0123456789")
+	if rest == unsigned {
+		if strings.HasPrefix(text, ".") || text == "-" {
+			text = text[1:]
 		}
-		b.WriteByte('\n')
+		return 0, text, nil
 	}
-	if header {
-		row(func(c column[T]) string { return c.Title })
-		row(func(c column[T]) string { return strings.Repeat("-", max(c.width, -c.width)) })
+	n, err := strconv.ParseUint(unsigned[:len(unsigned)-len(rest)], 10, 16)
+	if unsigned != text {
+		return int(n), rest, err
 	}
-	for _, record := range records {
-		row(func(c column[T]) string { return printable(c.Value(record)) })
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return -int(n), rest, err
 }
 
-// WriteSeparated prints values as long as they are, with a separator between them, and
-// behind the last one if it is to be closed.
-func (l *Layout[T]) WriteSeparated(w io.Writer, records []T, header bool, separator string, closed bool) error {
-	end := "\n"
-	if closed {
-		end = separator + end
-	}
-	var b strings.Builder
-	row := func(cell func(c column[T]) string) {
-		cells := make([]string, len(l.columns))
-		for i, c := range l.columns {
-			cells[i] = cell(c)
+func invalidWidth(text string) error {
+	return fmt.Errorf("invalid width %.40q: use a number up to 65535", text)
+}
+
+func byLetter[T any](fields []Field[T], letter string) *Field[T] {
+	for i := range fields {
+		if letter != "" && fields[i].Letter == letter {
+			return &fields[i]
 		}
-		b.WriteString(strings.Join(cells, separator) + end)
 	}
-	if header {
-		row(func(c column[T]) string { return c.Title })
-	}
-	for _, record := range records {
-		row(func(c column[T]) string { return printable(c.Value(record)) })
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return nil
 }
 
-// fit cuts or fills a text to a width.
-func fit(text string, width int, cut string) string {
-	size := max(width, -width)
-	if size == 0 {
-		return text
-	}
-	if runes := []rune(text); len(runes) > size {
-		return string(runes[:size-len(cut)]) + cut
-	}
-	padding := strings.Repeat(" ", size-utf8.RuneCountInString(text))
-	if width > 0 {
-		return padding + text
-	}
-	return text + padding
-}
-
-// printable keeps what a user wrote from moving the cursor of whoever reads it.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) || r == utf8.RuneError {
-			return '?'
+func byName[T any](fields []Field[T], name string) *Field[T] {
+	matches := func(own string) bool { return name != "" && strings.EqualFold(own, name) }
+	for i := range fields {
+		if matches(fields[i].Name) || slices.ContainsFunc(fields[i].Aliases, matches) {
+			return &fields[i]
 		}
-		return r
-	}, text)
+	}
+	return nil
 }
 
 func letters[T any](fields []Field[T]) string {

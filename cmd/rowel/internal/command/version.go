@@ -4,6 +4,8 @@ import (
 	"runtime"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 )
 
 // versionOutput is the JSON output of version.
@@ -18,11 +20,17 @@ func Version() *cli.Command {
 	return &cli.Command{
 		Name:  "version",
 		Usage: "print the version of this binary",
-		Description: Manual("Prints the version, and with what and for what it was built. Asks no controller.",
+		Description: Manual("Prints the version, the Go version and the platform of this binary. It does not contact a controller.",
 			"rowel version --json", ExitDone, ExitUsage),
-		Flags:  []cli.Flag{JSONFlag()},
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "slurm", Usage: "print the Slurm version that Rowel is compatible with, as sbatch --version does"},
+			JSONFlag(),
+		},
 		Before: Args(0, 0),
 		Action: func(c *cli.Context) error {
+			if c.Bool("slurm") {
+				return Printf(c, map[string]string{"slurm": slurmfmt.Version}, "slurm %s\n", slurmfmt.Version)
+			}
 			output := versionOutput{c.App.Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
 			return Printf(c, output, "rowel %s (%s, %s)\n", output.Version, output.Go, output.Platform)
 		},

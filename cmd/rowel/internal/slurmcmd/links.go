@@ -18,16 +18,25 @@ import (
 var slurmNames = []string{"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sstat", "sprio", "sshare", "sbcast"}
 
 // ExpandProgramName turns a call through a Slurm link into a subcommand: "squeue -u alice" becomes "rowel squeue -u
-// alice".
+// alice". It also handles --version and --usage, which all of Slurm's commands have.
 func ExpandProgramName(words []string) []string {
-	name := filepath.Base(words[0])
-	if !slices.Contains(slurmNames, name) {
+	if name := filepath.Base(words[0]); slices.Contains(slurmNames, name) {
+		words = append([]string{"rowel", name}, words[1:]...)
+	}
+	if len(words) < 3 || !slices.Contains(slurmNames, words[1]) {
 		return words
 	}
-	if len(words) == 2 && (words[1] == "--version" || words[1] == "-V") {
-		return []string{"rowel", "version"}
+	for _, word := range words[2:] {
+		switch {
+		case word == "-V", len(word) >= len("--vers") && strings.HasPrefix("--version", word):
+			return []string{"rowel", "version", "--slurm"}
+		case word == "--usage":
+			return []string{"rowel", words[1], "--help"}
+		case word == "--", !strings.HasPrefix(word, "-"): // the rest may belong to a job's command
+			return words
+		}
 	}
-	return append([]string{"rowel", name}, words[1:]...)
+	return words
 }
 
 // SlurmLinks returns the command "rowel slurm-links".

@@ -1,6 +1,7 @@
 package slurmcmd
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"go/ast"
@@ -14,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
+	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
@@ -65,7 +66,7 @@ func TestSlurmManualIsUpToDate(t *testing.T) {
 		}
 		return
 	}
-	if diff := cmp.Diff(string(content), manual); diff != "" {
+	if diff := gocmp.Diff(string(content), manual); diff != "" {
 		t.Errorf("%s differs from the code; run this test with -update: %s", slurmManual, diff)
 	}
 }
@@ -186,17 +187,31 @@ func slurmCommands() string {
 	return b.String()
 }
 
+// fieldTable lists the names and letters of fields in one paragraph.
 func fieldTable[T any](fields []columns.Field[T]) string {
-	var b strings.Builder
-	b.WriteString("| name | letter | title |\n| --- | --- | --- |\n")
+	var items []string
 	for _, f := range fields {
-		letter := ""
+		item := f.Name
 		if f.Letter != "" {
-			letter = "%" + f.Letter
+			item = cmp.Or(f.Name, f.Title) + " `%" + f.Letter + "`"
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s |\n", f.Name, letter, f.Title)
+		items = append(items, item)
 	}
-	return b.String()
+	var b strings.Builder
+	column := 0
+	for i, item := range items {
+		switch {
+		case i == 0:
+		case column+len(item) > 118:
+			b.WriteString(",\n")
+			column = 0
+		default:
+			b.WriteString(", ")
+		}
+		b.WriteString(item)
+		column += len(item) + 2
+	}
+	return b.String() + ".\n"
 }
 
 func optionTitle(o *batch.Option) string {

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -84,7 +85,7 @@ func sacct(c *cli.Context, now time.Time) error {
 				fmt.Sprintf("there are more than %d jobs: narrow the list with --starttime", maxSacct))
 		}
 		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
-			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })
+			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref core.JobRef) bool { return slurmcli.RefersTo(ref, j) })
 		})
 		slices.Reverse(jobs)
 		if c.Bool("allocations") {
@@ -113,13 +114,13 @@ func sacctRecords(jobs []*core.Job, list client.StepList, refs []jobflag.StepRef
 		steps := view.StepRecords(job, list.Steps)
 		onlyScript := len(steps) == 1 && steps[0].Step.ID == core.BatchStep
 		if (onlyScript || !withID) && len(steps) > 0 && !list.Strict && !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool {
-			return ref.Step != nil && slices.ContainsFunc(steps, func(r view.Record) bool { return namesRecord(ref, r) })
+			return ref.Step != nil && slices.ContainsFunc(steps, func(r view.Record) bool { return slurmcli.NamesRecord(ref, r) })
 		}) {
 			steps = nil
 		}
 		records = append(append(records, view.Record{Job: job}), steps...)
 	}
-	return selectRecords(records, refs)
+	return slurmcli.SelectRecords(records, refs)
 }
 
 // sacctFilter builds the history filter. The default is today's jobs of the caller, or of all users for root.

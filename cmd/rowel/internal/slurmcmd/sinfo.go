@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -64,7 +65,7 @@ func sinfo(c *cli.Context) error {
 	if c.IsSet("nodes") && err != nil {
 		return command.UsageErrorf("%s: --nodes: %w", command.Name(c), err)
 	}
-	return withNodes(c, listed, func(spec *core.ClusterSpec, nodes []*core.Node) error {
+	return slurmcli.WithNodes(c, listed, func(spec *core.ClusterSpec, nodes []*core.Node) error {
 		spec.Normalize()
 		rules := cluster.New(spec)
 		fields := nodeFields(rules)

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -200,20 +201,9 @@ func squeueFilter(c *cli.Context, refs []core.JobRef) (func(*core.Job) bool, err
 		s := j.Spec
 		return in("partition", s.Partition) && in("account", s.Account) && in("qos", s.QOS) && in("name",
 			s.Name) && in("reservation", s.On().Reservation) &&
-			(len(refs) == 0 || slices.ContainsFunc(refs, func(ref core.JobRef) bool { return refersTo(ref, j) })) &&
+			(len(refs) == 0 || slices.ContainsFunc(refs, func(ref core.JobRef) bool { return slurmcli.RefersTo(ref, j) })) &&
 			(nodes == nil || slices.ContainsFunc(j.Placements, func(p core.Placement) bool { return slices.Contains(nodes, p.Node) }))
 	}, nil
-}
-
-// refersTo reports whether ref names the job, its array or one of its elements.
-func refersTo(ref core.JobRef, j *core.Job) bool {
-	if ref.Index == nil {
-		return ref.ID == j.ID || ref.ID == j.ArrayID
-	}
-	if j.ArrayMaster() {
-		return ref.ID == j.ArrayID && j.ArrayPending.Contains(*ref.Index)
-	}
-	return ref.ID == j.ArrayID && *ref.Index == j.ArrayIndex
 }
 
 // jobFields returns the output fields of squeue, with Slurm's placeholders for missing values.

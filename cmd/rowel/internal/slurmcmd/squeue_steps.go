@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -43,13 +44,13 @@ func squeueSteps(c *cli.Context, now time.Time) error {
 	nodes, _ := core.ExpandHosts(c.String("nodelist")) // withQueue reports the error
 	return withQueue(c, now, func(client *api.Client, jobs []*core.Job) error {
 		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
-			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool { return refersTo(ref.Job, j) })
+			return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool { return slurmcli.RefersTo(ref.Job, j) })
 		})
-		records, err := runningSteps(c, client, jobs, false)
+		records, err := slurmcli.RunningSteps(c, client, jobs, false)
 		if err != nil {
 			return err
 		}
-		records = slices.DeleteFunc(selectRecords(records, refs), func(r view.Record) bool {
+		records = slices.DeleteFunc(slurmcli.SelectRecords(records, refs), func(r view.Record) bool {
 			return len(nodes) > 0 && !runsOn(r.Step, nodes)
 		})
 		slices.SortFunc(records, func(a, b view.Record) int {

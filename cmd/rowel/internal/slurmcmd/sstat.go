@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -66,14 +67,14 @@ func sstat(c *cli.Context) error {
 		return command.UsageErrorf("%s: no job specified: name one with --jobs, such as 7 or 7.0", command.Name(c))
 	}
 	return remote.Do(c, func(client *api.Client) error {
-		running, err := namedSteps(c, client, refs, true)
+		running, err := slurmcli.NamedSteps(c, client, refs, true)
 		if err != nil {
 			return err
 		}
 		slices.SortFunc(running, func(a, b view.Record) int { return a.Step.Compare(b.Step.StepKey) })
 		var records []view.Record
 		for _, ref := range refs {
-			named := selectRecords(slices.Clone(running), []jobflag.StepRef{ref})
+			named := slurmcli.SelectRecords(slices.Clone(running), []jobflag.StepRef{ref})
 			if len(named) == 0 {
 				command.Warn(c.App.ErrWriter, fmt.Sprintf("no running step matches %s: sacct lists finished steps", ref))
 			}

@@ -1,0 +1,115 @@
+package slurmcli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+)
+
+// DocumentFlags returns --json and --yaml, whose optional value names the layout.
+func DocumentFlags() []cli.Flag {
+	const usage = "`PARSER` print %s in the layout of Slurm's data parser " + slurmfmt.DataParser
+	return []cli.Flag{
+		command.OptionalValue(&cli.StringFlag{Name: "json", Usage: fmt.Sprintf(usage, "JSON")}),
+		command.OptionalValue(&cli.StringFlag{Name: "yaml", Usage: fmt.Sprintf(usage, "YAML")}),
+	}
+}
+
+// WantsDocument reports whether --json or --yaml is given.
+func WantsDocument(c *cli.Context) bool { return c.IsSet("json") || c.IsSet("yaml") }
+
+// WriteDocument adds Slurm's meta, errors and warnings to body, and prints it as JSON or YAML.
+func WriteDocument(c *cli.Context, cluster string, body slurmfmt.Object) error {
+	type object = slurmfmt.Object
+	syntax := "json"
+	if c.IsSet("yaml") {
+		syntax = "yaml"
+	}
+	switch parser := strings.TrimPrefix(c.String(syntax), "data_parser/"); parser {
+	case "list":
+		_, err := fmt.Fprintln(c.App.Writer, slurmfmt.DataParser)
+		return err
+	case "", "true", "latest", slurmfmt.DataParser: // true: "rowel --json COMMAND"
+	case "v0.0.40", "v0.0.41": // Slurm 24.11 has these too; they differ only in fields that were added since
+	default:
+		return command.UsageErrorf("%s: --%s: unsupported data parser %.80q: use %s",
+			command.Name(c), syntax, parser, slurmfmt.DataParser)
+	}
+	document := object{"errors": []object{}, "warnings": []object{}, "meta": object{
+		"plugin": object{
+			"type": "", "name": "", "data_parser": "data_parser/" + slurmfmt.DataParser, "accounting_storage": "",
+		},
+		"client": object{
+			"source": "", "user": slurmfmt.UserName(uint32(os.Getuid())), "group": slurmfmt.GroupName(uint32(os.Getgid())),
+		},
+		"command": []string{command.Name(c)},
+		"slurm": object{
+			"version": object{"major": slurmfmt.Major, "minor": slurmfmt.Minor, "micro": slurmfmt.Micro},
+			"release": slurmfmt.Version, "cluster": cluster,
+		},
+	}}
+	maps.Copy(document, body)
+	if syntax == "yaml" {
+		return writeYAML(c.App.Writer, document)
+	}
+	return view.WriteJSON(c.App.Writer, document)
+}
+
+// writeYAML prints the JSON form of a value in YAML's block style. Every string is quoted.
+func writeYAML(w io.Writer, value any) error {
+	encoded, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(encoded))
+	decoder.UseNumber()
+	var plain any
+	if err := decoder.Decode(&plain); err != nil {
+		return err
+	}
+	_, err = w.Write(append(appendYAML([]byte("---"), plain, "\n"), '\n'))
+	return err
+}
+
+// appendYAML appends a value after a key or a dash. newline includes the indentation of the value's entries.
+func appendYAML(out []byte, value any, newline string) []byte {
+	switch v := value.(type) {
+	case map[string]any:
+		if len(v) == 0 {
+			return append(out, " {}"...)
+		}
+		for _, key := range slices.Sorted(maps.Keys(v)) {
+			name := key
+			if key == "" || strings.Trim(key, "abcdefghijklmnopqrstuvwxyz_") != "" {
+				name = strconv.Quote(key)
+			}
+			out = appendYAML(append(out, newline+name+":"...), v[key], newline+"  ")
+		}
+		return out
+	case []any:
+		if len(v) == 0 {
+			return append(out, " []"...)
+		}
+		for _, item := range v {
+			out = appendYAML(append(out, newline+"-"...), item, newline+"  ")
+		}
+		return out
+	case string:
+		return strconv.AppendQuote(append(out, ' '), v) // Go's escapes are a subset of YAML's
+	case nil:
+		return append(out, " null"...)
+	}
+	return fmt.Append(append(out, ' '), value)
+}
