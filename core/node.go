@@ -63,6 +63,8 @@ type Vitals struct {
 	Lacks     []string      // what the node should have and has not, a sentence each
 	Checks    []CheckReport // of every active check that was asked
 	Facts     []byte        // for checks on the leader, as abi.Facts in JSON; nil: none were asked for
+
+	FreeMemoryMiB uint64 // unused by the operating system; 0: unknown
 }
 
 // Free returns what a new placement could take, whatever the node's state.

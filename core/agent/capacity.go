@@ -57,6 +57,15 @@ func loadAverage() float64 {
 	return load
 }
 
+// freeMemoryMiB returns the memory that the operating system does not use, or 0 if that is unknown.
+func freeMemoryMiB() uint64 {
+	var info unix.Sysinfo_t
+	if unix.Sysinfo(&info) != nil {
+		return 0
+	}
+	return uint64(info.Freeram) * uint64(info.Unit) >> 20
+}
+
 // osName returns such as "linux 6.18.0 amd64".
 func osName() string {
 	var name unix.Utsname

@@ -131,6 +131,7 @@ func (a *Agent) heartbeat(now time.Time) *wire.Heartbeat {
 	defer v.mu.Unlock()
 	beat := &wire.Heartbeat{
 		SentAt: timestamppb.New(now), LoadAverage: loadAverage(), Lacks: a.lacks, Checks: wire.FromCheckReports(reports, now),
+		FreeMemoryMib: freeMemoryMiB(),
 		Facts: v.forLeader, AskTime: now.Sub(v.offsetAt) >= clockInterval,
 	}
 	v.forLeader = nil

@@ -14,7 +14,14 @@ import (
 type clusterService struct{ *Server }
 
 // Status describes this controller and what it knows of the cluster.
-func (s clusterService) Status(ctx context.Context, _ *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error) {
+func (s clusterService) Status(ctx context.Context, request *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error) {
+	if request.Msg.GetStatistics() {
+		return s.leaderStatus(ctx, request)
+	}
+	return connect.NewResponse(s.status(ctx)), nil
+}
+
+func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status := s.config.Status()
 	id := callerOf(ctx)
 	status.User, status.UserRole = id.User, id.Role.String()
@@ -33,5 +40,5 @@ func (s clusterService) Status(ctx context.Context, _ *connect.Request[wire.Stat
 	if s.config.Insecure {
 		status.Warnings = append(status.Warnings, "insecure = true: clients, agents and controllers on TCP are not authenticated and nothing is encrypted")
 	}
-	return connect.NewResponse(status), nil
+	return status
 }

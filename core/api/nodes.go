@@ -24,7 +24,10 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
 			return l.Nodes.List
 		},
-		func(context.Context, *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
+		func(_ context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
+			if q.GetLoads() {
+				return &wire.ListNodesResponse{Loads: s.loads()}, nil
+			}
 			answer := &wire.ListNodesResponse{}
 			for node := range s.config.View().Nodes() {
 				answer.Nodes = append(answer.Nodes, wire.FromNode(node))

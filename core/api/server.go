@@ -101,6 +101,8 @@ type Config struct {
 	Heard func(node string) (at time.Time, vitals core.Vitals, ok bool)
 	// Status describes this controller, without what the view holds.
 	Status func() *wire.StatusResponse
+	// Statistics returns this controller's counters; nil: it has none.
+	Statistics func() *wire.ControllerStatistics
 	// Admit returns why no job can be taken in at the moment, or nil.
 	Admit func() error
 	// Answered is told of every call how it ended, and how long that took; of a stream 0. It

@@ -235,6 +235,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Steps:          c.stepConfig(),
 		Heard:          c.health.LastHeard,
 		Status:         c.status,
+		Statistics:     c.statistics,
 		Admit:          c.space.admit,
 		Refuse:         c.refuse,
 		Answered:       c.timings.answered,

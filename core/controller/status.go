@@ -111,7 +111,7 @@ func (c *Controller) policyStatus() *wire.PolicyStatus {
 		Fallbacks:        stats.Fallbacks,
 		Strikes:          uint32(decides.strikes()),
 		CircuitOpen:      decides.Open(),
-		LastCycleSeconds: (stats.Last.Durations.Picture + stats.Last.Durations.Policy + stats.Last.Durations.Apply).Seconds(),
+		LastCycleSeconds: stats.Last.Durations.Sum().Seconds(),
 	}
 	if fault := stats.LastFault; fault != nil {
 		status.LastFault = fault.Time.UTC().Format(time.RFC3339) + " " + fault.Policy + ": " + fault.Text

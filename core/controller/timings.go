@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,6 +22,7 @@ type timings struct {
 	proposal   prometheus.Histogram
 	requests   *prometheus.CounterVec   // by method and code
 	request    *prometheus.HistogramVec // by method
+	submitted  atomic.Uint64            // jobs and arrays
 }
 
 // Buckets in seconds: from what memory takes to where a stall is one.
@@ -98,6 +100,9 @@ func (d door) ProposeEach(ctx context.Context, commands []core.Command) []core.R
 	results := d.Member.ProposeEach(ctx, commands)
 	took := time.Since(began).Seconds()
 	for i, result := range results {
+		if submitted, ok := result.(core.Submitted); ok && !submitted.Duplicate {
+			d.timings.submitted.Add(uint64(len(submitted.Jobs)))
+		}
 		err, _ := result.(error)
 		d.timings.proposal.Observe(took)
 		d.timings.proposals.WithLabelValues(reflect.TypeOf(commands[i]).Name(), outcomeOf(err)).Inc()

@@ -125,7 +125,9 @@ func (f *follower) ended(view *state.View) []*core.Job {
 
 // commit writes records and, in the same transaction, the index that they complete.
 func (f *follower) commit(jobs []*core.Job, steps []core.StepBatch, index uint64) error {
+	var added []core.JobState
 	err := f.history.db.Update(func(tx *bolt.Tx) error {
+		added = newStates(tx, jobs)
 		if err := putSteps(tx, steps); err != nil {
 			return err
 		}
@@ -145,5 +147,6 @@ func (f *follower) commit(jobs []*core.Job, steps []core.StepBatch, index uint64
 		return fmt.Errorf("write %d ended jobs up to index %d: %w", len(jobs), index, err)
 	}
 	f.committed = time.Now()
+	f.history.ended.add(added)
 	return nil
 }

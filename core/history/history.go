@@ -56,6 +56,7 @@ type History struct {
 	logger hclog.Logger
 	index  atomic.Uint64 // written by Run's goroutine
 	hole   hole
+	ended  endCounts
 
 	patience time.Duration // a longer time between two views may have hidden a job's end
 	whole    followed      // as it was when the file was opened

@@ -45,6 +45,9 @@ type Durations struct {
 	Apply   time.Duration // proposing the plan until it was applied
 }
 
+// Sum returns the duration of the whole cycle.
+func (d Durations) Sum() time.Duration { return d.Picture + d.Policy + d.Apply }
+
 // Fault is a policy's failure: an error of a call, or an illegal proposal.
 type Fault struct {
 	Policy string
@@ -63,6 +66,11 @@ type Stats struct {
 	Preempted uint64
 	Refused   uint64
 	Total     Durations
+
+	// Of the cycles counted in Cycles:
+	CycleTime    time.Duration // the sum of their durations
+	MaxCycleTime time.Duration
+	CycleJobs    uint64 // the sum of their pending records
 
 	Last      Outcome // of the last cycle that was not Unchanged
 	LastFault *Fault
@@ -99,6 +107,10 @@ func (s *Scheduler) record(o Outcome, err error) {
 		t.Unchanged++
 		return
 	}
+	took := o.Durations.Sum()
 	t.Cycles++
+	t.CycleTime += took
+	t.MaxCycleTime = max(t.MaxCycleTime, took)
+	t.CycleJobs += uint64(o.Jobs)
 	t.Last = o
 }

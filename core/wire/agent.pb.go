@@ -534,11 +534,12 @@ func (x *RunningJob) GetAttempt() uint32 {
 type Heartbeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	SentAt        *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
-	LoadAverage   float64                `protobuf:"fixed64,2,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"` // one minute
-	Lacks         []string               `protobuf:"bytes,3,rep,name=lacks,proto3" json:"lacks,omitempty"`                                  // what the node should have and has not, a sentence each
-	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                               // of every active check that was asked here
-	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                 // abi.Facts in JSON, where Checks asked for them
-	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`             // to be answered with LeaderTime
+	LoadAverage   float64                `protobuf:"fixed64,2,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"`        // one minute
+	Lacks         []string               `protobuf:"bytes,3,rep,name=lacks,proto3" json:"lacks,omitempty"`                                         // what the node should have and has not, a sentence each
+	FreeMemoryMib uint64                 `protobuf:"varint,4,opt,name=free_memory_mib,json=freeMemoryMib,proto3" json:"free_memory_mib,omitempty"` // unused by the operating system; 0: unknown
+	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // of every active check that was asked here
+	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts in JSON, where Checks asked for them
+	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // to be answered with LeaderTime
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -592,6 +593,13 @@ func (x *Heartbeat) GetLacks() []string {
 		return x.Lacks
 	}
 	return nil
+}
+
+func (x *Heartbeat) GetFreeMemoryMib() uint64 {
+	if x != nil {
+		return x.FreeMemoryMib
+	}
+	return 0
 }
 
 func (x *Heartbeat) GetChecks() []*CheckReport {
@@ -1924,11 +1932,12 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xd9\x01\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x81\x02\n" +
 	"\tHeartbeat\x123\n" +
 	"\asent_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12!\n" +
 	"\fload_average\x18\x02 \x01(\x01R\vloadAverage\x12\x14\n" +
-	"\x05lacks\x18\x03 \x03(\tR\x05lacks\x12-\n" +
+	"\x05lacks\x18\x03 \x03(\tR\x05lacks\x12&\n" +
+	"\x0ffree_memory_mib\x18\x04 \x01(\x04R\rfreeMemoryMib\x12-\n" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12\x14\n" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +

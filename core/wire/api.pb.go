@@ -2757,6 +2757,7 @@ func (x *Factors) GetNice() uint32 {
 type ListNodesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	Loads         bool                   `protobuf:"varint,2,opt,name=loads,proto3" json:"loads,omitempty"` // answer with loads instead of nodes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2798,9 +2799,17 @@ func (x *ListNodesRequest) GetStale() bool {
 	return false
 }
 
+func (x *ListNodesRequest) GetLoads() bool {
+	if x != nil {
+		return x.Loads
+	}
+	return false
+}
+
 type ListNodesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"` // by name
+	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                           // by name
+	Loads         map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by name, for the nodes that have sent this leader a heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2842,6 +2851,66 @@ func (x *ListNodesResponse) GetNodes() []*Node {
 	return nil
 }
 
+func (x *ListNodesResponse) GetLoads() map[string]*NodeLoad {
+	if x != nil {
+		return x.Loads
+	}
+	return nil
+}
+
+// NodeLoad is the utilization in a node's last heartbeat.
+type NodeLoad struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	LoadAverage   float64                `protobuf:"fixed64,1,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"`        // one minute
+	FreeMemoryMib uint64                 `protobuf:"varint,2,opt,name=free_memory_mib,json=freeMemoryMib,proto3" json:"free_memory_mib,omitempty"` // 0: unknown
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeLoad) Reset() {
+	*x = NodeLoad{}
+	mi := &file_core_wire_api_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeLoad) ProtoMessage() {}
+
+func (x *NodeLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
+func (*NodeLoad) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *NodeLoad) GetLoadAverage() float64 {
+	if x != nil {
+		return x.LoadAverage
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetFreeMemoryMib() uint64 {
+	if x != nil {
+		return x.FreeMemoryMib
+	}
+	return 0
+}
+
 type GetNodeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2852,7 +2921,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2864,7 +2933,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2877,7 +2946,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -2909,7 +2978,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2921,7 +2990,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2934,7 +3003,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -2996,7 +3065,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3077,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3090,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -3046,7 +3115,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3127,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3140,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 type ResumeRequest struct {
@@ -3083,7 +3152,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3164,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3177,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -3127,7 +3196,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3139,7 +3208,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3152,7 +3221,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -3164,13 +3233,14 @@ func (x *ResumeResponse) GetNotes() []string {
 
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Statistics    bool                   `protobuf:"varint,1,opt,name=statistics,proto3" json:"statistics,omitempty"` // ask the leader, and include its statistics
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3182,7 +3252,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3265,14 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *StatusRequest) GetStatistics() bool {
+	if x != nil {
+		return x.Statistics
+	}
+	return false
 }
 
 type StatusResponse struct {
@@ -3221,13 +3298,14 @@ type StatusResponse struct {
 	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
 	User          string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // who asked, as this controller knows them
 	UserRole      string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
+	Statistics    *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"` // only if requested
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3239,7 +3317,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3252,7 +3330,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3402,6 +3480,206 @@ func (x *StatusResponse) GetUserRole() string {
 	return ""
 }
 
+func (x *StatusResponse) GetStatistics() *ControllerStatistics {
+	if x != nil {
+		return x.Statistics
+	}
+	return nil
+}
+
+// ControllerStatistics holds one controller's counters since its process started.
+type ControllerStatistics struct {
+	state                  protoimpl.MessageState `protogen:"open.v1"`
+	Threads                uint32                 `protobuf:"varint,1,opt,name=threads,proto3" json:"threads,omitempty"`                                                                                                // of the operating system
+	HistoryLag             uint64                 `protobuf:"varint,2,opt,name=history_lag,json=historyLag,proto3" json:"history_lag,omitempty"`                                                                        // log entries that the job history has not seen
+	JobsSubmitted          uint64                 `protobuf:"varint,3,opt,name=jobs_submitted,json=jobsSubmitted,proto3" json:"jobs_submitted,omitempty"`                                                               // while it was leader; an array counts once
+	JobsStarted            uint64                 `protobuf:"varint,4,opt,name=jobs_started,json=jobsStarted,proto3" json:"jobs_started,omitempty"`                                                                     // while it was leader
+	JobsEnded              map[string]uint64      `protobuf:"bytes,5,rep,name=jobs_ended,json=jobsEnded,proto3" json:"jobs_ended,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by state
+	Cycles                 uint64                 `protobuf:"varint,6,opt,name=cycles,proto3" json:"cycles,omitempty"`                                                                                                  // scheduling cycles
+	LastCycleMicroseconds  uint64                 `protobuf:"varint,7,opt,name=last_cycle_microseconds,json=lastCycleMicroseconds,proto3" json:"last_cycle_microseconds,omitempty"`
+	MaxCycleMicroseconds   uint64                 `protobuf:"varint,8,opt,name=max_cycle_microseconds,json=maxCycleMicroseconds,proto3" json:"max_cycle_microseconds,omitempty"`
+	TotalCycleMicroseconds uint64                 `protobuf:"varint,9,opt,name=total_cycle_microseconds,json=totalCycleMicroseconds,proto3" json:"total_cycle_microseconds,omitempty"`
+	LastCycleJobs          uint64                 `protobuf:"varint,10,opt,name=last_cycle_jobs,json=lastCycleJobs,proto3" json:"last_cycle_jobs,omitempty"` // pending jobs in the scheduling input
+	TotalCycleJobs         uint64                 `protobuf:"varint,11,opt,name=total_cycle_jobs,json=totalCycleJobs,proto3" json:"total_cycle_jobs,omitempty"`
+	Calls                  []*CallStatistics      `protobuf:"bytes,12,rep,name=calls,proto3" json:"calls,omitempty"` // by method, without streams
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
+}
+
+func (x *ControllerStatistics) Reset() {
+	*x = ControllerStatistics{}
+	mi := &file_core_wire_api_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControllerStatistics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControllerStatistics) ProtoMessage() {}
+
+func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
+func (*ControllerStatistics) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *ControllerStatistics) GetThreads() uint32 {
+	if x != nil {
+		return x.Threads
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetHistoryLag() uint64 {
+	if x != nil {
+		return x.HistoryLag
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetJobsSubmitted() uint64 {
+	if x != nil {
+		return x.JobsSubmitted
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetJobsStarted() uint64 {
+	if x != nil {
+		return x.JobsStarted
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetJobsEnded() map[string]uint64 {
+	if x != nil {
+		return x.JobsEnded
+	}
+	return nil
+}
+
+func (x *ControllerStatistics) GetCycles() uint64 {
+	if x != nil {
+		return x.Cycles
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetLastCycleMicroseconds() uint64 {
+	if x != nil {
+		return x.LastCycleMicroseconds
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetMaxCycleMicroseconds() uint64 {
+	if x != nil {
+		return x.MaxCycleMicroseconds
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetTotalCycleMicroseconds() uint64 {
+	if x != nil {
+		return x.TotalCycleMicroseconds
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetLastCycleJobs() uint64 {
+	if x != nil {
+		return x.LastCycleJobs
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetTotalCycleJobs() uint64 {
+	if x != nil {
+		return x.TotalCycleJobs
+	}
+	return 0
+}
+
+func (x *ControllerStatistics) GetCalls() []*CallStatistics {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+type CallStatistics struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Method            string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"` // such as JobService/Submit
+	Count             uint64                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	TotalMicroseconds uint64                 `protobuf:"varint,3,opt,name=total_microseconds,json=totalMicroseconds,proto3" json:"total_microseconds,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *CallStatistics) Reset() {
+	*x = CallStatistics{}
+	mi := &file_core_wire_api_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallStatistics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallStatistics) ProtoMessage() {}
+
+func (x *CallStatistics) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
+func (*CallStatistics) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *CallStatistics) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *CallStatistics) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *CallStatistics) GetTotalMicroseconds() uint64 {
+	if x != nil {
+		return x.TotalMicroseconds
+	}
+	return 0
+}
+
 type EventsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`    // what happened later than this comes first, as far as the state has it
@@ -3412,7 +3690,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3424,7 +3702,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3437,7 +3715,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -3463,7 +3741,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3475,7 +3753,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3488,7 +3766,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -3513,7 +3791,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3803,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3816,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -3607,7 +3885,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3897,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3910,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -3902,11 +4180,20 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bjob_size\x18\x04 \x01(\rR\ajobSize\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\rR\tpartition\x12\x10\n" +
 	"\x03qos\x18\x06 \x01(\rR\x03qos\x12\x12\n" +
-	"\x04nice\x18\a \x01(\rR\x04nice\"(\n" +
+	"\x04nice\x18\a \x01(\rR\x04nice\">\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"9\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
+	"\x05loads\x18\x02 \x01(\bR\x05loads\"\xc5\x01\n" +
 	"\x11ListNodesResponse\x12$\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\":\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\x12<\n" +
+	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x1aL\n" +
+	"\n" +
+	"LoadsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12(\n" +
+	"\x05value\x18\x02 \x01(\v2\x12.rowel.v1.NodeLoadR\x05value:\x028\x01\"U\n" +
+	"\bNodeLoad\x12!\n" +
+	"\fload_average\x18\x01 \x01(\x01R\vloadAverage\x12&\n" +
+	"\x0ffree_memory_mib\x18\x02 \x01(\x04R\rfreeMemoryMib\":\n" +
 	"\x0eGetNodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xb1\x02\n" +
@@ -3927,8 +4214,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\rResumeRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"&\n" +
 	"\x0eResumeResponse\x12\x14\n" +
-	"\x05notes\x18\x01 \x03(\tR\x05notes\"\x0f\n" +
-	"\rStatusRequest\"\xbf\x06\n" +
+	"\x05notes\x18\x01 \x03(\tR\x05notes\"/\n" +
+	"\rStatusRequest\x12\x1e\n" +
+	"\n" +
+	"statistics\x18\x01 \x01(\bR\n" +
+	"statistics\"\xff\x06\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -3954,14 +4244,40 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
 	"started_at\x18\x13 \x01(\v2\x1a.google.protobuf.TimestampR\tstartedAt\x12\x12\n" +
 	"\x04user\x18\x14 \x01(\tR\x04user\x12\x1b\n" +
-	"\tuser_role\x18\x15 \x01(\tR\buserRole\x1a7\n" +
+	"\tuser_role\x18\x15 \x01(\tR\buserRole\x12>\n" +
+	"\n" +
+	"statistics\x18\x1e \x01(\v2\x1e.rowel.v1.ControllerStatisticsR\n" +
+	"statistics\x1a7\n" +
 	"\tJobsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"NodesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"Y\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xe9\x04\n" +
+	"\x14ControllerStatistics\x12\x18\n" +
+	"\athreads\x18\x01 \x01(\rR\athreads\x12\x1f\n" +
+	"\vhistory_lag\x18\x02 \x01(\x04R\n" +
+	"historyLag\x12%\n" +
+	"\x0ejobs_submitted\x18\x03 \x01(\x04R\rjobsSubmitted\x12!\n" +
+	"\fjobs_started\x18\x04 \x01(\x04R\vjobsStarted\x12L\n" +
+	"\n" +
+	"jobs_ended\x18\x05 \x03(\v2-.rowel.v1.ControllerStatistics.JobsEndedEntryR\tjobsEnded\x12\x16\n" +
+	"\x06cycles\x18\x06 \x01(\x04R\x06cycles\x126\n" +
+	"\x17last_cycle_microseconds\x18\a \x01(\x04R\x15lastCycleMicroseconds\x124\n" +
+	"\x16max_cycle_microseconds\x18\b \x01(\x04R\x14maxCycleMicroseconds\x128\n" +
+	"\x18total_cycle_microseconds\x18\t \x01(\x04R\x16totalCycleMicroseconds\x12&\n" +
+	"\x0flast_cycle_jobs\x18\n" +
+	" \x01(\x04R\rlastCycleJobs\x12(\n" +
+	"\x10total_cycle_jobs\x18\v \x01(\x04R\x0etotalCycleJobs\x12.\n" +
+	"\x05calls\x18\f \x03(\v2\x18.rowel.v1.CallStatisticsR\x05calls\x1a<\n" +
+	"\x0eJobsEndedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"m\n" +
+	"\x0eCallStatistics\x12\x16\n" +
+	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\x12-\n" +
+	"\x12total_microseconds\x18\x03 \x01(\x04R\x11totalMicroseconds\"Y\n" +
 	"\rEventsRequest\x120\n" +
 	"\x05after\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05after\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\"9\n" +
@@ -4034,7 +4350,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
@@ -4083,172 +4399,182 @@ var (
 		(*Factors)(nil),               // 44: rowel.v1.Factors
 		(*ListNodesRequest)(nil),      // 45: rowel.v1.ListNodesRequest
 		(*ListNodesResponse)(nil),     // 46: rowel.v1.ListNodesResponse
-		(*GetNodeRequest)(nil),        // 47: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),       // 48: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),          // 49: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 50: rowel.v1.DrainResponse
-		(*ResumeRequest)(nil),         // 51: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 52: rowel.v1.ResumeResponse
-		(*StatusRequest)(nil),         // 53: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 54: rowel.v1.StatusResponse
-		(*EventsRequest)(nil),         // 55: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 56: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 57: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 58: rowel.v1.PolicyStatus
-		nil,                           // 59: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 60: rowel.v1.StatusResponse.NodesEntry
-		(*Submission)(nil),            // 61: rowel.v1.Submission
-		JobState(0),                   // 62: rowel.v1.JobState
-		(*Job)(nil),                   // 63: rowel.v1.Job
-		(*JobRef)(nil),                // 64: rowel.v1.JobRef
-		(*Payload)(nil),               // 65: rowel.v1.Payload
-		(*JobFilter)(nil),             // 66: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 67: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 68: rowel.v1.JobChanges
-		SignalScope(0),                // 69: rowel.v1.SignalScope
-		OutputStream(0),               // 70: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 71: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 72: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 73: google.protobuf.Duration
-		(*Resources)(nil),             // 74: rowel.v1.Resources
-		(*Node)(nil),                  // 75: rowel.v1.Node
-		(*CheckReport)(nil),           // 76: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 77: rowel.v1.MemberStatus
+		(*NodeLoad)(nil),              // 47: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),        // 48: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),       // 49: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),          // 50: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),         // 51: rowel.v1.DrainResponse
+		(*ResumeRequest)(nil),         // 52: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),        // 53: rowel.v1.ResumeResponse
+		(*StatusRequest)(nil),         // 54: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 55: rowel.v1.StatusResponse
+		(*ControllerStatistics)(nil),  // 56: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),        // 57: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),         // 58: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 59: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 60: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 61: rowel.v1.PolicyStatus
+		nil,                           // 62: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                           // 63: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 64: rowel.v1.StatusResponse.NodesEntry
+		nil,                           // 65: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),            // 66: rowel.v1.Submission
+		JobState(0),                   // 67: rowel.v1.JobState
+		(*Job)(nil),                   // 68: rowel.v1.Job
+		(*JobRef)(nil),                // 69: rowel.v1.JobRef
+		(*Payload)(nil),               // 70: rowel.v1.Payload
+		(*JobFilter)(nil),             // 71: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 72: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 73: rowel.v1.JobChanges
+		SignalScope(0),                // 74: rowel.v1.SignalScope
+		OutputStream(0),               // 75: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 76: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 77: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 78: google.protobuf.Duration
+		(*Resources)(nil),             // 79: rowel.v1.Resources
+		(*Node)(nil),                  // 80: rowel.v1.Node
+		(*CheckReport)(nil),           // 81: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 82: rowel.v1.MemberStatus
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	61, // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
-	1,  // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
-	36, // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
-	0,  // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
-	5,  // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
-	2,  // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	62, // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	63, // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
-	64, // 8: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	63, // 9: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	65, // 10: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	64, // 11: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	66, // 12: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
-	20, // 13: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	67, // 14: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	67, // 15: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	67, // 16: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	67, // 17: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	68, // 18: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	67, // 19: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	67, // 20: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	67, // 21: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	69, // 22: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
-	20, // 23: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	64, // 24: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	63, // 25: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	64, // 26: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	70, // 27: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	70, // 28: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	71, // 29: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	62, // 30: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	72, // 31: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	72, // 32: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	63, // 33: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	63, // 34: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	72, // 35: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	72, // 36: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	72, // 37: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	72, // 38: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	34, // 39: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	34, // 40: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	34, // 41: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	34, // 42: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	63, // 43: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	73, // 44: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	64, // 45: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	63, // 46: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	74, // 47: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	37, // 48: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	40, // 49: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	40, // 50: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	72, // 51: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	43, // 52: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	44, // 53: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	63, // 54: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	44, // 55: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	75, // 56: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	75, // 57: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	63, // 58: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	72, // 59: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	73, // 60: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	76, // 61: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	77, // 62: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	59, // 63: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	60, // 64: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	58, // 65: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	72, // 66: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	72, // 67: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	57, // 68: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	72, // 69: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	0,  // 70: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,  // 71: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,  // 72: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	8,  // 73: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	10, // 74: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	12, // 75: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	13, // 76: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	14, // 77: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	15, // 78: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	16, // 79: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	17, // 80: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	18, // 81: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	21, // 82: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	23, // 83: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	25, // 84: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	27, // 85: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	28, // 86: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	30, // 87: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	32, // 88: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	35, // 89: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	38, // 90: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	41, // 91: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	45, // 92: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	47, // 93: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	49, // 94: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	51, // 95: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	53, // 96: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	55, // 97: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,  // 98: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,  // 99: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,  // 100: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	9,  // 101: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	11, // 102: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	19, // 103: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	19, // 104: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	19, // 105: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	19, // 106: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	19, // 107: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	19, // 108: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	19, // 109: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	22, // 110: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	24, // 111: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	26, // 112: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	71, // 113: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	29, // 114: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	31, // 115: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	33, // 116: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	36, // 117: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	39, // 118: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	42, // 119: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	46, // 120: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	48, // 121: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	50, // 122: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	52, // 123: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	54, // 124: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	56, // 125: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	98, // [98:126] is the sub-list for method output_type
-	70, // [70:98] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	66,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
+	36,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
+	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
+	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
+	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
+	67,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	68,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	69,  // 8: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	68,  // 9: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	70,  // 10: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	69,  // 11: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	71,  // 12: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	20,  // 13: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	72,  // 14: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	72,  // 15: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	72,  // 16: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	72,  // 17: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	73,  // 18: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	72,  // 19: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	72,  // 20: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	72,  // 21: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 22: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	20,  // 23: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	69,  // 24: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	68,  // 25: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	69,  // 26: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	75,  // 27: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	75,  // 28: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	76,  // 29: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	67,  // 30: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	77,  // 31: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	77,  // 32: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	68,  // 33: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	68,  // 34: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	77,  // 35: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	77,  // 36: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	77,  // 37: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	77,  // 38: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	34,  // 39: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	34,  // 40: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	34,  // 41: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	34,  // 42: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	68,  // 43: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	78,  // 44: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	69,  // 45: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	68,  // 46: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	79,  // 47: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	37,  // 48: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	40,  // 49: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	40,  // 50: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	77,  // 51: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	43,  // 52: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	44,  // 53: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	68,  // 54: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	44,  // 55: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	80,  // 56: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	62,  // 57: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	80,  // 58: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	68,  // 59: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	77,  // 60: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	78,  // 61: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	81,  // 62: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	82,  // 63: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	63,  // 64: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	64,  // 65: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	61,  // 66: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	77,  // 67: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	56,  // 68: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	65,  // 69: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	57,  // 70: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	77,  // 71: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	60,  // 72: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	77,  // 73: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	47,  // 74: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 75: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 76: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 77: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	8,   // 78: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	10,  // 79: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	12,  // 80: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	13,  // 81: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	14,  // 82: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	15,  // 83: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	16,  // 84: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	17,  // 85: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	18,  // 86: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	21,  // 87: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	23,  // 88: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	25,  // 89: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	27,  // 90: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	28,  // 91: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	30,  // 92: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	32,  // 93: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	35,  // 94: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	38,  // 95: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	41,  // 96: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	45,  // 97: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	48,  // 98: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	50,  // 99: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	52,  // 100: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	54,  // 101: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	58,  // 102: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,   // 103: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 104: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 105: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	9,   // 106: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	11,  // 107: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	19,  // 108: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	19,  // 109: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	19,  // 110: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	19,  // 111: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	19,  // 112: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	19,  // 113: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	19,  // 114: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	22,  // 115: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	24,  // 116: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	26,  // 117: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	76,  // 118: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	29,  // 119: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	31,  // 120: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	33,  // 121: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	36,  // 122: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	39,  // 123: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	42,  // 124: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	46,  // 125: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	49,  // 126: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	51,  // 127: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	53,  // 128: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	55,  // 129: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	59,  // 130: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	103, // [103:131] is the sub-list for method output_type
+	75,  // [75:103] is the sub-list for method input_type
+	75,  // [75:75] is the sub-list for extension type_name
+	75,  // [75:75] is the sub-list for extension extendee
+	0,   // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -4267,7 +4593,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   61,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

@@ -1,0 +1,41 @@
+package api
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+type (
+	statusRequest  = connect.Request[wire.StatusRequest]
+	statusResponse = connect.Response[wire.StatusResponse]
+)
+
+// leaderStatus returns the leader's status with its statistics.
+func (s clusterService) leaderStatus(ctx context.Context, request *statusRequest) (*statusResponse, error) {
+	return read(ctx, s.Server, false, request,
+		func(l *rpc.Conn) func(context.Context, *statusRequest) (*statusResponse, error) {
+			return l.Cluster.Status
+		},
+		func(ctx context.Context, _ *wire.StatusRequest) (*wire.StatusResponse, error) {
+			status := s.status(ctx)
+			if s.config.Statistics != nil {
+				status.Statistics = s.config.Statistics()
+			}
+			return status, nil
+		})
+}
+
+// loads returns the utilization of each node that has sent this controller a heartbeat.
+func (s nodeService) loads() map[string]*wire.NodeLoad {
+	loads := map[string]*wire.NodeLoad{}
+	for node := range s.config.View().Nodes() {
+		if _, vitals, ok := s.config.Heard(node.Name); ok {
+			loads[node.Name] = &wire.NodeLoad{LoadAverage: vitals.Load, FreeMemoryMib: vitals.FreeMemoryMiB}
+		}
+	}
+	return loads
+}
