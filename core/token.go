@@ -9,8 +9,7 @@ const (
 	MaxEnrolmentLife = 7 * 24 * time.Hour
 )
 
-// TokenUser is the role of tokens that stand for a person. Those of any other role enrol a
-// machine: they are good for one certificate.
+// TokenUser is the role of API tokens. Tokens of any other role are join tokens.
 const TokenUser = "user"
 
 // Token lets somebody in from elsewhere until it expires or is revoked. Its secret is known to
@@ -25,6 +24,9 @@ type Token struct {
 	CreatedBy string
 	CreatedAt time.Time // set when it is applied
 	ExpiresAt time.Time
+
+	Hosts    string // the host list that an agent join token covers; empty: a single use, for Name
+	Reusable bool   // each of Hosts can enrol repeatedly, not just once
 }
 
 // CreateToken adds a token. Result: nil.

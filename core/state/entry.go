@@ -85,6 +85,9 @@ func (e *entry) commit() *View {
 	}
 	for _, c := range changes {
 		e.wrote(c.Before, c.After)
+		if c.Table == tableRevocations {
+			e.revoked = new(Edition)
+		}
 	}
 	e.txn.Commit()
 	e.usage = e.account.index

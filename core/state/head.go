@@ -17,6 +17,8 @@ type head struct {
 	tally   tally
 
 	edition   *Edition   // of the plugins' slots; no part of what replicas agree on
+	revoked   *Edition   // of the revocation list; not replicated
+	removals  *Edition   // of the last node removal; not replicated
 	compacted core.JobID // below it memory is not wasted; no part of what replicas agree on
 
 	rules   *cluster.Rules       // of the specification

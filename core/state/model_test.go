@@ -84,6 +84,8 @@ func (m *model) apply(command core.Command) any {
 			return core.NotFound
 		}
 		m.nodes[c.Name].drain = c.Drain
+	case core.RemoveNodes:
+		return m.remove(c)
 	case core.MarkNodes:
 		return m.mark(c)
 	case core.Forget:
@@ -296,6 +298,21 @@ func (m *model) mark(c core.MarkNodes) any {
 			}
 		}
 	}
+	return nil
+}
+
+func (m *model) remove(c core.RemoveNodes) any {
+	name := c.Names[0]
+	if m.nodes[name] == nil {
+		return core.NotFound
+	}
+	for _, e := range m.elements {
+		if !c.Force && e.state.Allocated() && slices.Contains(e.nodes, name) {
+			return core.Conflict
+		}
+	}
+	m.mark(core.MarkNodes{Marks: []core.NodeMark{{Name: name, Down: true}}})
+	delete(m.nodes, name)
 	return nil
 }
 

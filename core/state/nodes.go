@@ -29,6 +29,9 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 	if err := validateRegistration(c, e.level); err != nil {
 		return err
 	}
+	if err := e.readmit(c); err != nil {
+		return err
+	}
 	if before := e.node(c.Name); before != nil && before.BootID != "" && c.BootID != "" && before.BootID != c.BootID {
 		e.failJobsOn(c.Name, "was started anew while the job ran")
 	}
@@ -138,17 +141,22 @@ func (e *entry) failJobsAsOf(node, fate string, lost time.Time) {
 		if job.Spec.On().NoKill && job.Placements[0].Node != node {
 			continue
 		}
-		job = e.editJob(job.ID)
-		end := core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "node " + node + " " + fate, EndedAt: lost}
-		end.EndedAt = e.backdate(job, end)
-		if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {
-			e.requeue(job, end)
-			continue
-		}
-		e.endAt(job, end.State, end.EndedAt)
-		job.Reason = end.Reason
-		job.Message = shorten(end.Message, maxMessageBytes)
+		e.failJob(job.ID, core.JobReport{Message: "node " + node + " " + fate, EndedAt: lost})
 	}
+}
+
+// failJob ends or requeues a job that has lost a node. end gives the message and the time.
+func (e *entry) failJob(id core.JobID, end core.JobReport) {
+	job := e.editJob(id)
+	end.State, end.Reason = core.JobNodeFail, core.ReasonNodeDown
+	end.EndedAt = e.backdate(job, end)
+	if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {
+		e.requeue(job, end)
+		return
+	}
+	e.endAt(job, end.State, end.EndedAt)
+	job.Reason = end.Reason
+	job.Message = shorten(end.Message, maxMessageBytes)
 }
 
 // announceMember notes where a controller serves the API, in place of what was known.

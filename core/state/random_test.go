@@ -71,6 +71,8 @@ func (r *random) command(t testing.TB, v *View) core.Command {
 		return core.RegisterNode{Name: pick(r, nodeNames), Agent: fmt.Sprint(r.IntN(9)), Capacity: core.Resources{
 			CPUs: uint32(r.IntN(30)), MemoryMiB: uint64(r.IntN(3000)), Gres: pick(r, []core.Gres{"", "gpu:2", "gpu:5"}),
 		}, Labels: map[string]string{"a": "1", "b": fmt.Sprint(r.IntN(3)), "c": "3"}}
+	case n < 92 && r.IntN(2) == 0:
+		return core.RemoveNodes{Names: []string{pick(r, nodeNames)}, Force: r.IntN(2) == 0}
 	case n < 94:
 		return core.DrainNode{Name: pick(r, nodeNames), Drain: r.IntN(3) == 0, Reason: "because", By: "ann"}
 	case n < 96:

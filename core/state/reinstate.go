@@ -93,6 +93,7 @@ func (e *entry) reinstate(now *entry, foreign bool) {
 	if !foreign {
 		e.endWhatEnded(now)
 	}
+	e.keepCertificates(now)
 	e.keepSteps(now)
 	e.keepNodes(now)
 	e.forgetChecks() // the saved state may have other ones at work

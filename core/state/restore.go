@@ -95,6 +95,9 @@ const (
 	stateRecord
 	stateEntryRecord
 	stepsRecord
+	certificateRecord
+	revocationRecord
+	evictionRecord
 	endRecord
 )
 
@@ -179,6 +182,14 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 			return err
 		}
 		return b.insert(promiseRecord, tablePromises, string(numberKey(uint64(promise.Job))), &promise)
+	case *wire.SnapshotRecord_Certificate:
+		return b.addCertificate(k.Certificate)
+	case *wire.SnapshotRecord_Revocation:
+		revocation := wire.ToRevocation(k.Revocation)
+		return b.insert(revocationRecord, tableRevocations, string(revocationKey(&revocation)), &revocation)
+	case *wire.SnapshotRecord_Eviction:
+		evicted := &eviction{node: k.Eviction.GetNode(), agent: k.Eviction.GetAgent()}
+		return b.insert(evictionRecord, tableEvictions, evicted.node, evicted)
 	case *wire.SnapshotRecord_End:
 		if told := k.End.GetRecords(); told != before {
 			return fmt.Errorf("the snapshot says that it has %d records, it has %d", told, before)
@@ -203,7 +214,7 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 		return errors.New("the next job has no ID")
 	}
 	b.kind = headerRecord
-	b.index, b.edition = h.GetIndex(), new(Edition)
+	b.index, b.edition, b.revoked = h.GetIndex(), new(Edition), new(Edition)
 	b.at = fromUnixNano(h.GetTimeUnixNano())
 	b.nextJob = core.JobID(h.GetNextJob())
 	b.seeded = h.GetPluginsSeeded()

@@ -28,6 +28,10 @@ const (
 	tableStates  = "states"  // of plugins
 	tableEntries = "entries" // of those states
 
+	tableCertificates = "certificates" // of agents
+	tableRevocations  = "revocations"
+	tableEvictions    = "evictions"
+
 	indexID      = "id"
 	indexClaimed = "claimed" // nodes that a check has to itself, by name
 )
@@ -58,6 +62,11 @@ func schema() *memdb.DBSchema {
 			unique(indexID, func(p *storedPiece) []byte { return pieceKey(p.owner, p.offset) })),
 		tableTokens: table(tableTokens,
 			unique(indexID, func(t *core.Token) []byte { return []byte(t.ID) })),
+		tableCertificates: table(tableCertificates,
+			unique(indexID, func(c *core.AgentCertificate) []byte { return []byte(c.Name) })),
+		tableRevocations: revocationTable(),
+		tableEvictions: table(tableEvictions,
+			unique(indexID, func(e *eviction) []byte { return []byte(e.node) })),
 		tableAudit: table(tableAudit,
 			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a.Denied, a.Number) })),
 		tablePromises: table(tablePromises,

@@ -36,6 +36,12 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Request{Request: fromStoredRequest(r)}
 	case *core.Token:
 		m.Kind = &wire.SnapshotRecord_Token{Token: wire.FromToken(r)}
+	case *core.AgentCertificate:
+		m.Kind = &wire.SnapshotRecord_Certificate{Certificate: fromAgentCertificate(r)}
+	case *core.Revocation:
+		m.Kind = &wire.SnapshotRecord_Revocation{Revocation: wire.FromRevocation(r)}
+	case *eviction:
+		m.Kind = &wire.SnapshotRecord_Eviction{Eviction: &wire.StoredEviction{Node: r.node, Agent: r.agent}}
 	case *core.Promise:
 		m.Kind = &wire.SnapshotRecord_Promise{Promise: wire.FromPromise(*r)}
 	case *core.AuditEvent:

@@ -22,7 +22,7 @@ import (
 // the terms of jobs and the specification of the cluster. Version 6 added what checks hold
 // against nodes, what attempts used, attempts whose jobs were queued again, bills, tokens and
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
-// Version 8 added data feeds, plugin state and finished steps.
+// Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes.
 const snapshotVersion = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
@@ -91,7 +91,8 @@ func (v *View) everything() iter.Seq[any] {
 			passed(yield, records(v.tables.requests.keys)) &&
 			v.stored(yield, tablePlugins, tableSlots, tableEvents, tableUploads, tablePieces, tableTokens, tableAudit, tablePromises) &&
 			v.stored(yield, tableFeeds, tableStates, tableEntries) &&
-			passed(yield, records(v.tables.steps))
+			passed(yield, records(v.tables.steps)) &&
+			v.stored(yield, tableCertificates, tableRevocations, tableEvictions)
 	}
 }
 

@@ -9,10 +9,17 @@ import (
 // createToken adds a token in the place of those that have expired.
 func (e *entry) createToken(t core.Token) error {
 	longest := core.MaxTokenLife
-	if t.Role != core.TokenUser {
+	if t.Role != core.TokenUser && !t.Reusable {
 		longest = core.MaxEnrolmentLife
 	}
+	if t.Hosts != "" {
+		if _, err := core.ExpandHosts(t.Hosts); err != nil {
+			return err
+		}
+	}
 	switch {
+	case t.Hosts != "" && t.Role != core.TokenAgent, t.Reusable && t.Hosts == "":
+		return core.Errorf(core.Invalid, "only an agent's join token can cover a host list or be reusable")
 	case t.ID == "" || t.Hash == "" || t.Role == "" || t.Name == "" || strings.ContainsRune(t.ID, 0):
 		return core.Errorf(core.Invalid, "a token has an ID, a hash, a role and a name")
 	case !t.ExpiresAt.After(e.at) || t.ExpiresAt.Sub(e.at) > longest:
@@ -52,8 +59,8 @@ func standsFor(t *core.Token, user string) bool { return t.Role == core.TokenUse
 // redeemToken lets a machine enrol, once.
 func (e *entry) redeemToken(c core.RedeemToken) (core.Redeemed, error) {
 	known := e.token(c.ID)
-	if known == nil || known.Role == core.TokenUser || known.Hash != c.Hash || !known.ExpiresAt.After(e.at) {
-		return core.Redeemed{}, core.Errorf(core.Denied, "the token does not count, or does no more: each enrols one machine, once and in time. rowel join-token makes another")
+	if known == nil || known.Role == core.TokenUser || known.Hosts != "" || known.Hash != c.Hash || !known.ExpiresAt.After(e.at) {
+		return core.Redeemed{}, core.Errorf(core.Denied, `invalid join token: it was used, revoked or has expired; create one with "rowel join-token"`)
 	}
 	must(e.txn.Delete(tableTokens, known))
 	return core.Redeemed{Role: known.Role, Name: known.Name}, nil

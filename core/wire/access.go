@@ -46,7 +46,7 @@ func toAccessCommand(message *Command) (core.Command, error) {
 func FromToken(t *core.Token) *Token {
 	return &Token{
 		Id: t.ID, Hash: t.Hash, Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, CreatedBy: t.CreatedBy,
-		CreatedAt: FromTime(t.CreatedAt), ExpiresAt: FromTime(t.ExpiresAt),
+		CreatedAt: FromTime(t.CreatedAt), ExpiresAt: FromTime(t.ExpiresAt), Hosts: t.Hosts, Reusable: t.Reusable,
 	}
 }
 
@@ -62,7 +62,7 @@ func ToToken(m *Token) (core.Token, error) {
 	}
 	return core.Token{
 		ID: m.GetId(), Hash: m.GetHash(), Role: m.GetRole(), Name: m.GetName(), Most: m.GetMost(), Comment: m.GetComment(),
-		CreatedBy: m.GetCreatedBy(), CreatedAt: created, ExpiresAt: expires,
+		CreatedBy: m.GetCreatedBy(), CreatedAt: created, ExpiresAt: expires, Hosts: m.GetHosts(), Reusable: m.GetReusable(),
 	}, nil
 }
 

@@ -36,6 +36,8 @@ type Token struct {
 	CreatedBy     string                 `protobuf:"bytes,7,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	Hosts         string                 `protobuf:"bytes,10,opt,name=hosts,proto3" json:"hosts,omitempty"`        // the host list that an agent join token covers; empty: a single use, for name
+	Reusable      bool                   `protobuf:"varint,11,opt,name=reusable,proto3" json:"reusable,omitempty"` // each of hosts can enrol repeatedly
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -131,6 +133,20 @@ func (x *Token) GetExpiresAt() *timestamppb.Timestamp {
 		return x.ExpiresAt
 	}
 	return nil
+}
+
+func (x *Token) GetHosts() string {
+	if x != nil {
+		return x.Hosts
+	}
+	return ""
+}
+
+func (x *Token) GetReusable() bool {
+	if x != nil {
+		return x.Reusable
+	}
+	return false
 }
 
 type AuditEvent struct {
@@ -244,10 +260,11 @@ func (x *AuditEvent) GetTimes() uint32 {
 type CreateTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Role          string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"` // user, controller, agent
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // empty: who asks
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // empty: the caller; a host list for the role agent
 	Most          string                 `protobuf:"bytes,3,opt,name=most,proto3" json:"most,omitempty"` // a role; empty: all that the user has
 	Comment       string                 `protobuf:"bytes,4,opt,name=comment,proto3" json:"comment,omitempty"`
 	LifeSeconds   uint64                 `protobuf:"varint,5,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"`
+	Reusable      bool                   `protobuf:"varint,6,opt,name=reusable,proto3" json:"reusable,omitempty"` // agent join tokens only
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -315,6 +332,13 @@ func (x *CreateTokenRequest) GetLifeSeconds() uint64 {
 		return x.LifeSeconds
 	}
 	return 0
+}
+
+func (x *CreateTokenRequest) GetReusable() bool {
+	if x != nil {
+		return x.Reusable
+	}
+	return false
 }
 
 type CreateTokenResponse struct {
@@ -533,6 +557,9 @@ type EnrolRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Secret        string                 `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
 	Request       []byte                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"` // PKCS #10, DER: only its key counts
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`       // refused unless the token covers it; empty: the token's name, or default_name for a host list
+	DefaultName   string                 `protobuf:"bytes,4,opt,name=default_name,json=defaultName,proto3" json:"default_name,omitempty"`
+	Role          string                 `protobuf:"bytes,5,opt,name=role,proto3" json:"role,omitempty"` // refused unless it is the token's; empty: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -579,6 +606,27 @@ func (x *EnrolRequest) GetRequest() []byte {
 		return x.Request
 	}
 	return nil
+}
+
+func (x *EnrolRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *EnrolRequest) GetDefaultName() string {
+	if x != nil {
+		return x.DefaultName
+	}
+	return ""
+}
+
+func (x *EnrolRequest) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
 }
 
 type EnrolResponse struct {
@@ -853,7 +901,7 @@ var File_core_wire_access_proto protoreflect.FileDescriptor
 
 const file_core_wire_access_proto_rawDesc = "" +
 	"\n" +
-	"\x16core/wire/access.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x96\x02\n" +
+	"\x16core/wire/access.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x02\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x12\n" +
@@ -866,7 +914,10 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\n" +
 	"created_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x129\n" +
 	"\n" +
-	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\xec\x01\n" +
+	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x14\n" +
+	"\x05hosts\x18\n" +
+	" \x01(\tR\x05hosts\x12\x1a\n" +
+	"\breusable\x18\v \x01(\bR\breusable\"\xec\x01\n" +
 	"\n" +
 	"AuditEvent\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12*\n" +
@@ -877,13 +928,14 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x06target\x18\x06 \x01(\tR\x06target\x12\x18\n" +
 	"\arefused\x18\a \x01(\tR\arefused\x12\x16\n" +
 	"\x06denied\x18\b \x01(\bR\x06denied\x12\x14\n" +
-	"\x05times\x18\t \x01(\rR\x05times\"\x8d\x01\n" +
+	"\x05times\x18\t \x01(\rR\x05times\"\xa9\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04most\x18\x03 \x01(\tR\x04most\x12\x18\n" +
 	"\acomment\x18\x04 \x01(\tR\acomment\x12!\n" +
-	"\flife_seconds\x18\x05 \x01(\x04R\vlifeSeconds\"T\n" +
+	"\flife_seconds\x18\x05 \x01(\x04R\vlifeSeconds\x12\x1a\n" +
+	"\breusable\x18\x06 \x01(\bR\breusable\"T\n" +
 	"\x13CreateTokenResponse\x12%\n" +
 	"\x05token\x18\x01 \x01(\v2\x0f.rowel.v1.TokenR\x05token\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\"\x13\n" +
@@ -892,10 +944,13 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x06tokens\x18\x01 \x03(\v2\x0f.rowel.v1.TokenR\x06tokens\"$\n" +
 	"\x12RevokeTokenRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x15\n" +
-	"\x13RevokeTokenResponse\"@\n" +
+	"\x13RevokeTokenResponse\"\x8b\x01\n" +
 	"\fEnrolRequest\x12\x16\n" +
 	"\x06secret\x18\x01 \x01(\tR\x06secret\x12\x18\n" +
-	"\arequest\x18\x02 \x01(\fR\arequest\"\x95\x01\n" +
+	"\arequest\x18\x02 \x01(\fR\arequest\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12!\n" +
+	"\fdefault_name\x18\x04 \x01(\tR\vdefaultName\x12\x12\n" +
+	"\x04role\x18\x05 \x01(\tR\x04role\"\x95\x01\n" +
 	"\rEnrolResponse\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +

@@ -2810,6 +2810,7 @@ type ListNodesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                           // by name
 	Loads         map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by name, for the nodes that have sent this leader a heartbeat
+	Certificates  []*CertificateStatus   `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                            // of all agents, including those of login nodes, by name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2854,6 +2855,13 @@ func (x *ListNodesResponse) GetNodes() []*Node {
 func (x *ListNodesResponse) GetLoads() map[string]*NodeLoad {
 	if x != nil {
 		return x.Loads
+	}
+	return nil
+}
+
+func (x *ListNodesResponse) GetCertificates() []*CertificateStatus {
+	if x != nil {
+		return x.Certificates
 	}
 	return nil
 }
@@ -2972,6 +2980,7 @@ type GetNodeResponse struct {
 	ClockSkew     *durationpb.Duration   `protobuf:"bytes,5,opt,name=clock_skew,json=clockSkew,proto3" json:"clock_skew,omitempty"`         // the node's clock less the leader's
 	Lacks         []string               `protobuf:"bytes,6,rep,name=lacks,proto3" json:"lacks,omitempty"`                                  // what the node should have and has not, a sentence each
 	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                               // of every active check that was asked
+	Certificate   *CertificateStatus     `protobuf:"bytes,20,opt,name=certificate,proto3" json:"certificate,omitempty"`                     // not set: unknown, or no TLS
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3051,6 +3060,13 @@ func (x *GetNodeResponse) GetLacks() []string {
 func (x *GetNodeResponse) GetChecks() []*CheckReport {
 	if x != nil {
 		return x.Checks
+	}
+	return nil
+}
+
+func (x *GetNodeResponse) GetCertificate() *CertificateStatus {
+	if x != nil {
+		return x.Certificate
 	}
 	return nil
 }
@@ -3231,6 +3247,102 @@ func (x *ResumeResponse) GetNotes() []string {
 	return nil
 }
 
+type RemoveNodesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"` // also nodes with jobs or a connected agent
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveNodesRequest) Reset() {
+	*x = RemoveNodesRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveNodesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveNodesRequest) ProtoMessage() {}
+
+func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
+func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *RemoveNodesRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *RemoveNodesRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+type RemoveNodesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // what still refers to the nodes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveNodesResponse) Reset() {
+	*x = RemoveNodesResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveNodesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveNodesResponse) ProtoMessage() {}
+
+func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
+func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *RemoveNodesResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Statistics    bool                   `protobuf:"varint,1,opt,name=statistics,proto3" json:"statistics,omitempty"` // ask the leader, and include its statistics
@@ -3240,7 +3352,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3252,7 +3364,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3377,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -3298,14 +3410,15 @@ type StatusResponse struct {
 	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
 	User          string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // who asked, as this controller knows them
 	UserRole      string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
-	Statistics    *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"` // only if requested
+	Statistics    *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"`     // only if requested
+	Certificates  *CertificateSummary    `protobuf:"bytes,40,opt,name=certificates,proto3" json:"certificates,omitempty"` // of agents; not set: no TLS
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3317,7 +3430,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3330,7 +3443,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3487,6 +3600,13 @@ func (x *StatusResponse) GetStatistics() *ControllerStatistics {
 	return nil
 }
 
+func (x *StatusResponse) GetCertificates() *CertificateSummary {
+	if x != nil {
+		return x.Certificates
+	}
+	return nil
+}
+
 // ControllerStatistics holds one controller's counters since its process started.
 type ControllerStatistics struct {
 	state                  protoimpl.MessageState `protogen:"open.v1"`
@@ -3508,7 +3628,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3520,7 +3640,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3533,7 +3653,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -3631,7 +3751,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +3763,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +3776,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -3690,7 +3810,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3702,7 +3822,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3715,7 +3835,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -3741,7 +3861,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3753,7 +3873,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3766,7 +3886,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -3791,7 +3911,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3923,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3936,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -3885,7 +4005,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3897,7 +4017,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3910,7 +4030,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -3980,7 +4100,7 @@ var File_core_wire_api_proto protoreflect.FileDescriptor
 
 const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
+	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x1bcore/wire/certificate.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
 	"\rSubmitRequest\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
@@ -4183,10 +4303,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04nice\x18\a \x01(\rR\x04nice\">\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
-	"\x05loads\x18\x02 \x01(\bR\x05loads\"\xc5\x01\n" +
+	"\x05loads\x18\x02 \x01(\bR\x05loads\"\x86\x02\n" +
 	"\x11ListNodesResponse\x12$\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\x12<\n" +
-	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x1aL\n" +
+	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x12?\n" +
+	"\fcertificates\x18\x14 \x03(\v2\x1b.rowel.v1.CertificateStatusR\fcertificates\x1aL\n" +
 	"\n" +
 	"LoadsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12(\n" +
@@ -4196,7 +4317,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x0ffree_memory_mib\x18\x02 \x01(\x04R\rfreeMemoryMib\":\n" +
 	"\x0eGetNodeRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xb1\x02\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xf0\x02\n" +
 	"\x0fGetNodeResponse\x12\"\n" +
 	"\x04node\x18\x01 \x01(\v2\x0e.rowel.v1.NodeR\x04node\x12!\n" +
 	"\x04jobs\x18\x02 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12!\n" +
@@ -4206,7 +4327,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"clock_skew\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\tclockSkew\x12\x14\n" +
 	"\x05lacks\x18\x06 \x03(\tR\x05lacks\x12-\n" +
 	"\x06checks\x18\n" +
-	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\"<\n" +
+	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12=\n" +
+	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"<\n" +
 	"\fDrainRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x0f\n" +
@@ -4214,11 +4336,16 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\rResumeRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"&\n" +
 	"\x0eResumeResponse\x12\x14\n" +
+	"\x05notes\x18\x01 \x03(\tR\x05notes\"@\n" +
+	"\x12RemoveNodesRequest\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"+\n" +
+	"\x13RemoveNodesResponse\x12\x14\n" +
 	"\x05notes\x18\x01 \x03(\tR\x05notes\"/\n" +
 	"\rStatusRequest\x12\x1e\n" +
 	"\n" +
 	"statistics\x18\x01 \x01(\bR\n" +
-	"statistics\"\xff\x06\n" +
+	"statistics\"\xc1\a\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -4247,7 +4374,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\tuser_role\x18\x15 \x01(\tR\buserRole\x12>\n" +
 	"\n" +
 	"statistics\x18\x1e \x01(\v2\x1e.rowel.v1.ControllerStatisticsR\n" +
-	"statistics\x1a7\n" +
+	"statistics\x12@\n" +
+	"\fcertificates\x18( \x01(\v2\x1c.rowel.v1.CertificateSummaryR\fcertificates\x1a7\n" +
 	"\tJobsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a8\n" +
@@ -4327,12 +4455,13 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\aExplain\x12\x18.rowel.v1.ExplainRequest\x1a\x19.rowel.v1.ExplainResponse\x12A\n" +
 	"\bExpected\x12\x19.rowel.v1.ExpectedRequest\x1a\x1a.rowel.v1.ExpectedResponse\x12G\n" +
 	"\n" +
-	"Priorities\x12\x1b.rowel.v1.PrioritiesRequest\x1a\x1c.rowel.v1.PrioritiesResponse2\x81\x02\n" +
+	"Priorities\x12\x1b.rowel.v1.PrioritiesRequest\x1a\x1c.rowel.v1.PrioritiesResponse2\xc8\x02\n" +
 	"\vNodeService\x12?\n" +
 	"\x04List\x12\x1a.rowel.v1.ListNodesRequest\x1a\x1b.rowel.v1.ListNodesResponse\x12:\n" +
 	"\x03Get\x12\x18.rowel.v1.GetNodeRequest\x1a\x19.rowel.v1.GetNodeResponse\x128\n" +
 	"\x05Drain\x12\x16.rowel.v1.DrainRequest\x1a\x17.rowel.v1.DrainResponse\x12;\n" +
-	"\x06Resume\x12\x17.rowel.v1.ResumeRequest\x1a\x18.rowel.v1.ResumeResponse2\x8c\x01\n" +
+	"\x06Resume\x12\x17.rowel.v1.ResumeRequest\x1a\x18.rowel.v1.ResumeResponse\x12E\n" +
+	"\x06Remove\x12\x1c.rowel.v1.RemoveNodesRequest\x1a\x1d.rowel.v1.RemoveNodesResponse2\x8c\x01\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.rowel.v1.StatusRequest\x1a\x18.rowel.v1.StatusResponse\x12=\n" +
 	"\x06Events\x12\x17.rowel.v1.EventsRequest\x1a\x18.rowel.v1.EventsResponse0\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
@@ -4350,7 +4479,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
@@ -4406,175 +4535,184 @@ var (
 		(*DrainResponse)(nil),         // 51: rowel.v1.DrainResponse
 		(*ResumeRequest)(nil),         // 52: rowel.v1.ResumeRequest
 		(*ResumeResponse)(nil),        // 53: rowel.v1.ResumeResponse
-		(*StatusRequest)(nil),         // 54: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 55: rowel.v1.StatusResponse
-		(*ControllerStatistics)(nil),  // 56: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),        // 57: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),         // 58: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 59: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 60: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 61: rowel.v1.PolicyStatus
-		nil,                           // 62: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                           // 63: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 64: rowel.v1.StatusResponse.NodesEntry
-		nil,                           // 65: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),            // 66: rowel.v1.Submission
-		JobState(0),                   // 67: rowel.v1.JobState
-		(*Job)(nil),                   // 68: rowel.v1.Job
-		(*JobRef)(nil),                // 69: rowel.v1.JobRef
-		(*Payload)(nil),               // 70: rowel.v1.Payload
-		(*JobFilter)(nil),             // 71: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 72: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 73: rowel.v1.JobChanges
-		SignalScope(0),                // 74: rowel.v1.SignalScope
-		OutputStream(0),               // 75: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 76: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 77: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 78: google.protobuf.Duration
-		(*Resources)(nil),             // 79: rowel.v1.Resources
-		(*Node)(nil),                  // 80: rowel.v1.Node
-		(*CheckReport)(nil),           // 81: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 82: rowel.v1.MemberStatus
+		(*RemoveNodesRequest)(nil),    // 54: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),   // 55: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),         // 56: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 57: rowel.v1.StatusResponse
+		(*ControllerStatistics)(nil),  // 58: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),        // 59: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),         // 60: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 61: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 62: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 63: rowel.v1.PolicyStatus
+		nil,                           // 64: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                           // 65: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 66: rowel.v1.StatusResponse.NodesEntry
+		nil,                           // 67: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),            // 68: rowel.v1.Submission
+		JobState(0),                   // 69: rowel.v1.JobState
+		(*Job)(nil),                   // 70: rowel.v1.Job
+		(*JobRef)(nil),                // 71: rowel.v1.JobRef
+		(*Payload)(nil),               // 72: rowel.v1.Payload
+		(*JobFilter)(nil),             // 73: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 74: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 75: rowel.v1.JobChanges
+		SignalScope(0),                // 76: rowel.v1.SignalScope
+		OutputStream(0),               // 77: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 78: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 79: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 80: google.protobuf.Duration
+		(*Resources)(nil),             // 81: rowel.v1.Resources
+		(*Node)(nil),                  // 82: rowel.v1.Node
+		(*CertificateStatus)(nil),     // 83: rowel.v1.CertificateStatus
+		(*CheckReport)(nil),           // 84: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 85: rowel.v1.MemberStatus
+		(*CertificateSummary)(nil),    // 86: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	66,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	68,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	36,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	67,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	68,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
-	69,  // 8: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	68,  // 9: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	70,  // 10: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	69,  // 11: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	71,  // 12: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	69,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	70,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	71,  // 8: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	70,  // 9: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	72,  // 10: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	71,  // 11: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	73,  // 12: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	20,  // 13: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	72,  // 14: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	72,  // 15: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	72,  // 16: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	72,  // 17: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	73,  // 18: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	72,  // 19: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	72,  // 20: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	72,  // 21: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 22: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	74,  // 14: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 15: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 16: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 17: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 18: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	74,  // 19: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 20: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 21: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 22: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	20,  // 23: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	69,  // 24: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	68,  // 25: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	69,  // 26: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	75,  // 27: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	75,  // 28: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	76,  // 29: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	67,  // 30: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	77,  // 31: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	77,  // 32: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	68,  // 33: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	68,  // 34: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	77,  // 35: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	77,  // 36: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	77,  // 37: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	77,  // 38: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	71,  // 24: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	70,  // 25: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	71,  // 26: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	77,  // 27: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	77,  // 28: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	78,  // 29: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	69,  // 30: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	79,  // 31: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	79,  // 32: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	70,  // 33: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	70,  // 34: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	79,  // 35: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	79,  // 36: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	79,  // 37: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	79,  // 38: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	34,  // 39: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	34,  // 40: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	34,  // 41: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	34,  // 42: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	68,  // 43: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	78,  // 44: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	69,  // 45: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	68,  // 46: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	79,  // 47: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	70,  // 43: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	80,  // 44: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	71,  // 45: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	70,  // 46: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	81,  // 47: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	37,  // 48: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	40,  // 49: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
 	40,  // 50: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	77,  // 51: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	79,  // 51: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	43,  // 52: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	44,  // 53: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	68,  // 54: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	70,  // 54: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	44,  // 55: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	80,  // 56: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	62,  // 57: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	80,  // 58: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	68,  // 59: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	77,  // 60: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	78,  // 61: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	81,  // 62: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	82,  // 63: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	63,  // 64: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	64,  // 65: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	61,  // 66: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	77,  // 67: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	56,  // 68: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	65,  // 69: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	57,  // 70: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	77,  // 71: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	60,  // 72: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	77,  // 73: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	47,  // 74: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 75: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 76: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 77: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	8,   // 78: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	10,  // 79: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	12,  // 80: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	13,  // 81: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	14,  // 82: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	15,  // 83: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	16,  // 84: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	17,  // 85: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	18,  // 86: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	21,  // 87: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	23,  // 88: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	25,  // 89: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	27,  // 90: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	28,  // 91: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	30,  // 92: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	32,  // 93: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	35,  // 94: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	38,  // 95: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	41,  // 96: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	45,  // 97: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	48,  // 98: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	50,  // 99: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	52,  // 100: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	54,  // 101: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	58,  // 102: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,   // 103: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 104: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 105: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	9,   // 106: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	11,  // 107: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	19,  // 108: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	19,  // 109: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	19,  // 110: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	19,  // 111: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	19,  // 112: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	19,  // 113: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	19,  // 114: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	22,  // 115: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	24,  // 116: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	26,  // 117: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	76,  // 118: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	29,  // 119: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	31,  // 120: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	33,  // 121: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	36,  // 122: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	39,  // 123: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	42,  // 124: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	46,  // 125: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	49,  // 126: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	51,  // 127: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	53,  // 128: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	55,  // 129: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	59,  // 130: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	103, // [103:131] is the sub-list for method output_type
-	75,  // [75:103] is the sub-list for method input_type
-	75,  // [75:75] is the sub-list for extension type_name
-	75,  // [75:75] is the sub-list for extension extendee
-	0,   // [0:75] is the sub-list for field type_name
+	82,  // 56: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	64,  // 57: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	83,  // 58: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	82,  // 59: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	70,  // 60: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	79,  // 61: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	80,  // 62: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	84,  // 63: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	83,  // 64: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	85,  // 65: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	65,  // 66: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	66,  // 67: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	63,  // 68: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	79,  // 69: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	58,  // 70: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	86,  // 71: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	67,  // 72: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	59,  // 73: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	79,  // 74: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	62,  // 75: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	79,  // 76: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	47,  // 77: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 78: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 79: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 80: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	8,   // 81: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	10,  // 82: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	12,  // 83: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	13,  // 84: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	14,  // 85: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	15,  // 86: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	16,  // 87: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	17,  // 88: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	18,  // 89: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	21,  // 90: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	23,  // 91: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	25,  // 92: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	27,  // 93: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	28,  // 94: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	30,  // 95: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	32,  // 96: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	35,  // 97: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	38,  // 98: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	41,  // 99: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	45,  // 100: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	48,  // 101: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	50,  // 102: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	52,  // 103: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	54,  // 104: rowel.v1.NodeService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	56,  // 105: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	60,  // 106: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,   // 107: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 108: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 109: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	9,   // 110: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	11,  // 111: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	19,  // 112: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	19,  // 113: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	19,  // 114: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	19,  // 115: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	19,  // 116: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	19,  // 117: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	19,  // 118: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	22,  // 119: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	24,  // 120: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	26,  // 121: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	78,  // 122: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	29,  // 123: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	31,  // 124: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	33,  // 125: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	36,  // 126: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	39,  // 127: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	42,  // 128: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	46,  // 129: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	49,  // 130: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	51,  // 131: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	53,  // 132: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	55,  // 133: rowel.v1.NodeService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	57,  // 134: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	61,  // 135: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	107, // [107:136] is the sub-list for method output_type
+	78,  // [78:107] is the sub-list for method input_type
+	78,  // [78:78] is the sub-list for extension type_name
+	78,  // [78:78] is the sub-list for extension extendee
+	0,   // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -4583,6 +4721,7 @@ func file_core_wire_api_proto_init() {
 		return
 	}
 	file_core_wire_agent_proto_init()
+	file_core_wire_certificate_proto_init()
 	file_core_wire_log_proto_init()
 	file_core_wire_member_proto_init()
 	file_core_wire_step_proto_init()
@@ -4593,7 +4732,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   66,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

@@ -74,6 +74,9 @@ func fromCommand(command core.Command) (*Command, error) {
 	if m, err := fromPluginCommand(command); m != nil || err != nil {
 		return m, err
 	}
+	if m := fromFleetCommand(command); m != nil {
+		return m, nil
+	}
 	if m := fromAccessCommand(command); m != nil {
 		return m, nil
 	}
@@ -145,6 +148,9 @@ func toCommand(message *Command) (core.Command, error) {
 	}
 	if command, err := toPluginCommand(message); command != nil || err != nil {
 		return command, err
+	}
+	if command := toFleetCommand(message); command != nil {
+		return command, nil
 	}
 	if command, err := toAccessCommand(message); command != nil || err != nil {
 		return command, err

@@ -43,7 +43,14 @@ func examples(t testing.TB) map[string]core.Command {
 		MemoryMiB: 512, MemPerCPU: 64, TimeLimit: 90 * time.Second, Nice: 5, WorkDir: "/home/ann", Output: "o-%j", Error: "e-%j",
 		Array: list,
 	}
+	cert := core.Certificate{Role: "agent", Name: "n1", Serial: "0a", Key: "0b", Issuer: "0c", IssuedAt: day, ExpiresAt: day}
 	return map[string]core.Command{
+		"record_certificate": core.RecordCertificate{Certificate: cert, Previous: cert},
+		"enrol_agent":        core.EnrolAgent{Token: "id", Hash: "ab", Certificate: cert},
+		"remove_nodes":       core.RemoveNodes{Names: []string{"n1", "n2"}, Force: true, Connected: []string{"n2"}},
+		"revoke_certificates": core.RevokeCertificates{Revocations: []core.Revocation{{
+			Role: "agent", Name: "n1", Serial: "0a", Key: "0b", All: true, Reason: "lost", By: "ann", RevokedAt: day, ExpiresAt: day,
+		}}},
 		"put_feed":           core.PutFeed{Name: "racks", SHA256: "ab", Upload: "u", Content: []byte("r1"), By: "ann"},
 		"remove_feed":        core.RemoveFeed{Name: "racks"},
 		"clear_plugin_state": core.ClearPluginState{Plugin: "predict"},

@@ -137,6 +137,10 @@ type Command struct {
 	//	*Command_RecordEvents
 	//	*Command_ReportUsage
 	//	*Command_RecordSteps
+	//	*Command_RecordCertificate
+	//	*Command_EnrolAgent
+	//	*Command_RevokeCertificates
+	//	*Command_RemoveNodes
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // that the command is; none: it is nobody's to answer for
 	unknownFields protoimpl.UnknownFields
@@ -513,6 +517,42 @@ func (x *Command) GetRecordSteps() *RecordSteps {
 	return nil
 }
 
+func (x *Command) GetRecordCertificate() *RecordCertificate {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RecordCertificate); ok {
+			return x.RecordCertificate
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetEnrolAgent() *EnrolAgent {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_EnrolAgent); ok {
+			return x.EnrolAgent
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRevokeCertificates() *RevokeCertificates {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RevokeCertificates); ok {
+			return x.RevokeCertificates
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRemoveNodes() *RemoveNodes {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RemoveNodes); ok {
+			return x.RemoveNodes
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -672,6 +712,22 @@ type Command_RecordSteps struct {
 	RecordSteps *RecordSteps `protobuf:"bytes,75,opt,name=record_steps,json=recordSteps,proto3,oneof"`
 }
 
+type Command_RecordCertificate struct {
+	RecordCertificate *RecordCertificate `protobuf:"bytes,90,opt,name=record_certificate,json=recordCertificate,proto3,oneof"`
+}
+
+type Command_EnrolAgent struct {
+	EnrolAgent *EnrolAgent `protobuf:"bytes,91,opt,name=enrol_agent,json=enrolAgent,proto3,oneof"`
+}
+
+type Command_RevokeCertificates struct {
+	RevokeCertificates *RevokeCertificates `protobuf:"bytes,92,opt,name=revoke_certificates,json=revokeCertificates,proto3,oneof"`
+}
+
+type Command_RemoveNodes struct {
+	RemoveNodes *RemoveNodes `protobuf:"bytes,93,opt,name=remove_nodes,json=removeNodes,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -745,6 +801,14 @@ func (*Command_RecordEvents) isCommand_Kind() {}
 func (*Command_ReportUsage) isCommand_Kind() {}
 
 func (*Command_RecordSteps) isCommand_Kind() {}
+
+func (*Command_RecordCertificate) isCommand_Kind() {}
+
+func (*Command_EnrolAgent) isCommand_Kind() {}
+
+func (*Command_RevokeCertificates) isCommand_Kind() {}
+
+func (*Command_RemoveNodes) isCommand_Kind() {}
 
 type CreateToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -902,6 +966,222 @@ func (x *RedeemToken) GetHash() string {
 	return ""
 }
 
+type RecordCertificate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Certificate   *Certificate           `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	Previous      *Certificate           `protobuf:"bytes,2,opt,name=previous,proto3" json:"previous,omitempty"` // the one that was renewed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordCertificate) Reset() {
+	*x = RecordCertificate{}
+	mi := &file_core_wire_log_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordCertificate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordCertificate) ProtoMessage() {}
+
+func (x *RecordCertificate) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordCertificate.ProtoReflect.Descriptor instead.
+func (*RecordCertificate) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RecordCertificate) GetCertificate() *Certificate {
+	if x != nil {
+		return x.Certificate
+	}
+	return nil
+}
+
+func (x *RecordCertificate) GetPrevious() *Certificate {
+	if x != nil {
+		return x.Previous
+	}
+	return nil
+}
+
+type EnrolAgent struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Hash          string                 `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
+	Certificate   *Certificate           `protobuf:"bytes,3,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnrolAgent) Reset() {
+	*x = EnrolAgent{}
+	mi := &file_core_wire_log_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnrolAgent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnrolAgent) ProtoMessage() {}
+
+func (x *EnrolAgent) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnrolAgent.ProtoReflect.Descriptor instead.
+func (*EnrolAgent) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *EnrolAgent) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *EnrolAgent) GetHash() string {
+	if x != nil {
+		return x.Hash
+	}
+	return ""
+}
+
+func (x *EnrolAgent) GetCertificate() *Certificate {
+	if x != nil {
+		return x.Certificate
+	}
+	return nil
+}
+
+type RevokeCertificates struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Revocations   []*Revocation          `protobuf:"bytes,1,rep,name=revocations,proto3" json:"revocations,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevokeCertificates) Reset() {
+	*x = RevokeCertificates{}
+	mi := &file_core_wire_log_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevokeCertificates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevokeCertificates) ProtoMessage() {}
+
+func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
+func (*RevokeCertificates) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RevokeCertificates) GetRevocations() []*Revocation {
+	if x != nil {
+		return x.Revocations
+	}
+	return nil
+}
+
+type RemoveNodes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
+	Connected     []string               `protobuf:"bytes,3,rep,name=connected,proto3" json:"connected,omitempty"` // nodes whose current agent process must not register again
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveNodes) Reset() {
+	*x = RemoveNodes{}
+	mi := &file_core_wire_log_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveNodes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveNodes) ProtoMessage() {}
+
+func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
+func (*RemoveNodes) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *RemoveNodes) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *RemoveNodes) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *RemoveNodes) GetConnected() []string {
+	if x != nil {
+		return x.Connected
+	}
+	return nil
+}
+
 type RecordEvents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Events        []*AuditEvent          `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
@@ -911,7 +1191,7 @@ type RecordEvents struct {
 
 func (x *RecordEvents) Reset() {
 	*x = RecordEvents{}
-	mi := &file_core_wire_log_proto_msgTypes[5]
+	mi := &file_core_wire_log_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -923,7 +1203,7 @@ func (x *RecordEvents) String() string {
 func (*RecordEvents) ProtoMessage() {}
 
 func (x *RecordEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[5]
+	mi := &file_core_wire_log_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -936,7 +1216,7 @@ func (x *RecordEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEvents.ProtoReflect.Descriptor instead.
 func (*RecordEvents) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RecordEvents) GetEvents() []*AuditEvent {
@@ -956,7 +1236,7 @@ type Submission struct {
 
 func (x *Submission) Reset() {
 	*x = Submission{}
-	mi := &file_core_wire_log_proto_msgTypes[6]
+	mi := &file_core_wire_log_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1248,7 @@ func (x *Submission) String() string {
 func (*Submission) ProtoMessage() {}
 
 func (x *Submission) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[6]
+	mi := &file_core_wire_log_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1261,7 @@ func (x *Submission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Submission.ProtoReflect.Descriptor instead.
 func (*Submission) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Submission) GetSpec() *JobSpec {
@@ -1009,7 +1289,7 @@ type SubmitJobs struct {
 
 func (x *SubmitJobs) Reset() {
 	*x = SubmitJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[7]
+	mi := &file_core_wire_log_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1301,7 @@ func (x *SubmitJobs) String() string {
 func (*SubmitJobs) ProtoMessage() {}
 
 func (x *SubmitJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[7]
+	mi := &file_core_wire_log_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1314,7 @@ func (x *SubmitJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobs.ProtoReflect.Descriptor instead.
 func (*SubmitJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SubmitJobs) GetRequestKey() string {
@@ -1070,7 +1350,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[8]
+	mi := &file_core_wire_log_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1082,7 +1362,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[8]
+	mi := &file_core_wire_log_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1095,7 +1375,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -1137,7 +1417,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[9]
+	mi := &file_core_wire_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1149,7 +1429,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[9]
+	mi := &file_core_wire_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1162,7 +1442,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -1196,7 +1476,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[10]
+	mi := &file_core_wire_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1488,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[10]
+	mi := &file_core_wire_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1501,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -1249,7 +1529,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[11]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1261,7 +1541,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[11]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1274,7 +1554,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -1308,7 +1588,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1600,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1613,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -1360,7 +1640,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1372,7 +1652,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1385,7 +1665,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -1416,7 +1696,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1708,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1721,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -1510,7 +1790,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1522,7 +1802,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1535,7 +1815,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -1659,7 +1939,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1671,7 +1951,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1684,7 +1964,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -1756,7 +2036,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +2048,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +2061,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -1823,7 +2103,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +2115,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +2128,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -1877,7 +2157,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +2169,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2182,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -1944,7 +2224,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2236,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2249,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2002,7 +2282,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2014,7 +2294,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2027,7 +2307,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2059,7 +2339,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2071,7 +2351,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2084,7 +2364,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2195,7 +2475,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2487,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2500,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -2246,7 +2526,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2538,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2551,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -2294,7 +2574,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2306,7 +2586,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2319,7 +2599,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2366,7 +2646,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2658,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2671,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -2462,7 +2742,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2474,7 +2754,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2487,7 +2767,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DrainNode) GetName() string {
@@ -2527,7 +2807,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2819,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2832,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -2574,7 +2854,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2866,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +2879,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NodeMark) GetName() string {
@@ -2639,7 +2919,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2651,7 +2931,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2664,7 +2944,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -2687,7 +2967,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2699,7 +2979,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2712,7 +2992,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Judgement) GetNode() string {
@@ -2760,7 +3040,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +3052,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +3065,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -2812,7 +3092,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +3104,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +3117,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -2863,7 +3143,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +3155,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +3168,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -2910,7 +3190,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +3202,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +3215,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -2978,7 +3258,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3270,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3283,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3050,7 +3330,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3342,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3355,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3154,6 +3434,9 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_PluginState
 	//	*SnapshotRecord_StateEntry
 	//	*SnapshotRecord_Steps
+	//	*SnapshotRecord_Certificate
+	//	*SnapshotRecord_Revocation
+	//	*SnapshotRecord_Eviction
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -3162,7 +3445,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3174,7 +3457,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3187,7 +3470,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -3386,6 +3669,33 @@ func (x *SnapshotRecord) GetSteps() *StoredSteps {
 	return nil
 }
 
+func (x *SnapshotRecord) GetCertificate() *StoredCertificate {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Certificate); ok {
+			return x.Certificate
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetRevocation() *Revocation {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Revocation); ok {
+			return x.Revocation
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetEviction() *StoredEviction {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Eviction); ok {
+			return x.Eviction
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -3483,6 +3793,18 @@ type SnapshotRecord_Steps struct {
 	Steps *StoredSteps `protobuf:"bytes,93,opt,name=steps,proto3,oneof"`
 }
 
+type SnapshotRecord_Certificate struct {
+	Certificate *StoredCertificate `protobuf:"bytes,100,opt,name=certificate,proto3,oneof"`
+}
+
+type SnapshotRecord_Revocation struct {
+	Revocation *Revocation `protobuf:"bytes,101,opt,name=revocation,proto3,oneof"`
+}
+
+type SnapshotRecord_Eviction struct {
+	Eviction *StoredEviction `protobuf:"bytes,102,opt,name=eviction,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -3529,6 +3851,12 @@ func (*SnapshotRecord_StateEntry) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_Steps) isSnapshotRecord_Kind() {}
 
+func (*SnapshotRecord_Certificate) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Revocation) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Eviction) isSnapshotRecord_Kind() {}
+
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
@@ -3546,7 +3874,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3558,7 +3886,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3571,7 +3899,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -3637,7 +3965,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3649,7 +3977,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3662,7 +3990,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -3700,6 +4028,136 @@ func (x *StoredSpec) GetBills() bool {
 	return false
 }
 
+// Fields are those of core.AgentCertificate.
+type StoredCertificate struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Certificate      *Certificate           `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	FirstSerial      string                 `protobuf:"bytes,2,opt,name=first_serial,json=firstSerial,proto3" json:"first_serial,omitempty"`
+	Token            string                 `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
+	EnrolledUnixNano int64                  `protobuf:"varint,4,opt,name=enrolled_unix_nano,json=enrolledUnixNano,proto3" json:"enrolled_unix_nano,omitempty"`
+	Retired          bool                   `protobuf:"varint,5,opt,name=retired,proto3" json:"retired,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *StoredCertificate) Reset() {
+	*x = StoredCertificate{}
+	mi := &file_core_wire_log_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredCertificate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredCertificate) ProtoMessage() {}
+
+func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
+func (*StoredCertificate) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *StoredCertificate) GetCertificate() *Certificate {
+	if x != nil {
+		return x.Certificate
+	}
+	return nil
+}
+
+func (x *StoredCertificate) GetFirstSerial() string {
+	if x != nil {
+		return x.FirstSerial
+	}
+	return ""
+}
+
+func (x *StoredCertificate) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *StoredCertificate) GetEnrolledUnixNano() int64 {
+	if x != nil {
+		return x.EnrolledUnixNano
+	}
+	return 0
+}
+
+func (x *StoredCertificate) GetRetired() bool {
+	if x != nil {
+		return x.Retired
+	}
+	return false
+}
+
+// The agent process that was connected when its node was removed.
+type StoredEviction struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Agent         string                 `protobuf:"bytes,2,opt,name=agent,proto3" json:"agent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredEviction) Reset() {
+	*x = StoredEviction{}
+	mi := &file_core_wire_log_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredEviction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredEviction) ProtoMessage() {}
+
+func (x *StoredEviction) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
+func (*StoredEviction) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *StoredEviction) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *StoredEviction) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
 // Finished steps on their way to the histories.
 type StoredSteps struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3712,7 +4170,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +4182,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +4195,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -3774,7 +4232,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3786,7 +4244,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3799,7 +4257,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -3842,7 +4300,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3854,7 +4312,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3867,7 +4325,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -3902,7 +4360,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3914,7 +4372,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3927,7 +4385,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -3962,7 +4420,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3974,7 +4432,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3987,7 +4445,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -4001,12 +4459,12 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xe0\x11\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xf4\x13\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -4057,7 +4515,12 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fredeem_token\x18H \x01(\v2\x15.rowel.v1.RedeemTokenH\x00R\vredeemToken\x12=\n" +
 	"\rrecord_events\x18I \x01(\v2\x16.rowel.v1.RecordEventsH\x00R\frecordEvents\x12:\n" +
 	"\freport_usage\x18J \x01(\v2\x15.rowel.v1.ReportUsageH\x00R\vreportUsage\x12:\n" +
-	"\frecord_steps\x18K \x01(\v2\x15.rowel.v1.RecordStepsH\x00R\vrecordSteps\x12*\n" +
+	"\frecord_steps\x18K \x01(\v2\x15.rowel.v1.RecordStepsH\x00R\vrecordSteps\x12L\n" +
+	"\x12record_certificate\x18Z \x01(\v2\x1b.rowel.v1.RecordCertificateH\x00R\x11recordCertificate\x127\n" +
+	"\venrol_agent\x18[ \x01(\v2\x14.rowel.v1.EnrolAgentH\x00R\n" +
+	"enrolAgent\x12O\n" +
+	"\x13revoke_certificates\x18\\ \x01(\v2\x1c.rowel.v1.RevokeCertificatesH\x00R\x12revokeCertificates\x12:\n" +
+	"\fremove_nodes\x18] \x01(\v2\x15.rowel.v1.RemoveNodesH\x00R\vremoveNodes\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05eventB\x06\n" +
 	"\x04kind\"4\n" +
 	"\vCreateToken\x12%\n" +
@@ -4068,7 +4531,21 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\"1\n" +
 	"\vRedeemToken\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
-	"\x04hash\x18\x02 \x01(\tR\x04hash\"<\n" +
+	"\x04hash\x18\x02 \x01(\tR\x04hash\"\x7f\n" +
+	"\x11RecordCertificate\x127\n" +
+	"\vcertificate\x18\x01 \x01(\v2\x15.rowel.v1.CertificateR\vcertificate\x121\n" +
+	"\bprevious\x18\x02 \x01(\v2\x15.rowel.v1.CertificateR\bprevious\"o\n" +
+	"\n" +
+	"EnrolAgent\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
+	"\x04hash\x18\x02 \x01(\tR\x04hash\x127\n" +
+	"\vcertificate\x18\x03 \x01(\v2\x15.rowel.v1.CertificateR\vcertificate\"L\n" +
+	"\x12RevokeCertificates\x126\n" +
+	"\vrevocations\x18\x01 \x03(\v2\x14.rowel.v1.RevocationR\vrevocations\"W\n" +
+	"\vRemoveNodes\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\x12\x1c\n" +
+	"\tconnected\x18\x03 \x03(\tR\tconnected\"<\n" +
 	"\fRecordEvents\x12,\n" +
 	"\x06events\x18\x01 \x03(\v2\x14.rowel.v1.AuditEventR\x06events\"`\n" +
 	"\n" +
@@ -4252,7 +4729,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xc2\b\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xf3\t\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -4276,7 +4753,12 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fplugin_state\x18[ \x01(\v2\x15.rowel.v1.PluginStateH\x00R\vpluginState\x12=\n" +
 	"\vstate_entry\x18\\ \x01(\v2\x1a.rowel.v1.StoredStateEntryH\x00R\n" +
 	"stateEntry\x12-\n" +
-	"\x05steps\x18] \x01(\v2\x15.rowel.v1.StoredStepsH\x00R\x05steps\x12)\n" +
+	"\x05steps\x18] \x01(\v2\x15.rowel.v1.StoredStepsH\x00R\x05steps\x12?\n" +
+	"\vcertificate\x18d \x01(\v2\x1b.rowel.v1.StoredCertificateH\x00R\vcertificate\x126\n" +
+	"\n" +
+	"revocation\x18e \x01(\v2\x14.rowel.v1.RevocationH\x00R\n" +
+	"revocation\x126\n" +
+	"\beviction\x18f \x01(\v2\x18.rowel.v1.StoredEvictionH\x00R\beviction\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -4293,7 +4775,16 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12$\n" +
 	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\x12\x14\n" +
-	"\x05bills\x18\x05 \x01(\bR\x05bills\"z\n" +
+	"\x05bills\x18\x05 \x01(\bR\x05bills\"\xcd\x01\n" +
+	"\x11StoredCertificate\x127\n" +
+	"\vcertificate\x18\x01 \x01(\v2\x15.rowel.v1.CertificateR\vcertificate\x12!\n" +
+	"\ffirst_serial\x18\x02 \x01(\tR\vfirstSerial\x12\x14\n" +
+	"\x05token\x18\x03 \x01(\tR\x05token\x12,\n" +
+	"\x12enrolled_unix_nano\x18\x04 \x01(\x03R\x10enrolledUnixNano\x12\x18\n" +
+	"\aretired\x18\x05 \x01(\bR\aretired\":\n" +
+	"\x0eStoredEviction\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
+	"\x05agent\x18\x02 \x01(\tR\x05agent\"z\n" +
 	"\vStoredSteps\x12)\n" +
 	"\x05batch\x18\x01 \x01(\v2\x13.rowel.v1.StepBatchR\x05batch\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12$\n" +
@@ -4330,202 +4821,222 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
 		(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
 		(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
 		(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
-		(*RecordEvents)(nil),          // 5: rowel.v1.RecordEvents
-		(*Submission)(nil),            // 6: rowel.v1.Submission
-		(*SubmitJobs)(nil),            // 7: rowel.v1.SubmitJobs
-		(*CancelJobs)(nil),            // 8: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 9: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 10: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 11: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 12: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 13: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 14: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 15: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 16: rowel.v1.ApplyPlan
-		(*Promise)(nil),               // 17: rowel.v1.Promise
-		(*Preempt)(nil),               // 18: rowel.v1.Preempt
-		(*Start)(nil),                 // 19: rowel.v1.Start
-		(*Wait)(nil),                  // 20: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 21: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 22: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 23: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 24: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 25: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 26: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 27: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 28: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 29: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 30: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 31: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 32: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 33: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 34: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 35: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 36: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 37: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 38: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 39: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 40: rowel.v1.StoredSpec
-		(*StoredSteps)(nil),           // 41: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 42: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 43: rowel.v1.StoredPayload
-		(*StoredRequest)(nil),         // 44: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 45: rowel.v1.SnapshotEnd
-		nil,                           // 46: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 47: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 48: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 49: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 50: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 51: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 52: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 53: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 54: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 55: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 56: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 57: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 58: rowel.v1.ClearPluginState
-		(*AuditEvent)(nil),            // 59: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 60: rowel.v1.Token
-		(*JobSpec)(nil),               // 61: rowel.v1.JobSpec
-		(*Payload)(nil),               // 62: rowel.v1.Payload
-		(*StateChange)(nil),           // 63: rowel.v1.StateChange
-		(*JobRef)(nil),                // 64: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 65: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 66: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 67: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 68: google.protobuf.Timestamp
-		JobState(0),                   // 69: rowel.v1.JobState
-		(*Usage)(nil),                 // 70: rowel.v1.Usage
-		(*StepRecord)(nil),            // 71: rowel.v1.StepRecord
-		(*Resources)(nil),             // 72: rowel.v1.Resources
-		(*Member)(nil),                // 73: rowel.v1.Member
-		(*Node)(nil),                  // 74: rowel.v1.Node
-		(*Job)(nil),                   // 75: rowel.v1.Job
-		(*Plugin)(nil),                // 76: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 77: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 78: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 79: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 80: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 81: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 82: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 83: rowel.v1.StoredStateEntry
-		(*StepBatch)(nil),             // 84: rowel.v1.StepBatch
+		(*RecordCertificate)(nil),     // 5: rowel.v1.RecordCertificate
+		(*EnrolAgent)(nil),            // 6: rowel.v1.EnrolAgent
+		(*RevokeCertificates)(nil),    // 7: rowel.v1.RevokeCertificates
+		(*RemoveNodes)(nil),           // 8: rowel.v1.RemoveNodes
+		(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
+		(*Submission)(nil),            // 10: rowel.v1.Submission
+		(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
+		(*CancelJobs)(nil),            // 12: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 13: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 14: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 15: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 16: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 17: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 18: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 19: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 20: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 21: rowel.v1.Promise
+		(*Preempt)(nil),               // 22: rowel.v1.Preempt
+		(*Start)(nil),                 // 23: rowel.v1.Start
+		(*Wait)(nil),                  // 24: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 25: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 26: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 27: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 28: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 29: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 30: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 31: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 32: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 33: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 34: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 35: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 36: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 37: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 38: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 39: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 40: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 41: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 42: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 43: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 44: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 45: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 46: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 47: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 48: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 49: rowel.v1.StoredPayload
+		(*StoredRequest)(nil),         // 50: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 51: rowel.v1.SnapshotEnd
+		nil,                           // 52: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 53: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 54: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 55: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 56: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 57: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 58: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 59: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 60: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 61: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 62: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 63: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 64: rowel.v1.ClearPluginState
+		(*AuditEvent)(nil),            // 65: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 66: rowel.v1.Token
+		(*Certificate)(nil),           // 67: rowel.v1.Certificate
+		(*Revocation)(nil),            // 68: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 69: rowel.v1.JobSpec
+		(*Payload)(nil),               // 70: rowel.v1.Payload
+		(*StateChange)(nil),           // 71: rowel.v1.StateChange
+		(*JobRef)(nil),                // 72: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 73: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 74: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 75: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 76: google.protobuf.Timestamp
+		JobState(0),                   // 77: rowel.v1.JobState
+		(*Usage)(nil),                 // 78: rowel.v1.Usage
+		(*StepRecord)(nil),            // 79: rowel.v1.StepRecord
+		(*Resources)(nil),             // 80: rowel.v1.Resources
+		(*Member)(nil),                // 81: rowel.v1.Member
+		(*Node)(nil),                  // 82: rowel.v1.Node
+		(*Job)(nil),                   // 83: rowel.v1.Job
+		(*Plugin)(nil),                // 84: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 85: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 86: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 87: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 88: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 89: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 90: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 91: rowel.v1.StoredStateEntry
+		(*StepBatch)(nil),             // 92: rowel.v1.StepBatch
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
-	7,   // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	8,   // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	16,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	21,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	26,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	27,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	28,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	33,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	34,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	9,   // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	10,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	11,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	14,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	47,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	48,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	49,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	50,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	51,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	52,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	53,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	54,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	55,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	56,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	57,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	58,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	35,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	36,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	12,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	13,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	30,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	32,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
+	12,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	20,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	25,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	30,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	31,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	32,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	37,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	38,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	13,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	14,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	15,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	18,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	53,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	54,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	55,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	56,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	57,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	58,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	59,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	60,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	61,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	62,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	63,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	64,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	39,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	40,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	16,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	17,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	34,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	36,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
-	5,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	24,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	23,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
-	59,  // 37: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	60,  // 38: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	59,  // 39: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	61,  // 40: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	62,  // 41: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	6,   // 42: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	63,  // 43: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	64,  // 44: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	65,  // 45: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	66,  // 46: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	66,  // 47: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	66,  // 48: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	66,  // 49: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	66,  // 50: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	63,  // 51: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	66,  // 52: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	67,  // 53: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	15,  // 54: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	19,  // 55: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	20,  // 56: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	18,  // 57: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	17,  // 58: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	63,  // 59: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	68,  // 60: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	19,  // 61: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	22,  // 62: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	69,  // 63: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	68,  // 64: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	70,  // 65: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	71,  // 66: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	25,  // 67: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	70,  // 68: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	46,  // 69: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	72,  // 70: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	29,  // 71: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	68,  // 72: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	31,  // 73: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	68,  // 74: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	73,  // 75: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	39,  // 76: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	73,  // 77: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	40,  // 78: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	42,  // 79: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	74,  // 80: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	75,  // 81: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	75,  // 82: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	43,  // 83: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	44,  // 84: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	76,  // 85: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	77,  // 86: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	78,  // 87: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	79,  // 88: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	80,  // 89: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	60,  // 90: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	59,  // 91: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	17,  // 92: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	81,  // 93: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	82,  // 94: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	83,  // 95: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	41,  // 96: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	45,  // 97: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	84,  // 98: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	62,  // 99: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	100, // [100:100] is the sub-list for method output_type
-	100, // [100:100] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	9,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
+	28,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	27,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	5,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
+	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
+	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
+	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
+	65,  // 41: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	66,  // 42: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	67,  // 43: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	67,  // 44: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	67,  // 45: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	68,  // 46: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	65,  // 47: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	69,  // 48: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	70,  // 49: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	10,  // 50: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	71,  // 51: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	72,  // 52: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	73,  // 53: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	74,  // 54: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 55: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 56: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 57: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	74,  // 58: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	71,  // 59: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	74,  // 60: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 61: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	19,  // 62: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	23,  // 63: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	24,  // 64: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	22,  // 65: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	21,  // 66: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	71,  // 67: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	76,  // 68: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	23,  // 69: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	26,  // 70: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	77,  // 71: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	76,  // 72: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	78,  // 73: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	79,  // 74: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	29,  // 75: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	78,  // 76: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	52,  // 77: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	80,  // 78: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	33,  // 79: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	76,  // 80: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	35,  // 81: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	76,  // 82: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	81,  // 83: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	43,  // 84: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	81,  // 85: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	44,  // 86: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	48,  // 87: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	82,  // 88: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	83,  // 89: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	83,  // 90: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	49,  // 91: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	50,  // 92: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	84,  // 93: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	85,  // 94: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	86,  // 95: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	87,  // 96: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	88,  // 97: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	66,  // 98: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	65,  // 99: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	21,  // 100: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	89,  // 101: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	90,  // 102: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	91,  // 103: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	47,  // 104: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	45,  // 105: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	68,  // 106: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	46,  // 107: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	51,  // 108: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	67,  // 109: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	92,  // 110: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	70,  // 111: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	112, // [112:112] is the sub-list for method output_type
+	112, // [112:112] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -4534,6 +5045,7 @@ func file_core_wire_log_proto_init() {
 		return
 	}
 	file_core_wire_access_proto_init()
+	file_core_wire_certificate_proto_init()
 	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_step_record_proto_init()
@@ -4576,9 +5088,13 @@ func file_core_wire_log_proto_init() {
 		(*Command_RecordEvents)(nil),
 		(*Command_ReportUsage)(nil),
 		(*Command_RecordSteps)(nil),
+		(*Command_RecordCertificate)(nil),
+		(*Command_EnrolAgent)(nil),
+		(*Command_RevokeCertificates)(nil),
+		(*Command_RemoveNodes)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[8].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[38].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[12].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[42].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -4600,6 +5116,9 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_PluginState)(nil),
 		(*SnapshotRecord_StateEntry)(nil),
 		(*SnapshotRecord_Steps)(nil),
+		(*SnapshotRecord_Certificate)(nil),
+		(*SnapshotRecord_Revocation)(nil),
+		(*SnapshotRecord_Eviction)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -4608,7 +5127,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

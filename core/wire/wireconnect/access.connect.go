@@ -60,7 +60,7 @@ type AccessServiceClient interface {
 	CreateToken(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error)
 	ListTokens(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error)
 	RevokeToken(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error)
-	// Gives a machine its certificate, once for each token. It takes nothing but the token.
+	// Exchanges a join token for a certificate. It needs no other credential.
 	Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error)
 	ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error)
 	// Tells the leader of events at another controller.
@@ -163,7 +163,7 @@ type AccessServiceHandler interface {
 	CreateToken(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error)
 	ListTokens(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error)
 	RevokeToken(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error)
-	// Gives a machine its certificate, once for each token. It takes nothing but the token.
+	// Exchanges a join token for a certificate. It needs no other credential.
 	Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error)
 	ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error)
 	// Tells the leader of events at another controller.

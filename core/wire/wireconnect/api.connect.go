@@ -92,6 +92,8 @@ const (
 	NodeServiceDrainProcedure = "/rowel.v1.NodeService/Drain"
 	// NodeServiceResumeProcedure is the fully-qualified name of the NodeService's Resume RPC.
 	NodeServiceResumeProcedure = "/rowel.v1.NodeService/Resume"
+	// NodeServiceRemoveProcedure is the fully-qualified name of the NodeService's Remove RPC.
+	NodeServiceRemoveProcedure = "/rowel.v1.NodeService/Remove"
 	// ClusterServiceStatusProcedure is the fully-qualified name of the ClusterService's Status RPC.
 	ClusterServiceStatusProcedure = "/rowel.v1.ClusterService/Status"
 	// ClusterServiceEventsProcedure is the fully-qualified name of the ClusterService's Events RPC.
@@ -746,6 +748,8 @@ type NodeServiceClient interface {
 	Get(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error)
 	Drain(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error)
+	// Remove deletes nodes, all or none.
+	Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error)
 }
 
 // NewNodeServiceClient constructs a client for the rowel.v1.NodeService service. By default, it
@@ -783,6 +787,12 @@ func NewNodeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(nodeServiceMethods.ByName("Resume")),
 			connect.WithClientOptions(opts...),
 		),
+		remove: connect.NewClient[wire.RemoveNodesRequest, wire.RemoveNodesResponse](
+			httpClient,
+			baseURL+NodeServiceRemoveProcedure,
+			connect.WithSchema(nodeServiceMethods.ByName("Remove")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -792,6 +802,7 @@ type nodeServiceClient struct {
 	get    *connect.Client[wire.GetNodeRequest, wire.GetNodeResponse]
 	drain  *connect.Client[wire.DrainRequest, wire.DrainResponse]
 	resume *connect.Client[wire.ResumeRequest, wire.ResumeResponse]
+	remove *connect.Client[wire.RemoveNodesRequest, wire.RemoveNodesResponse]
 }
 
 // List calls rowel.v1.NodeService.List.
@@ -814,12 +825,19 @@ func (c *nodeServiceClient) Resume(ctx context.Context, req *connect.Request[wir
 	return c.resume.CallUnary(ctx, req)
 }
 
+// Remove calls rowel.v1.NodeService.Remove.
+func (c *nodeServiceClient) Remove(ctx context.Context, req *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
+	return c.remove.CallUnary(ctx, req)
+}
+
 // NodeServiceHandler is an implementation of the rowel.v1.NodeService service.
 type NodeServiceHandler interface {
 	List(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error)
 	Get(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error)
 	Drain(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error)
+	// Remove deletes nodes, all or none.
+	Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error)
 }
 
 // NewNodeServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -853,6 +871,12 @@ func NewNodeServiceHandler(svc NodeServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(nodeServiceMethods.ByName("Resume")),
 		connect.WithHandlerOptions(opts...),
 	)
+	nodeServiceRemoveHandler := connect.NewUnaryHandler(
+		NodeServiceRemoveProcedure,
+		svc.Remove,
+		connect.WithSchema(nodeServiceMethods.ByName("Remove")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/rowel.v1.NodeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case NodeServiceListProcedure:
@@ -863,6 +887,8 @@ func NewNodeServiceHandler(svc NodeServiceHandler, opts ...connect.HandlerOption
 			nodeServiceDrainHandler.ServeHTTP(w, r)
 		case NodeServiceResumeProcedure:
 			nodeServiceResumeHandler.ServeHTTP(w, r)
+		case NodeServiceRemoveProcedure:
+			nodeServiceRemoveHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -886,6 +912,10 @@ func (UnimplementedNodeServiceHandler) Drain(context.Context, *connect.Request[w
 
 func (UnimplementedNodeServiceHandler) Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodeService.Resume is not implemented"))
+}
+
+func (UnimplementedNodeServiceHandler) Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodeService.Remove is not implemented"))
 }
 
 // ClusterServiceClient is a client for the rowel.v1.ClusterService service.

@@ -1,0 +1,141 @@
+package state
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-memdb"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// applyFleetCommand dispatches the commands about certificates and node removal; false for any other.
+func (e *entry) applyFleetCommand(command core.Command) (core.Result, bool) {
+	switch c := command.(type) {
+	case core.RecordCertificate:
+		return nothing(e.recordCertificate(c)), true
+	case core.EnrolAgent:
+		return nothing(e.enrolAgent(c)), true
+	case core.RevokeCertificates:
+		return nothing(e.revokeCertificates(c.Revocations)), true
+	case core.RemoveNodes:
+		return nothing(e.removeNodes(c)), true
+	}
+	return nil, false
+}
+
+// recordCertificate checks for revocation again, so that a renewal cannot overtake one.
+func (e *entry) recordCertificate(c core.RecordCertificate) error {
+	if err := core.ValidateNodeName(c.Certificate.Name); err != nil {
+		return err
+	}
+	for _, cert := range []core.Certificate{c.Previous, c.Certificate} {
+		if err := checkCertificate(e.txn, cert); err != nil {
+			return err
+		}
+	}
+	var record core.AgentCertificate
+	if known := agentCertificate(e.txn, c.Certificate.Name); known != nil {
+		record = *known
+	}
+	if record.Key != c.Certificate.Key {
+		record.FirstSerial = c.Certificate.Serial
+		if c.Previous.Serial != "" {
+			record.FirstSerial = c.Previous.Serial
+		}
+	}
+	record.Certificate, record.Retired = c.Certificate, e.eviction(c.Certificate.Name) != nil
+	must(e.txn.Insert(tableCertificates, &record))
+	return nil
+}
+
+// enrolAgent replaces the certificates of a name with a new one.
+func (e *entry) enrolAgent(c core.EnrolAgent) error {
+	token := e.token(c.Token)
+	if token == nil || token.Hosts == "" || token.Hash != c.Hash || !token.ExpiresAt.After(e.at) {
+		return core.Errorf(core.Denied, `invalid join token: it was revoked or has expired; create one with "rowel join-token"`)
+	}
+	if err := checkEnrolment(e.txn, token, c.Certificate); err != nil {
+		return err
+	}
+	must(e.txn.Insert(tableCertificates, &core.AgentCertificate{
+		Certificate: c.Certificate, FirstSerial: c.Certificate.Serial, Token: token.ID, EnrolledAt: c.Certificate.IssuedAt,
+	}))
+	return nil
+}
+
+// CheckEnrolment returns a Denied error if a valid join token cannot be exchanged for a certificate.
+func (v *View) CheckEnrolment(token *core.Token, cert core.Certificate) error {
+	return checkEnrolment(v.read(), token, cert)
+}
+
+func checkEnrolment(txn *memdb.Txn, token *core.Token, cert core.Certificate) error {
+	hosts := []string{token.Name}
+	if token.Hosts != "" {
+		hosts, _ = core.ExpandHosts(token.Hosts) // createToken has checked it
+	}
+	if cert.Role != token.Role || !slices.Contains(hosts, cert.Name) {
+		return core.Errorf(core.Denied, "permission denied: the join token covers %s %s, not %s %.80s",
+			token.Role, token.Name, cert.Role, cert.Name)
+	}
+	for _, r := range collect[core.Revocation](txn, tableRevocations, indexID, holderKey(cert.Role, cert.Name)) {
+		if !r.RevokedAt.Before(token.CreatedAt) { // a lost machine may hold the token too
+			return core.Errorf(core.Denied, "certificate revoked: %s %s was revoked on %s and needs a newer join token",
+				cert.Role, cert.Name, r.RevokedAt.Format(time.RFC3339))
+		}
+	}
+	known := agentCertificate(txn, cert.Name)
+	if token.Hosts != "" && !token.Reusable && known != nil && known.Key != cert.Key && !known.EnrolledAt.IsZero() &&
+		(known.Token == token.ID || known.EnrolledAt.After(token.CreatedAt)) {
+		return core.Errorf(core.Denied,
+			"join token already used: %s enrolled on %s; create another token, with --reusable for diskless nodes",
+			cert.Name, known.EnrolledAt.Format(time.RFC3339))
+	}
+	return checkCertificate(txn, cert)
+}
+
+func agentCertificate(txn *memdb.Txn, name string) *core.AgentCertificate {
+	return first[core.AgentCertificate](txn, tableCertificates, indexID, []byte(name))
+}
+
+// AgentCertificate returns the last known certificate of a node's agent, or nil. It may be retired.
+func (v *View) AgentCertificate(name string) *core.AgentCertificate {
+	return agentCertificate(v.read(), name)
+}
+
+// AgentCertificates yields the last known certificate of every agent by name, including retired ones.
+func (v *View) AgentCertificates() iter.Seq[*core.AgentCertificate] {
+	return all[core.AgentCertificate](v, tableCertificates, indexID, nil)
+}
+
+// keepCertificates merges the present certificates and revocations into a restored state. Certificates outlive the
+// cluster that revoked them, so the revocations of both states count.
+func (e *entry) keepCertificates(now *entry) {
+	for _, present := range collect[core.AgentCertificate](now.txn, tableCertificates, indexID, nil) {
+		must(e.txn.Insert(tableCertificates, present))
+	}
+	for _, present := range collect[core.Revocation](now.txn, tableRevocations, indexID, nil) {
+		saved := first[core.Revocation](e.txn, tableRevocations, indexID, revocationKey(present))
+		if saved == nil || saved.RevokedAt.Before(present.RevokedAt) {
+			must(e.txn.Insert(tableRevocations, present))
+		}
+	}
+	e.keep(now, tableEvictions)
+}
+
+func fromAgentCertificate(c *core.AgentCertificate) *wire.StoredCertificate {
+	return &wire.StoredCertificate{
+		Certificate: wire.FromCertificate(c.Certificate), FirstSerial: c.FirstSerial, Token: c.Token,
+		EnrolledUnixNano: unixNano(c.EnrolledAt), Retired: c.Retired,
+	}
+}
+
+func (b *restoration) addCertificate(m *wire.StoredCertificate) error {
+	c := &core.AgentCertificate{
+		Certificate: wire.ToCertificate(m.GetCertificate()), FirstSerial: m.GetFirstSerial(), Token: m.GetToken(),
+		EnrolledAt: fromUnixNano(m.GetEnrolledUnixNano()), Retired: m.GetRetired(),
+	}
+	return b.insert(certificateRecord, tableCertificates, c.Name, c)
+}

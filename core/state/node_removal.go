@@ -1,0 +1,93 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// eviction names the agent process that was connected when its node was removed. Without it the agent would register
+// the node again within seconds.
+type eviction struct{ node, agent string }
+
+// removeNodes deletes nodes, all or none. A login node has only its certificate to remove.
+func (e *entry) removeNodes(c core.RemoveNodes) error {
+	for _, name := range c.Names {
+		node, cert := e.node(name), agentCertificate(e.txn, name)
+		switch {
+		case node == nil && (cert == nil || cert.Retired):
+			return core.Errorf(core.NotFound, "node %.80q does not exist", name)
+		case node != nil && node.Jobs > 0 && !c.Force:
+			return core.Errorf(core.Conflict,
+				"node %s has running jobs (%d): drain it and wait, or add --force to end them", name, node.Jobs)
+		}
+	}
+	e.removals = new(Edition)
+	connected := slices.Sorted(slices.Values(c.Connected))
+	for _, name := range c.Names {
+		e.retireCertificate(name, true)
+		if e.node(name) == nil {
+			continue
+		}
+		e.flush()
+		for _, job := range slices.Collect(e.tables.jobs.on(name)) { // with --no-kill too: its placement would dangle
+			e.failJob(job.ID, core.JobReport{Message: "node " + name + " was removed"})
+		}
+		e.flush()
+		node := e.node(name)
+		must(e.txn.Delete(tableNodes, node))
+		if _, found := slices.BinarySearch(connected, name); found {
+			must(e.txn.Insert(tableEvictions, &eviction{node: name, agent: node.Agent}))
+		}
+	}
+	for _, cert := range collect[core.AgentCertificate](e.txn, tableCertificates, indexID, nil) {
+		if cert.Retired && cert.ExpiresAt.Before(e.at) {
+			must(e.txn.Delete(tableCertificates, cert))
+		}
+	}
+	return nil
+}
+
+// readmit refuses the agent process of a removed node, and forgets the removal when another one registers.
+func (e *entry) readmit(c core.RegisterNode) error {
+	if evicted := e.eviction(c.Name); evicted != nil {
+		if err := evicted.check(c); err != nil {
+			return err
+		}
+		must(e.txn.Delete(tableEvictions, evicted))
+	}
+	e.retireCertificate(c.Name, false)
+	return nil
+}
+
+func (e *entry) retireCertificate(name string, retired bool) {
+	if known := agentCertificate(e.txn, name); known != nil && known.Retired != retired {
+		cert := *known
+		cert.Retired = retired
+		must(e.txn.Insert(tableCertificates, &cert))
+	}
+}
+
+func (e *entry) eviction(node string) *eviction {
+	return first[eviction](e.txn, tableEvictions, indexID, []byte(node))
+}
+
+func (v *View) eviction(node string) *eviction {
+	return first[eviction](v.read(), tableEvictions, indexID, []byte(node))
+}
+
+// Evicted reports whether a node was removed while its agent was connected, and has not registered since.
+func (v *View) Evicted(node string) bool { return v.eviction(node) != nil }
+
+// CheckEviction returns a Conflict error for the agent process that was connected when its node was removed.
+func (v *View) CheckEviction(c core.RegisterNode) error { return v.eviction(c.Name).check(c) }
+
+func (e *eviction) check(c core.RegisterNode) error {
+	if e != nil && e.agent == c.Agent {
+		return core.Errorf(core.Conflict, "node %s was removed from the cluster: restart its agent to add it again", c.Name)
+	}
+	return nil
+}
+
+// NodeRemovals returns a value that changes whenever nodes are removed.
+func (v *View) NodeRemovals() *Edition { return v.removals }

@@ -1,0 +1,110 @@
+package state
+
+import (
+	"iter"
+	"time"
+
+	"github.com/hashicorp/go-memdb"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// The secondary indexes of the revocation list.
+const (
+	indexSerial = "serial"
+	indexKey    = "key"
+)
+
+func revocationTable() *memdb.TableSchema {
+	by := func(name string, field func(*core.Revocation) string) *memdb.IndexSchema {
+		return unique(name, func(r *core.Revocation) []byte {
+			if field(r) == "" {
+				return nil
+			}
+			return append([]byte(field(r)+"\x00"), revocationKey(r)...)
+		})
+	}
+	return table(tableRevocations, unique(indexID, revocationKey),
+		by(indexSerial, func(r *core.Revocation) string { return r.Serial }),
+		by(indexKey, func(r *core.Revocation) string { return r.Key }))
+}
+
+// holderKey is the prefix of the keys of one holder's revocations.
+func holderKey(role, name string) []byte { return []byte(role + "\x00" + name + "\x00") }
+
+func revocationKey(r *core.Revocation) []byte {
+	key := append(holderKey(r.Role, r.Name), r.Serial+"\x00"+r.Key+"\x00"...)
+	if r.All {
+		return append(key, 1)
+	}
+	return append(key, 0)
+}
+
+// revokeCertificates adds revocations, all or none, and drops those that have expired.
+func (e *entry) revokeCertificates(revocations []core.Revocation) error {
+	for _, r := range revocations {
+		if r.Serial == "" && r.Key == "" && !r.All || r.All && (r.Role == "" || r.Name == "") {
+			return core.Errorf(core.Invalid, "invalid revocation: it needs a serial number, a key, or a role and a name")
+		}
+	}
+	var expired []*core.Revocation
+	known := collect[core.Revocation](e.txn, tableRevocations, indexID, nil)
+	for _, r := range known {
+		if r.ExpiresAt.Before(e.at) {
+			expired = append(expired, r)
+		}
+	}
+	if len(known)-len(expired)+len(revocations) > core.MaxRevocations {
+		return core.Errorf(core.Exhausted, "revocation list full (%d entries): rotate the CA instead", core.MaxRevocations)
+	}
+	for _, r := range expired {
+		must(e.txn.Delete(tableRevocations, r))
+	}
+	for _, r := range revocations {
+		r.RevokedAt, r.Reason, r.By = e.at, shorten(r.Reason, core.MaxNameBytes), shorten(r.By, core.MaxNameBytes)
+		must(e.txn.Insert(tableRevocations, &r))
+	}
+	return nil
+}
+
+// CheckCertificate returns a Denied error if a certificate was revoked, or replaced by a later enrolment.
+func (v *View) CheckCertificate(cert core.Certificate) error { return checkCertificate(v.read(), cert) }
+
+func checkCertificate(txn *memdb.Txn, cert core.Certificate) error {
+	if r := revocationOf(txn, cert); r != nil {
+		return core.Errorf(core.Denied, "certificate revoked: %s %s (serial %s) on %s; issue a new certificate and key",
+			cert.Role, cert.Name, cert.Serial, r.RevokedAt.Format(time.RFC3339))
+	}
+	if cert.Role != core.TokenAgent {
+		return nil
+	}
+	if known := agentCertificate(txn, cert.Name); known != nil && cert.IssuedAt.Before(known.EnrolledAt) {
+		return core.Errorf(core.Denied,
+			`certificate replaced: agent %s enrolled again on %s with join token %s; "rowel audit" shows from where`,
+			cert.Name, known.EnrolledAt.Format(time.RFC3339), known.Token)
+	}
+	return nil
+}
+
+func revocationOf(txn *memdb.Txn, cert core.Certificate) *core.Revocation {
+	if r := first[core.Revocation](txn, tableRevocations, indexKey+"_prefix", []byte(cert.Key+"\x00")); r != nil {
+		return r
+	}
+	if r := first[core.Revocation](txn, tableRevocations, indexSerial+"_prefix", []byte(cert.Serial+"\x00")); r != nil {
+		return r
+	}
+	for _, r := range collect[core.Revocation](txn, tableRevocations, indexID, holderKey(cert.Role, cert.Name)) {
+		if r.All && !cert.IssuedAt.After(r.RevokedAt) {
+			return r
+		}
+	}
+	return nil
+}
+
+// Revocations yields the revocation list by role and name. Some entries may have expired.
+func (v *View) Revocations() iter.Seq[*core.Revocation] {
+	return all[core.Revocation](v, tableRevocations, indexID, nil)
+}
+
+// RevocationsEdition returns a value that changes whenever the revocation list may have.
+func (v *View) RevocationsEdition() *Edition { return v.revoked }
