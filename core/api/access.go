@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"slices"
 	"time"
 
@@ -16,9 +15,9 @@ import (
 )
 
 const (
-	tokenLife       = 30 * 24 * time.Hour // of a user's, if nobody says
-	enrolmentLife   = time.Hour
-	certificateLife = 365 * 24 * time.Hour
+	tokenLife     = 30 * 24 * time.Hour // of a user's, if nobody says
+	enrolmentLife = time.Hour
+	reusableLife  = 365 * 24 * time.Hour
 
 	maxOwnTokens = 100 // that one user makes: core.MaxTokens are for all
 )
@@ -37,6 +36,7 @@ func (s accessService) CreateToken(ctx context.Context, request *connect.Request
 func (s accessService) createToken(ctx context.Context, id identity, q *wire.CreateTokenRequest) (*wire.CreateTokenResponse, error) {
 	token := core.Token{
 		Role: cmp.Or(q.GetRole(), core.TokenUser), Name: cmp.Or(q.GetName(), id.User), Most: q.GetMost(), Comment: q.GetComment(), CreatedBy: id.User,
+		Reusable: q.GetReusable(),
 	}
 	if err := s.mayCreate(id, &token); err != nil {
 		return nil, err
@@ -44,6 +44,8 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	life := time.Duration(q.GetLifeSeconds()) * time.Second
 	if life == 0 && token.Role == core.TokenUser {
 		life = tokenLife
+	} else if life == 0 && token.Reusable {
+		life = reusableLife
 	} else if life == 0 {
 		life = enrolmentLife
 	}
@@ -64,10 +66,7 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 		if id.Role < core.RoleAdmin {
 			return core.Errorf(core.Denied, "user %s may not let machines join: that takes the role admin, and theirs is %s", id.User, id.Role)
 		}
-		if _, err := s.authority(); err != nil {
-			return err
-		}
-		return pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.Role(token.Role), Name: token.Name}.Validate()
+		return s.prepareJoinToken(token)
 	}
 	if token.Name != id.User && id.Role < core.RoleAdmin {
 		return core.Errorf(core.Denied, "user %s may not make tokens of others: that takes the role admin, and theirs is %s", id.User, id.Role)
@@ -98,7 +97,7 @@ func (s *Server) tokensOf(user string) (n int) {
 // authority returns who signs certificates here.
 func (s *Server) authority() (*pki.Authority, error) {
 	if s.config.Authority == nil {
-		return nil, core.Errorf(core.Conflict, "controller %s has no authority's key: machines join a cluster whose controllers have tls.ca_key", s.config.Name)
+		return nil, core.Errorf(core.Conflict, "controller %s has no CA key to sign certificates: set tls.ca_key on all controllers", s.config.Name)
 	}
 	return s.config.Authority()
 }
@@ -143,48 +142,6 @@ func (s accessService) RevokeToken(ctx context.Context, request *connect.Request
 			_, err := s.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
 			return &wire.RevokeTokenResponse{}, err
 		})
-}
-
-// Enrol gives a machine its certificate.
-func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-			return l.Access.Enrol
-		}, s.enrol)
-}
-
-// enrol checks everything before the token is used up: nothing that a stranger sends gets into
-// the log.
-func (s accessService) enrol(ctx context.Context, _ identity, q *wire.EnrolRequest) (*wire.EnrolResponse, error) {
-	_, shown, err := s.tokenOf(q.GetSecret())
-	if err != nil {
-		return nil, err
-	}
-	authority, err := s.authority()
-	if err != nil {
-		return nil, err
-	}
-	key, err := x509.ParseCertificateRequest(q.GetRequest())
-	if err == nil {
-		err = key.CheckSignature()
-	}
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "the request for a certificate cannot be read: %w", err)
-	}
-	result, err := s.config.Replica.Propose(ctx, core.RedeemToken{ID: shown.ID, Hash: shown.Hash()})
-	if err != nil {
-		return nil, err
-	}
-	redeemed := result.(core.Redeemed)
-	holder := pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.Role(redeemed.Role), Name: redeemed.Name}
-	cert, err := authority.Issue(pki.Terms{Holder: holder, Life: certificateLife}, key.PublicKey, time.Now())
-	if err != nil {
-		return nil, err
-	}
-	s.log.Info("machine enrolled", "role", redeemed.Role, "name", redeemed.Name)
-	return &wire.EnrolResponse{
-		Role: redeemed.Role, Name: redeemed.Name, Cluster: holder.Cluster, Certificate: cert, Authorities: s.config.Credentials.Authorities(),
-	}, nil
 }
 
 const (

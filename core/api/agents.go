@@ -26,6 +26,7 @@ func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wi
 		}
 		return refusal
 	}
+	s.noteStreamCertificate(ctx)
 	abort, _ := ctx.Value(abortKey{}).(func())
 	return s.config.Agents.Serve(ctx, stream.Peer().Addr, serverStream{stream, callerOf(ctx).agent, abort})
 }

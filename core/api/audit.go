@@ -106,6 +106,12 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return fmt.Sprintf("token %s for %s %s", c.Token.ID, c.Token.Role, c.Token.Name), true
 	case core.RevokeToken:
 		return "token " + c.ID, true
+	case core.EnrolAgent:
+		return fmt.Sprintf("token %s for agent %s", c.Token, c.Certificate.Name), true
+	case core.RevokeCertificates:
+		return revokedText(c.Revocations), true
+	case core.RemoveNodes:
+		return "node " + core.FoldHosts(c.Names), true
 	case core.RedeemToken:
 		return "token " + c.ID, true
 	}

@@ -37,6 +37,8 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	for node := range view.Nodes() {
 		status.Nodes[string(node.State())]++
 	}
+	status.Certificates = s.certificateSummary()
+	status.Warnings = append(status.Warnings, s.CertificateWarnings()...)
 	if s.config.Insecure {
 		status.Warnings = append(status.Warnings, "insecure = true: clients, agents and controllers on TCP are not authenticated and nothing is encrypted")
 	}

@@ -34,6 +34,8 @@ type verdict struct {
 	by     *pki.Trust
 	holder pki.Holder // no role: none was shown
 	until  time.Time
+	chain  []*x509.Certificate // as presented, valid or not
+	cert   core.Certificate    // describes chain[0]
 	err    error
 }
 
@@ -91,7 +93,7 @@ func (c *connection) certified(trust *pki.Trust) (pki.Holder, error) {
 	if judged == nil || judged.by != trust {
 		judged = &verdict{by: trust}
 		if shown := c.secure.ConnectionState().PeerCertificates; len(shown) > 0 {
-			judged.until = shown[0].NotAfter
+			judged.until, judged.chain, judged.cert = shown[0].NotAfter, shown, pki.Describe(shown[0])
 			judged.holder, judged.err = trust.Verify(shown, x509.ExtKeyUsageClientAuth)
 		}
 		c.judged.Store(judged)

@@ -76,6 +76,13 @@ func (v sight) eventsOf(before, after *state.View) []*wire.Event {
 			events = append(events, nodeEvents(before.Node(node.Name), node)...)
 		}
 	}
+	if after.NodeRemovals() != before.NodeRemovals() {
+		for node := range before.Nodes() {
+			if after.Node(node.Name) == nil {
+				events = append(events, &wire.Event{At: wire.FromTime(after.Time()), Kind: "node", Name: node.Name, State: "REMOVED"})
+			}
+		}
+	}
 	slices.SortStableFunc(events, func(a, b *wire.Event) int {
 		return cmp.Compare(a.GetAt().AsTime().UnixNano(), b.GetAt().AsTime().UnixNano())
 	})

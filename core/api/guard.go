@@ -59,10 +59,12 @@ func (s *Server) whileAllowed(ctx context.Context, call string, header http.Head
 			select {
 			case <-ctx.Done():
 				return
+			case <-s.revocations.next():
 			case <-ticker.C:
 			}
 			id, err := s.identify(ctx, header)
-			if conn, _ := ctx.Value(connectionKey{}).(*connection); callerOf(ctx).agent != "" && conn.expired() {
+			conn, _ := ctx.Value(connectionKey{}).(*connection)
+			if callerOf(ctx).agent != "" && conn.expired() && core.KindOf(err) != core.Denied {
 				continue // the certificates of all nodes may expire at once, and the jobs there with them
 			}
 			if err == nil {

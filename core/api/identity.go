@@ -77,7 +77,7 @@ func (s *Server) identify(ctx context.Context, header http.Header) (identity, er
 
 // remoteIdentity returns who is at the other end of a connection in TLS.
 func (s *Server) remoteIdentity(ctx context.Context, conn *connection, header http.Header) (identity, error) {
-	holder, err := conn.certified(s.config.Credentials.Trust())
+	holder, err := s.certificateHolder(conn)
 	if err != nil {
 		id := stranger
 		id.From = conn.from()

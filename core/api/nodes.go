@@ -32,6 +32,9 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 			for node := range s.config.View().Nodes() {
 				answer.Nodes = append(answer.Nodes, wire.FromNode(node))
 			}
+			for _, cert := range s.AgentCertificates() {
+				answer.Certificates = append(answer.Certificates, wire.FromCertificateStatus(cert))
+			}
 			return answer, nil
 		})
 }
@@ -51,6 +54,9 @@ func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.Get
 		return nil, noSuchNode(q.GetName())
 	}
 	answer := &wire.GetNodeResponse{Node: wire.FromNode(node), Jobs: s.sightOf(ctx).show(slices.Collect(view.JobsOn(node.Name)))}
+	if cert := s.certificateStatus(view, view.AgentCertificate(node.Name)); cert != nil {
+		answer.Certificate = wire.FromCertificateStatus(*cert)
+	}
 	if at, vitals, ok := s.config.Heard(node.Name); ok {
 		answer.HeardAt, answer.LoadAverage = timestamppb.New(at), vitals.Load
 		answer.ClockSkew, answer.Lacks = durationpb.New(vitals.ClockSkew), vitals.Lacks

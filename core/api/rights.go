@@ -64,6 +64,11 @@ var rights = map[string]right{
 	wireconnect.NodeServiceGetProcedure:    {does: "show a node", takes: core.RoleViewer},
 	wireconnect.NodeServiceDrainProcedure:  {does: "drain nodes", takes: core.RoleOperator},
 	wireconnect.NodeServiceResumeProcedure: {does: "resume nodes", takes: core.RoleOperator},
+	wireconnect.NodeServiceRemoveProcedure: {does: "remove nodes", takes: core.RoleAdmin},
+
+	wireconnect.CertificateServiceRenewProcedure:       {does: "renew a machine's own certificate", takes: core.RoleAdmin, agents: true},
+	wireconnect.CertificateServiceRevokeProcedure:      {does: "revoke certificates", takes: core.RoleAdmin},
+	wireconnect.CertificateServiceListRevokedProcedure: {does: "list revoked certificates", takes: core.RoleOperator},
 
 	wireconnect.AgentServiceConnectProcedure: {does: "run an agent", takes: core.RoleAdmin, agents: true},
 

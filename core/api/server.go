@@ -70,6 +70,7 @@ type Config struct {
 	Credentials *pki.Credentials
 	// Authority returns who signs the certificates of machines that join; nil: none can.
 	Authority func() (*pki.Authority, error)
+	Fleet     FleetConfig
 
 	// IDToken returns whom an ID token of the site's OpenID provider names; nil: there is none.
 	IDToken func(ctx context.Context, token string) (user string, err error)
@@ -123,6 +124,10 @@ type Server struct {
 	trail  trail
 	log    hclog.Logger
 
+	checkIns    checkIns
+	refusals    refusalLog
+	revocations revocationWatch
+
 	limiter    ratelimit.Limiter
 	userLimits ratelimit.Limits // of each user and agent; tests lower them
 	accounts   accounts
@@ -170,6 +175,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
 	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
+	mux.Handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))
 	mux.Handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
 	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)
 	mux.Handle(agents, abortable(handler))
@@ -211,6 +217,7 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 	}
 	group, serving := errgroup.WithContext(ctx)
 	group.Go(func() error { return s.tell(serving) })
+	group.Go(func() error { return s.watchRevocations(serving) })
 	for _, listener := range listeners {
 		listener = net.Listener(lobby.New(listener, s.strangers))
 		if s.config.Credentials != nil && listener.Addr().Network() == "tcp" {

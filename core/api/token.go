@@ -22,7 +22,7 @@ func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 	}
 	token := s.config.View().Token(shown.ID)
 	if token == nil || subtle.ConstantTimeCompare([]byte(token.Hash), []byte(shown.Hash())) != 1 {
-		return nil, shown, core.Errorf(core.Denied, "the token does not count: it was revoked, used, or never made here")
+		return nil, shown, core.Errorf(core.Denied, "invalid token: it was revoked, used, or created by another cluster")
 	}
 	if !token.ExpiresAt.After(time.Now()) {
 		return nil, shown, core.Errorf(core.Denied, "the token has expired on %s", token.ExpiresAt.Format(time.RFC3339))

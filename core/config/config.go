@@ -50,9 +50,14 @@ type TLS struct {
 	CA   string `hcl:"ca"`
 	Cert string `hcl:"cert"`
 	Key  string `hcl:"key"`
-	// CAKey is of the authority that signs certificates for machines that join; empty: this
-	// controller signs none.
+	// CAKey lets a controller sign certificates: for machines that join, and to renew them.
 	CAKey string `hcl:"ca_key"`
+	// Lifetime is that of the certificates which a controller signs; 0: a year, or on renewal the present lifetime.
+	Lifetime time.Duration `hcl:"lifetime"`
+	// ManualRenewal turns automatic renewal off, for certificates that another system manages.
+	ManualRenewal bool `hcl:"manual_renewal"`
+	// JoinTokenFile holds the join token with which an agent enrols itself, in place of Cert and Key.
+	JoinTokenFile string `hcl:"join_token_file"`
 }
 
 // Enabled reports whether the process speaks TLS.

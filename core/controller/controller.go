@@ -215,6 +215,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Insecure:       c.config.Insecure,
 		Credentials:    c.credentials,
 		Authority:      c.authority,
+		Fleet:          api.FleetConfig{Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch},
 		IDToken:        c.idToken(),
 		MaxScriptBytes: int(c.config.Jobs.MaxScript),
 		SendsMail:      c.config.Mail.Program != "",
@@ -270,6 +271,9 @@ func (c *Controller) Run(ctx context.Context) error {
 	if c.credentials != nil {
 		parts.AddTask("certificates", func(ctx context.Context) error { return c.credentials.Follow(ctx, c.log.Named("tls")) })
 		parts.AddTask("peers", c.peers.run)
+	}
+	if c.authority != nil && !c.config.TLS.ManualRenewal {
+		parts.AddTask("renewal", c.renewOwnCertificate)
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

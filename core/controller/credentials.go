@@ -2,7 +2,9 @@ package controller
 
 import (
 	"context"
+	"path/filepath"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -13,8 +15,12 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 	if !files.Enabled() {
 		return nil
 	}
-	c.credentials, err = pki.Open(pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key}, c.config.Cluster, c.config.Name, pki.Controller)
-	if err == nil && files.CAKey != "" {
+	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: filepath.Join(c.config.DataDir, "controller-tls")}
+	if c.credentials, err = pki.Open(own, c.config.Cluster, c.config.Name, pki.Controller); err != nil {
+		return err
+	}
+	c.credentials.RefuseRevoked(func(cert core.Certificate) error { return c.store.View().CheckCertificate(cert) })
+	if files.CAKey != "" {
 		c.authority = func() (*pki.Authority, error) { return pki.OpenAuthority(files.CA, files.CAKey) }
 		_, err = c.authority()
 	}

@@ -29,6 +29,9 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("checks", c.health.RunChecks)
 	tasks.Add("forget", forget.run)
 	tasks.Add("room", c.makeRoom)
+	if c.credentials != nil {
+		tasks.Add("certificates", c.logCertificateWarnings)
+	}
 	if c.archive != nil {
 		tasks.Add("postgres", c.keepInDatabase)
 	}

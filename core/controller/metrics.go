@@ -122,6 +122,8 @@ func newMetrics(c *Controller) *metrics {
 	gauge("cpus", "CPUs of the nodes that are up, and those of them that jobs have.", "of", cpus)
 	gauge("disk_free_bytes", "Room under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
+	gauge("agent_certificate_expiry_timestamp_seconds", "When the first unrevoked agent certificate expires, in Unix time; 0 if there is none.", "", agentCertificateExpiry)
+	gauge("agent_certificates", "Agent certificates by state.", "state", agentCertificatesByState)
 	gauge("agents_connected", "Agents with a stream to this controller.", "", func(c *Controller) map[string]float64 { return one(float64(c.dispatch.Sessions())) })
 	counter("step_relay_messages", "Job step messages that this controller relayed.", "", func(c *Controller) map[string]float64 {
 		messages, _ := c.dispatch.RelayedSteps()

@@ -3,8 +3,11 @@ package controller
 import (
 	"context"
 	"crypto/tls"
+	"maps"
 	"net"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -42,7 +45,7 @@ func (p *peers) name(conn net.Conn) string {
 }
 
 func (p *peers) keep(conn *tls.Conn) *peerConn {
-	kept := &peerConn{conn, p}
+	kept := &peerConn{Conn: conn, peers: p}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.open[kept] = true
@@ -52,8 +55,8 @@ func (p *peers) keep(conn *tls.Conn) *peerConn {
 // judgeEvery is how soon after the files were read a connection ends whose other end is not to be trusted any more.
 const judgeEvery = time.Second
 
-// run ends the connections of controllers whose authority does not count any more, until ctx is done. One whose
-// certificate has expired stays: all may on one day, and the cluster with them.
+// run closes the connections of controllers whose certificate is revoked or whose CA is no longer trusted, until ctx
+// is done. It ignores expiry: all certificates may expire on one day, and the cluster would stop.
 func (p *peers) run(ctx context.Context) error {
 	ticker := time.NewTicker(judgeEvery)
 	defer ticker.Stop()
@@ -67,15 +70,34 @@ func (p *peers) run(ctx context.Context) error {
 			judged = trust
 			p.judge(trust)
 		}
+		p.closeRevoked()
+	}
+}
+
+// established returns the connections whose handshake is complete. The state of any other would block.
+func (p *peers) established() (open []*peerConn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for conn := range p.open {
+		if conn.used.Load() {
+			open = append(open, conn)
+		}
+	}
+	return open
+}
+
+func (p *peers) closeRevoked() {
+	for _, conn := range p.established() {
+		if err := p.credentials.CheckRevoked(conn.ConnectionState().PeerCertificates[0]); err != nil {
+			p.log.Warn("closing connection to a controller", "addr", conn.RemoteAddr().String(), "error", err)
+			_ = conn.Close()
+		}
 	}
 }
 
 func (p *peers) judge(trust *pki.Trust) {
 	p.mu.Lock()
-	open := make([]*peerConn, 0, len(p.open))
-	for conn := range p.open {
-		open = append(open, conn)
-	}
+	open := slices.Collect(maps.Keys(p.open))
 	p.mu.Unlock()
 	for _, conn := range open {
 		if shown := conn.ConnectionState().PeerCertificates; len(shown) > 0 && !trust.Signed(shown) {
@@ -120,6 +142,16 @@ func (l peerListener) Accept() (net.Conn, error) {
 type peerConn struct {
 	*tls.Conn
 	peers *peers
+	used  atomic.Bool // it has received data
+}
+
+// Read notes that the handshake is complete.
+func (c *peerConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.used.Store(true)
+	}
+	return n, err
 }
 
 // Close ends the connection at once. A farewell, as TLS has it, could wait for a peer that

@@ -49,6 +49,9 @@ func (c *Controller) status() *wire.StatusResponse {
 		status.Warnings = append(status.Warnings, raft.WaitsFor)
 	}
 	if c.credentials != nil {
+		if err := c.credentials.CheckRevoked(c.credentials.Leaf()); err != nil {
+			status.Warnings = append(status.Warnings, err.Error())
+		}
 		if warning := c.credentials.Expiring(time.Now()); warning != "" {
 			status.Warnings = append(status.Warnings, warning)
 		}

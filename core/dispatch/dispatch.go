@@ -149,6 +149,14 @@ func (d *Dispatch) Connected(node *core.Node) bool {
 	return s != nil && s.agent == node.Agent && !s.over()
 }
 
+// LeadingSince returns when Run began, or the zero time if it is not running.
+func (d *Dispatch) LeadingSince() time.Time {
+	if t := d.current(); t != nil {
+		return t.began
+	}
+	return time.Time{}
+}
+
 func (d *Dispatch) current() *tenure {
 	d.mu.Lock()
 	defer d.mu.Unlock()

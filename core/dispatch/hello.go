@@ -43,6 +43,9 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	if err := s.tenure.checkCluster(hello); err != nil {
 		return err
 	}
+	if err := s.tenure.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
+		return err
+	}
 	if err := s.tenure.checkTakeover(hello.GetNode()); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -41,6 +42,8 @@ type session struct {
 	ending sync.Once
 	done   chan struct{} // closed by end
 	cause  error         // why, set before done closes
+
+	removed bool // the node was missing at the last tick; only serve's goroutine
 
 	setsTimeLimits bool // the agent obeys SetTimeLimit; set before the router gets the session
 }
@@ -168,7 +171,7 @@ func (s *session) next(ctx context.Context, incoming <-chan received, tick <-cha
 		case <-s.done:
 			return nil, s.cause
 		case <-tick:
-			if err := s.checkLife(); err != nil {
+			if err := cmp.Or(s.checkLife(), s.checkRemoved()); err != nil {
 				return nil, err
 			}
 		case r := <-incoming:
@@ -191,6 +194,17 @@ func (s *session) checkLife() error {
 	since := time.Duration(s.sendingSince.Load())
 	if since != 0 && time.Since(s.began)-since >= limit {
 		return core.Errorf(core.Unavailable, "node %q at %s read nothing for %v", s.node, s.address, limit)
+	}
+	return nil
+}
+
+// checkRemoved returns an error at the second tick after the node's removal. By then the agent has been told to end
+// its jobs.
+func (s *session) checkRemoved() error {
+	before := s.removed
+	s.removed = s.welcomed.Load() && s.tenure.view().Node(s.node) == nil
+	if before && s.removed {
+		return core.Errorf(core.Conflict, "node %s was removed from the cluster", s.node)
 	}
 	return nil
 }

@@ -112,13 +112,18 @@ func (a *Authority) Issue(t Terms, public crypto.PublicKey, now time.Time) ([]by
 	if now.After(a.cert.NotAfter) {
 		return nil, core.Errorf(core.Conflict, "the authority's own certificate has expired on %s: make another authority", day(a.cert.NotAfter))
 	}
+	serial, err := newSerial(public)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "sign the certificate of %s: %w", t.Holder, err)
+	}
 	template := &x509.Certificate{
-		Subject:     pkix.Name{CommonName: t.Name, OrganizationalUnit: []string{string(t.Role)}},
-		NotBefore:   now.Add(-backdated),
-		NotAfter:    now.Add(t.Life),
-		KeyUsage:    x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
-		URIs:        []*url.URL{t.uri()},
+		SerialNumber: serial,
+		Subject:      pkix.Name{CommonName: t.Name, OrganizationalUnit: []string{string(t.Role)}},
+		NotBefore:    now.Add(-backdated),
+		NotAfter:     now.Add(t.Life),
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		URIs:         []*url.URL{t.uri()},
 	}
 	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,9 @@ type Files struct {
 	CA   string // the authorities that count; two while one takes over from the other
 	Cert string // its own certificate, and those between it and the authority's
 	Key  string
+	// State is a writable directory for a renewed certificate and for CAs learned from the controllers. It may be
+	// empty. With it, CA is optional.
+	State string
 }
 
 // Credentials are what a process shows and knows others by. They follow their files: new
@@ -27,13 +31,18 @@ type Credentials struct {
 	cluster string
 	holder  Holder // for good
 	current atomic.Pointer[material]
+
+	reading   sync.Mutex                   // held while current is replaced
+	automatic atomic.Bool                  // see SetAutomatic
+	revoked   func(core.Certificate) error // see RefuseRevoked; may be nil
 }
 
 // material is what the files said at one time.
 type material struct {
-	trust *Trust
-	own   tls.Certificate // with its whole path: who has only the fingerprint of the root needs it
-	seen  string          // the files' stamps
+	trust    *Trust
+	own      tls.Certificate // with its whole path: who has only the fingerprint of the root needs it
+	seen     string          // the files' stamps
+	replaced chan struct{}   // closed when the files have been read again
 }
 
 // Open reads the credentials of a process that has a name and one of these roles in a cluster.
@@ -56,6 +65,30 @@ func (c *Credentials) Holder() Holder { return c.holder }
 
 // Expiry returns until when the process's own certificate is valid.
 func (c *Credentials) Expiry() time.Time { return c.current.Load().own.Leaf.NotAfter }
+
+// Leaf returns the process's own certificate.
+func (c *Credentials) Leaf() *x509.Certificate { return c.current.Load().own.Leaf }
+
+// Certificate describes the process's own certificate.
+func (c *Credentials) Certificate() core.Certificate { return Describe(c.Leaf()) }
+
+// Changed returns a channel that closes when the files have next been read.
+func (c *Credentials) Changed() <-chan struct{} { return c.current.Load().replaced }
+
+// SetAutomatic says whether the certificate is being renewed automatically, which delays the warning about its expiry.
+func (c *Credentials) SetAutomatic(automatic bool) { c.automatic.Store(automatic) }
+
+// RefuseRevoked makes the configurations of Client and Peers refuse the controllers for which check returns an error.
+// Call it before either is used.
+func (c *Credentials) RefuseRevoked(check func(core.Certificate) error) { c.revoked = check }
+
+// CheckRevoked applies the check of RefuseRevoked to a certificate.
+func (c *Credentials) CheckRevoked(cert *x509.Certificate) error {
+	if c.revoked == nil {
+		return nil
+	}
+	return c.revoked(Describe(cert))
+}
 
 // Trust returns by whom others are known now: another one after the files were read again.
 func (c *Credentials) Trust() *Trust { return c.current.Load().trust }
@@ -86,7 +119,15 @@ func (c *Credentials) Authorities() []byte {
 
 // Client returns the configuration of connections to controllers, for an API or for Raft.
 func (c *Credentials) Client() *tls.Config {
-	return client(func() *Trust { return c.current.Load().trust }, c.own)
+	config := client(c.Trust, c.own)
+	verify := config.VerifyConnection
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if err := verify(state); err != nil {
+			return err
+		}
+		return c.CheckRevoked(state.PeerCertificates[0])
+	}
+	return config
 }
 
 // Server returns the configuration of a listener whose clients may show a certificate. What
@@ -111,7 +152,10 @@ func (c *Credentials) Peers(refused func(address string, err error)) *tls.Config
 		own.GetConfigForClient = nil
 		own.VerifyConnection = func(state tls.ConnectionState) error {
 			holder, err := c.Verify(state.PeerCertificates)
-			if err = only(Controller, holder, err); err != nil {
+			if err = only(Controller, holder, err); err == nil {
+				err = c.CheckRevoked(state.PeerCertificates[0])
+			}
+			if err != nil {
 				refused(hello.Conn.RemoteAddr().String(), err)
 			}
 			return err
@@ -129,36 +173,55 @@ func (c *Credentials) Reload() (changed bool, err error) {
 	if stamp(c.files) == c.current.Load().seen {
 		return false, nil
 	}
+	return true, c.Reread()
+}
+
+// Reread is Reload for files that the caller has just written.
+func (c *Credentials) Reread() error {
+	c.reading.Lock()
+	defer c.reading.Unlock()
 	m, holder, err := c.read()
 	if err == nil && holder != c.holder {
 		err = core.Errorf(core.Invalid, "%s is the certificate of %s now, and this is %s", c.files.Cert, holder, c.holder)
 	}
 	if err != nil {
-		return true, err
+		return err
 	}
-	c.current.Store(m)
-	return true, nil
+	close(c.current.Swap(m).replaced)
+	return nil
 }
 
+// read takes the configured certificate or the renewed one in the state directory, whichever is valid and newer.
 func (c *Credentials) read() (*material, Holder, error) {
-	m := &material{seen: stamp(c.files)}
-	authorities, err := inputfile.ReadSmall(c.files.CA)
+	seen := stamp(c.files)
+	trust, err := c.files.readTrust(c.cluster)
 	if err != nil {
-		return nil, Holder{}, core.Errorf(core.Invalid, "read the authorities: %w", err)
+		return nil, Holder{}, err
 	}
-	if m.trust, err = ReadTrust(c.cluster, authorities); err != nil {
-		return nil, Holder{}, core.Errorf(core.Invalid, "%s: %w", c.files.CA, err)
+	m, holder, err := c.readOwn(c.files.Cert, trust)
+	renewed, same, unusable := c.readOwn(c.files.state(renewedFile), trust)
+	if unusable == nil && (err != nil || same == holder && !renewed.own.Leaf.NotBefore.Before(m.own.Leaf.NotBefore)) {
+		m, holder, err = renewed, same, nil
 	}
-	if m.own, err = inputfile.ReadKeyPair(c.files.Cert, c.files.Key); err != nil {
-		return nil, Holder{}, core.Errorf(core.Invalid, "read certificate %s and key %s: %w", c.files.Cert, c.files.Key, err)
+	if err != nil {
+		return nil, Holder{}, err
+	}
+	m.seen, m.replaced = seen, make(chan struct{})
+	return m, holder, nil
+}
+
+func (c *Credentials) readOwn(path string, trust *Trust) (m *material, _ Holder, err error) {
+	m = &material{trust: trust}
+	if m.own, err = inputfile.ReadKeyPair(path, c.files.Key); err != nil {
+		return nil, Holder{}, core.Errorf(core.Invalid, "read certificate %s and key %s: %w", path, c.files.Key, err)
 	}
 	holder, err := m.complete()
 	if c.cluster != "" && holder.Cluster != "" && holder.Cluster != c.cluster {
 		return nil, Holder{}, core.Errorf(core.Invalid, "%s is the certificate of %s, and this is of cluster %s: configure cluster %s, or issue another certificate",
-			c.files.Cert, holder, c.cluster, holder.Cluster)
+			path, holder, c.cluster, holder.Cluster)
 	}
 	if err != nil {
-		return nil, Holder{}, core.Errorf(core.Invalid, "%s: %w", c.files.Cert, err)
+		return nil, Holder{}, core.Errorf(core.Invalid, "%s: %w", path, err)
 	}
 	return m, holder, nil
 }

@@ -58,8 +58,7 @@ func (c *Credentials) remind(log hclog.Logger, now time.Time, last string) strin
 // sixth of its time left.
 func (c *Credentials) Expiring(now time.Time) string {
 	leaf := c.current.Load().own.Leaf
-	left := leaf.NotAfter.Sub(now)
-	if left > leaf.NotAfter.Sub(leaf.NotBefore)/6 {
+	if !Expiring(Describe(leaf), now, c.automatic.Load()) {
 		return ""
 	}
 	return "the certificate of " + c.holder.String() + " expires on " + leaf.NotAfter.UTC().Format(time.RFC3339) + ": rowel tls renew makes the next one"

@@ -13,15 +13,18 @@ import (
 // TokenRequest describes a token to create.
 type TokenRequest struct {
 	Role    string // core.TokenUser, or the certificate role of a join token
-	Name    string // user or machine; empty means the caller
+	Name    string // user, machine, or host list of agents; empty means the caller
 	Most    string // highest role that the token grants; empty means the user's role
 	Comment string
 	Life    time.Duration // 0 means the default for the role
+
+	Reusable bool // each agent that a join token covers can enrol repeatedly
 }
 
 // CreateToken creates a token and returns its secret, which cannot be retrieved later.
 func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.Token, secret string, err error) {
 	request := &wire.CreateTokenRequest{Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, LifeSeconds: uint64(max(t.Life, 0) / time.Second)}
+	request.Reusable = t.Reusable
 	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Access.CreateToken(ctx, connect.NewRequest(request)))
 		if err != nil {
@@ -29,6 +32,9 @@ func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.To
 		}
 		secret = response.GetSecret()
 		token, err = wire.ToToken(response.GetToken())
+		if err == nil && t.Reusable && !token.Reusable {
+			return core.Errorf(core.Conflict, "reusable join tokens are not supported: upgrade all controllers first")
+		}
 		return err
 	})
 	return token, secret, err
@@ -66,9 +72,14 @@ func (c *Client) RevokeToken(ctx context.Context, id string) error {
 // Enrol exchanges a single-use join token for a certificate. The request is a DER-encoded PKCS #10 certificate
 // signing request.
 func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wire.EnrolResponse, error) {
+	return c.EnrolAs(ctx, &wire.EnrolRequest{Secret: secret, Request: request})
+}
+
+// EnrolAs is Enrol with a name, which a join token for a host list requires.
+func (c *Client) EnrolAs(ctx context.Context, request *wire.EnrolRequest) (*wire.EnrolResponse, error) {
 	var enrolled *wire.EnrolResponse
 	err := c.call(ctx, false, func(ctx context.Context, e *endpoint) (err error) {
-		enrolled, err = message(e.Access.Enrol(ctx, connect.NewRequest(&wire.EnrolRequest{Secret: secret, Request: request})))
+		enrolled, err = message(e.Access.Enrol(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return enrolled, err

@@ -12,16 +12,27 @@ import (
 
 // Nodes lists all nodes, sorted by name.
 func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
-	var nodes []*core.Node
-	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	nodes, _, err := c.NodesAndCertificates(ctx, stale)
+	return nodes, err
+}
+
+// NodesAndCertificates lists all nodes and the certificates of all agents, including those of login nodes. Both are
+// sorted by name.
+func (c *Client) NodesAndCertificates(
+	ctx context.Context, stale bool,
+) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
+	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes.List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
+		for _, m := range response.Msg.GetCertificates() {
+			certificates = append(certificates, wire.ToCertificateStatus(m))
+		}
 		nodes, err = toNodes(response.Msg.GetNodes())
 		return err
 	})
-	return nodes, err
+	return nodes, certificates, err
 }
 
 // NodeDetail is a node with its jobs and the data of its last heartbeat.
@@ -30,6 +41,8 @@ type NodeDetail struct {
 	Jobs []*core.Job
 	core.Vitals
 	HeardAt time.Time // last heartbeat; zero, like Vitals, if this leader has received none
+
+	Certificate core.CertificateStatus // of its agent; zero if unknown
 }
 
 // Node returns one node.
@@ -52,6 +65,7 @@ func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail
 			Load: response.Msg.GetLoadAverage(), ClockSkew: response.Msg.GetClockSkew().AsDuration(), Lacks: response.Msg.GetLacks(),
 			Checks: wire.ToCheckReports(response.Msg.GetChecks(), time.Now()),
 		}}
+		detail.Certificate = wire.ToCertificateStatus(response.Msg.GetCertificate())
 		if at := response.Msg.GetHeardAt(); at != nil {
 			detail.HeardAt = at.AsTime()
 		}
@@ -75,6 +89,17 @@ func (c *Client) Resume(ctx context.Context, names []string) (notes []string, er
 		if err == nil {
 			notes = response.Msg.GetNotes()
 		}
+		return err
+	})
+	return notes, err
+}
+
+// RemoveNodes deletes nodes, all or none. Without force, a node with jobs or a connected agent is a Conflict error.
+// The notes are messages for the operator.
+func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (notes []string, err error) {
+	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Nodes.Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
+		notes = response.GetNotes()
 		return err
 	})
 	return notes, err

@@ -24,6 +24,8 @@ type Conn struct {
 	StepLinks wireconnect.StepLinkServiceClient
 	Spec      wireconnect.SpecServiceClient
 	Access    wireconnect.AccessServiceClient
+
+	Certificates wireconnect.CertificateServiceClient
 }
 
 // NewConn returns a Conn that connects on first use. The address is "host:port", "unix:/path", or
@@ -55,6 +57,8 @@ func NewConn(address string, o Options) (*Conn, error) {
 		StepLinks: wireconnect.NewStepLinkServiceClient(e.client, e.baseURL, options),
 		Spec:      wireconnect.NewSpecServiceClient(e.client, e.baseURL, options),
 		Access:    wireconnect.NewAccessServiceClient(e.client, e.baseURL, options),
+
+		Certificates: wireconnect.NewCertificateServiceClient(e.client, e.baseURL, options),
 	}, nil
 }
 

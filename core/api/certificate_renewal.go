@@ -1,0 +1,179 @@
+package api
+
+import (
+	"context"
+	"crypto/x509"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// How often agents call Renew. For an agent without a stream, such as a login node's, the calls are its only heartbeat.
+const (
+	checkInInterval           = 10 * time.Minute
+	streamlessCheckInInterval = 10 * time.Second
+	minCheckInInterval        = 100 * time.Millisecond
+)
+
+// levelOfCertificates is the feature level from which the state holds certificates.
+const levelOfCertificates = 4
+
+// certificateService answers rowel.v1.CertificateService; see core/wire/certificate.proto for the contract.
+type certificateService struct{ *Server }
+
+// Renew records the caller's certificate and renews it when that is due. A follower forwards the certificate in its
+// own name, because only it has seen the TLS handshake.
+func (s certificateService) Renew(
+	ctx context.Context, request *connect.Request[wire.RenewCertificateRequest],
+) (*connect.Response[wire.RenewCertificateResponse], error) {
+	chain, err := s.chainToRenew(ctx, request.Msg.GetForwarded())
+	if err != nil {
+		return nil, err
+	}
+	if len(request.Msg.GetForwarded()) > 0 && !s.config.Leader().Self {
+		return nil, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name)
+	}
+	leader, err := s.leaderStubs(request.Header())
+	if err != nil {
+		return nil, err
+	}
+	if leader == nil {
+		answer, err := s.renew(ctx, chain[0], request.Msg.GetReportOnly())
+		return connect.NewResponse(answer), err
+	}
+	q := &wire.RenewCertificateRequest{ReportOnly: request.Msg.GetReportOnly()}
+	for _, cert := range chain {
+		q.Forwarded = append(q.Forwarded, cert.Raw)
+	}
+	ctx, release := s.whileLeading(ctx)
+	defer release()
+	response, err := leader.Certificates.Renew(ctx, connect.NewRequest(q))
+	if err != nil {
+		return nil, fromLeader(ctx, err)
+	}
+	return connect.NewResponse(response.Msg), nil
+}
+
+// chainToRenew returns the verified certificate chain of the machine that asks for renewal.
+func (s *Server) chainToRenew(ctx context.Context, forwarded [][]byte) ([]*x509.Certificate, error) {
+	conn, _ := ctx.Value(connectionKey{}).(*connection)
+	chain := conn.chain()
+	if len(chain) > 0 && len(forwarded) > 0 {
+		if !conn.ofController() || !callerOf(ctx).controller {
+			return nil, core.Errorf(core.Denied, "permission denied: only a controller can forward a renewal")
+		}
+		chain = nil
+		for _, der := range forwarded {
+			cert, err := x509.ParseCertificate(der)
+			if err != nil {
+				return nil, core.Errorf(core.Invalid, "invalid certificate: %w", err)
+			}
+			chain = append(chain, cert)
+		}
+	} else if id := callerOf(ctx); id.agent == "" && !id.controller {
+		chain = nil // a request that a machine forwards for a user
+	}
+	if len(chain) == 0 {
+		return nil, core.Errorf(core.Invalid, `no machine certificate to renew: users renew theirs with "rowel tls renew"`)
+	}
+	holder, err := s.config.Credentials.Verify(chain)
+	if err != nil {
+		return nil, err
+	}
+	if holder.Role == pki.User {
+		return nil, core.Errorf(core.Invalid, `a user's certificate is renewed with "rowel tls renew"`)
+	}
+	return chain, s.config.View().CheckCertificate(pki.Describe(chain[0]))
+}
+
+func (s *Server) renew(ctx context.Context, leaf *x509.Certificate, reportOnly bool) (*wire.RenewCertificateResponse, error) {
+	current, now := pki.Describe(leaf), time.Now()
+	s.checkIns.note(current.Name, now)
+	answer := &wire.RenewCertificateResponse{Authorities: s.config.Credentials.Authorities()}
+	next := checkInInterval
+	if !s.connected(s.config.View().Node(current.Name)) {
+		next = streamlessCheckInInterval
+	}
+	record := core.RecordCertificate{Certificate: current}
+	authority, plan, err := s.planRenewal(current)
+	switch {
+	case err != nil:
+		answer.Obstacle = err.Error()
+	case reportOnly:
+	case now.Before(plan.Due):
+		next = min(next, plan.Due.Sub(now))
+	default:
+		if answer.Certificate, err = authority.Renew(leaf, plan.Lifetime, now); err != nil {
+			return nil, err
+		}
+		record = core.RecordCertificate{Certificate: describePEM(answer.Certificate), Previous: current}
+		next = min(next, record.Certificate.ExpiresAt.Sub(now)/4)
+	}
+	if err := s.recordCertificate(ctx, record); err != nil {
+		return nil, err
+	}
+	if answer.Certificate != nil {
+		s.log.Info("certificate renewed", "node", current.Name, "serial", record.Certificate.Serial,
+			"expires", record.Certificate.ExpiresAt)
+	}
+	answer.NextMilliseconds = uint64(max(next, minCheckInInterval).Milliseconds() + 1)
+	return answer, nil
+}
+
+// planRenewal makes an agent's certificate from another CA due at once, which moves the fleet during a CA rotation.
+func (s *Server) planRenewal(cert core.Certificate) (*pki.Authority, pki.Renewal, error) {
+	if s.config.Fleet.ManualRenewal {
+		return nil, pki.Renewal{}, core.Errorf(core.Conflict, "controller %s has tls.manual_renewal", s.config.Name)
+	}
+	authority, err := s.authority()
+	if err != nil {
+		return nil, pki.Renewal{}, err
+	}
+	plan, err := authority.PlanRenewal(cert, s.config.Credentials.Trust().NextLifetime(cert, s.config.Fleet.Lifetime))
+	if cert.Role == core.TokenAgent && !authority.Signed(cert) {
+		plan.Due = time.Time{}
+	}
+	return authority, plan, err
+}
+
+// recordCertificate replicates an agent's certificate unless the state has it already.
+func (s *Server) recordCertificate(ctx context.Context, record core.RecordCertificate) error {
+	view, name := s.config.View(), record.Certificate.Name
+	known := view.AgentCertificate(name)
+	if view.Level() < levelOfCertificates ||
+		known != nil && known.Serial == record.Certificate.Serial && known.Retired == view.Evicted(name) {
+		return nil
+	}
+	_, err := s.config.Replica.Propose(ctx, record)
+	return err
+}
+
+// noteStreamCertificate records the certificate of an agent's stream, for agents that are too old to call Renew.
+func (s *Server) noteStreamCertificate(ctx context.Context) {
+	conn, _ := ctx.Value(connectionKey{}).(*connection)
+	chain := conn.chain()
+	if len(chain) == 0 {
+		return
+	}
+	cert := pki.Describe(chain[0])
+	known := s.config.View().AgentCertificate(cert.Name)
+	if cert.Role == string(pki.User) || known != nil && known.Key == cert.Key && !cert.IssuedAt.After(known.IssuedAt) {
+		return
+	}
+	if err := s.recordCertificate(ctx, core.RecordCertificate{Certificate: cert}); err != nil {
+		s.log.Debug("certificate not recorded", "node", cert.Name, "error", err)
+	}
+}
+
+// describePEM describes a certificate that this controller has just signed.
+func describePEM(text []byte) core.Certificate {
+	certs, err := pki.ReadCertificates(text)
+	if err != nil {
+		panic("api: a certificate that was just signed cannot be read: " + err.Error())
+	}
+	return pki.Describe(certs[0])
+}

@@ -1,0 +1,183 @@
+package api
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// maxRevocationsAtOnce keeps one log entry small.
+const maxRevocationsAtOnce = 4096
+
+// Revoke adds certificates to the revocation list.
+func (s certificateService) Revoke(
+	ctx context.Context, request *connect.Request[wire.RevokeCertificatesRequest],
+) (*connect.Response[wire.RevokeCertificatesResponse], error) {
+	return onLeader(ctx, s.Server, request,
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RevokeCertificatesRequest]) (*connect.Response[wire.RevokeCertificatesResponse], error) {
+			return l.Certificates.Revoke
+		}, s.revoke)
+}
+
+func (s certificateService) revoke(
+	ctx context.Context, id identity, q *wire.RevokeCertificatesRequest,
+) (*wire.RevokeCertificatesResponse, error) {
+	if s.config.Credentials == nil {
+		return nil, core.Errorf(core.Conflict, "no certificates to revoke: controller %s does not use TLS", s.config.Name)
+	}
+	if n := len(q.GetCertificates()) + len(q.GetSerials()) + len(q.GetNames()); n == 0 || n > maxRevocationsAtOnce {
+		return nil, core.Errorf(core.Invalid, "invalid request: name 1 to %d certificates, not %d", maxRevocationsAtOnce, n)
+	}
+	revocations, err := s.revocationsOf(q)
+	if err != nil {
+		return nil, err
+	}
+	own := s.config.Credentials.Certificate()
+	for i := range revocations {
+		r := &revocations[i]
+		if r.Key == own.Key || r.Serial == own.Serial || r.All && r.Role == own.Role && r.Name == own.Name {
+			return nil, core.Errorf(core.Conflict,
+				`cannot revoke the certificate of the leader, %s: run "rowel member transfer" first`, own.Name)
+		}
+		// Renewals made with "rowel tls renew" are unknown here, and only the CA's expiry bounds theirs.
+		r.Reason, r.By, r.ExpiresAt = q.GetReason(), id.User, s.config.Credentials.Trust().LastExpiry()
+	}
+	if _, err := s.config.Replica.Propose(ctx, core.RevokeCertificates{Revocations: revocations}); err != nil {
+		return nil, err
+	}
+	now := time.Now()
+	for i := range revocations {
+		revocations[i].RevokedAt = now
+	}
+	s.log.Info("certificates revoked", "certificates", revokedText(revocations), "by", id.User)
+	if len(q.GetNames()) > 0 { // certificates count whole seconds, and one issued after this answer must be valid
+		retry.Sleep(ctx, time.Until(now.Truncate(time.Second).Add(time.Second)))
+	}
+	return &wire.RevokeCertificatesResponse{
+		Revocations: wire.FromRevocations(revocations), Notes: s.remainingAccess(revocations),
+	}, nil
+}
+
+// revocationsOf resolves the certificates, serial numbers and names of a request.
+func (s *Server) revocationsOf(q *wire.RevokeCertificatesRequest) (revocations []core.Revocation, err error) {
+	cluster, view := s.config.Credentials.Holder().Cluster, s.config.View()
+	for _, der := range q.GetCertificates() {
+		cert, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, core.Errorf(core.Invalid, "invalid certificate: %w", err)
+		}
+		if holder, err := pki.HolderOf(cert); err != nil || holder.Cluster != cluster {
+			return nil, core.Errorf(core.Invalid, "invalid certificate: %.80q is no agent, controller or user of cluster %s",
+				cert.Subject.CommonName, cluster)
+		}
+		c := pki.Describe(cert)
+		revocations = append(revocations, core.Revocation{Role: c.Role, Name: c.Name, Serial: c.Serial, Key: c.Key})
+	}
+	for _, text := range q.GetSerials() {
+		serial, err := pki.ParseSerial(text)
+		if err != nil {
+			return nil, err
+		}
+		r := core.Revocation{Serial: serial, Key: pki.KeyOfSerial(serial)}
+		for known := range view.AgentCertificates() {
+			if known.Serial == serial || known.FirstSerial == serial || known.Key == r.Key {
+				r.Role, r.Name, r.Key = known.Role, known.Name, known.Key
+			}
+		}
+		revocations = append(revocations, r)
+	}
+	for _, name := range q.GetNames() {
+		if err := (pki.Holder{Cluster: cluster, Role: pki.Role(q.GetRole()), Name: name}).Validate(); err != nil {
+			return nil, err
+		}
+		r := core.Revocation{Role: q.GetRole(), Name: name, All: true}
+		if known := view.AgentCertificate(name); known != nil && known.Role == r.Role {
+			r.Serial, r.Key = known.Serial, known.Key
+		}
+		revocations = append(revocations, r)
+	}
+	return revocations, nil
+}
+
+// remainingAccess returns what the holders of revoked certificates may still have.
+func (s *Server) remainingAccess(revocations []core.Revocation) (notes []string) {
+	view, agents := s.config.View(), map[string]bool{}
+	for _, r := range revocations {
+		switch pki.Role(r.Role) {
+		case "":
+			notes = append(notes, fmt.Sprintf("serial %s belongs to no known agent; it was revoked as given", r.Serial))
+		case pki.Controller:
+			notes = append(notes, fmt.Sprintf("only controllers check the revocation list: if the key of controller %s "+
+				"was stolen, also rotate the CA", r.Name))
+		case pki.User:
+			if n := s.tokensOf(r.Name); n > 0 {
+				notes = append(notes, fmt.Sprintf(`user %s still has API tokens (%d): see "rowel token list"`, r.Name, n))
+			}
+		case pki.Agent:
+			agents[r.Name] = true
+			if known := view.AgentCertificate(r.Name); known == nil {
+				notes = append(notes, fmt.Sprintf("no agent named %s has connected yet", r.Name))
+			} else if known.Role != r.Role {
+				notes = append(notes, fmt.Sprintf("the agent of %s uses the certificate of controller %[1]s", r.Name))
+			}
+		}
+	}
+	for _, token := range view.Tokens("") {
+		hosts, _ := core.ExpandHosts(token.Hosts) // none for other tokens
+		if token.ExpiresAt.After(time.Now()) && slices.ContainsFunc(hosts, func(name string) bool { return agents[name] }) {
+			notes = append(notes, fmt.Sprintf(`join token %s still enrols the other nodes of %s: if it leaked too, `+
+				`run "rowel token revoke %[1]s"`, token.ID, token.Name))
+		}
+	}
+	return notes
+}
+
+// revokedText names revoked certificates for the log and the audit log.
+func revokedText(revocations []core.Revocation) string {
+	var words, names []string
+	role := ""
+	for _, r := range revocations {
+		switch {
+		case r.All && r.Role != core.TokenUser:
+			role, names = r.Role, append(names, r.Name)
+		case r.All:
+			words = append(words, r.Role+" "+r.Name)
+		default:
+			words = append(words, strings.TrimSpace(r.Role+" "+r.Name+" serial "+r.Serial))
+		}
+	}
+	if len(names) > 0 {
+		words = append(words, role+" "+core.FoldHosts(names))
+	}
+	return strings.Join(words, ", ")
+}
+
+// ListRevoked returns the unexpired entries of the revocation list.
+func (s certificateService) ListRevoked(
+	ctx context.Context, request *connect.Request[wire.ListRevokedRequest],
+) (*connect.Response[wire.ListRevokedResponse], error) {
+	return read(ctx, s.Server, false, request,
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListRevokedRequest]) (*connect.Response[wire.ListRevokedResponse], error) {
+			return l.Certificates.ListRevoked
+		},
+		func(context.Context, *wire.ListRevokedRequest) (*wire.ListRevokedResponse, error) {
+			answer := &wire.ListRevokedResponse{}
+			for r := range s.config.View().Revocations() {
+				if r.ExpiresAt.After(time.Now()) {
+					answer.Revocations = append(answer.Revocations, wire.FromRevocation(r))
+				}
+			}
+			return answer, nil
+		})
+}

@@ -1,0 +1,133 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// maxHostListBytes limits the host list of a join token, in folded form.
+const maxHostListBytes = 64 << 10
+
+// prepareJoinToken validates a new join token, and sets its host list unless it is for one use by one name.
+func (s *Server) prepareJoinToken(token *core.Token) error {
+	if _, err := s.authority(); err != nil {
+		return err
+	}
+	names, err := core.ExpandHosts(token.Name)
+	if err != nil {
+		return err
+	}
+	holder := pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.Role(token.Role), Name: names[0]}
+	if err := holder.Validate(); err != nil {
+		return err
+	}
+	if token.Name = names[0]; len(names) == 1 && !token.Reusable {
+		return nil
+	}
+	if token.Role != core.TokenAgent {
+		return core.Errorf(core.Invalid, "a controller's join token is for one name and one use: create one for each")
+	}
+	token.Hosts = core.FoldHosts(names)
+	token.Name = token.Hosts
+	if len(token.Hosts) > maxHostListBytes {
+		return core.Errorf(core.Invalid, "host list too long (%d bytes, limit %d): use several tokens",
+			len(token.Hosts), maxHostListBytes)
+	}
+	return nil
+}
+
+// Enrol exchanges a join token for a certificate.
+func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
+	return onLeader(ctx, s.Server, request,
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
+			return l.Access.Enrol
+		}, s.enrol)
+}
+
+// enrol checks everything before it uses the token, so that an unauthenticated client cannot write to the log.
+func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequest) (*wire.EnrolResponse, error) {
+	token, _, err := s.tokenOf(q.GetSecret())
+	if err != nil {
+		return nil, err
+	}
+	holder, err := s.enrollee(token, q)
+	if err != nil {
+		return nil, err
+	}
+	authority, err := s.authority()
+	if err != nil {
+		return nil, err
+	}
+	key, err := x509.ParseCertificateRequest(q.GetRequest())
+	if err == nil {
+		err = key.CheckSignature()
+	}
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "invalid certificate signing request: %w", err)
+	}
+	terms := pki.Terms{Holder: holder, Life: cmp.Or(s.config.Fleet.Lifetime, pki.DefaultLifetime)}
+	signed, err := authority.Issue(terms, key.PublicKey, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	cert := describePEM(signed)
+	if err := s.useJoinToken(ctx, token, cert); err != nil {
+		if core.KindOf(err) == core.Denied && s.refusals.first(cert.Name) {
+			s.log.Warn("enrolment refused", "node", cert.Name, "token", token.ID, "addr", id.From, "error", err)
+		}
+		return nil, err
+	}
+	s.log.Info("machine enrolled", "role", cert.Role, "name", cert.Name, "token", token.ID, "addr", id.From)
+	return &wire.EnrolResponse{
+		Role: cert.Role, Name: cert.Name, Cluster: holder.Cluster, Certificate: signed,
+		Authorities: s.config.Credentials.Authorities(),
+	}, nil
+}
+
+// enrollee returns the holder that a request asks for. The token need not cover it.
+func (s *Server) enrollee(token *core.Token, q *wire.EnrolRequest) (pki.Holder, error) {
+	if token.Role == core.TokenUser {
+		return pki.Holder{}, core.Errorf(core.Denied, `invalid join token: this is an API token; use "rowel join-token"`)
+	}
+	name := cmp.Or(q.GetName(), token.Name)
+	if token.Hosts != "" {
+		name = cmp.Or(q.GetName(), q.GetDefaultName())
+	}
+	if name == "" {
+		return pki.Holder{}, core.Errorf(core.Invalid, "missing name: the join token covers %s; add --name", token.Name)
+	}
+	role := pki.Role(cmp.Or(q.GetRole(), token.Role))
+	return pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: role, Name: name}, nil
+}
+
+// useJoinToken records an enrolment. A host list token is shared by many machines, so it never takes the name of a
+// running agent.
+func (s *Server) useJoinToken(ctx context.Context, token *core.Token, cert core.Certificate) error {
+	view := s.config.View()
+	if err := view.CheckEnrolment(token, cert); err != nil {
+		return err
+	}
+	if token.Hosts == "" {
+		_, err := s.config.Replica.Propose(ctx, core.RedeemToken{ID: token.ID, Hash: token.Hash})
+		return err
+	}
+	known := view.AgentCertificate(cert.Name)
+	if retry := known != nil && known.Key == cert.Key; !retry && s.agentAlive(cert.Name) {
+		return core.Errorf(core.Denied, "name in use: node %s has a running agent, or had one seconds ago; "+
+			"stop that agent or use another name", cert.Name)
+	}
+	_, err := s.config.Replica.Propose(ctx, core.EnrolAgent{Token: token.ID, Hash: token.Hash, Certificate: cert})
+	if err == nil {
+		s.checkIns.note(cert.Name, time.Now())
+	}
+	return err
+}

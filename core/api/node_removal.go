@@ -1,0 +1,81 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Remove deletes nodes.
+func (s nodeService) Remove(
+	ctx context.Context, request *connect.Request[wire.RemoveNodesRequest],
+) (*connect.Response[wire.RemoveNodesResponse], error) {
+	return onLeader(ctx, s.Server, request,
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
+			return l.Nodes.Remove
+		}, s.remove)
+}
+
+func (s nodeService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
+	if len(q.GetNames()) == 0 {
+		return nil, core.Errorf(core.Invalid, "no node is named")
+	}
+	view, command := s.config.View(), core.RemoveNodes{Names: q.GetNames(), Force: q.GetForce()}
+	var busy []string
+	for _, name := range command.Names {
+		node, cert := view.Node(name), view.AgentCertificate(name)
+		switch {
+		case node == nil && (cert == nil || cert.Retired):
+			return nil, noSuchNode(name)
+		case node == nil:
+			continue
+		case node.Jobs > 0:
+			busy = append(busy, name)
+		}
+		if s.connected(node) {
+			command.Connected = append(command.Connected, name)
+		}
+	}
+	switch {
+	case command.Force:
+	case len(busy) > 0:
+		return nil, core.Errorf(core.Conflict,
+			"jobs are running on %s: drain the nodes and wait, or add --force to end the jobs", shortHostList(busy))
+	case len(command.Connected) > 0:
+		return nil, core.Errorf(core.Conflict,
+			"agents are connected on %s: stop them, or add --force", shortHostList(command.Connected))
+	}
+	if _, err := s.config.Replica.Propose(ctx, command); err != nil {
+		return nil, err
+	}
+	s.log.Info("nodes removed", "nodes", shortHostList(command.Names), "by", id.User)
+	return &wire.RemoveNodesResponse{Notes: referencesTo(view.Rules().Spec(), command.Names)}, nil
+}
+
+// referencesTo says which partitions and reservations list any of the nodes by name.
+func referencesTo(spec *core.ClusterSpec, names []string) (notes []string) {
+	names = slices.Sorted(slices.Values(names))
+	note := func(kind, name, list string) {
+		hosts, _ := core.ExpandHosts(list) // an empty list names none
+		hosts = slices.DeleteFunc(hosts, func(host string) bool {
+			_, found := slices.BinarySearch(names, host)
+			return !found
+		})
+		if len(hosts) > 0 {
+			notes = append(notes, fmt.Sprintf("%s %s still lists %s in the specification", kind, name, shortHostList(hosts)))
+		}
+	}
+	for _, p := range spec.Partitions {
+		note("partition", p.Name, p.Nodes)
+	}
+	for _, r := range spec.Reservations {
+		note("reservation", r.Name, r.Nodes)
+	}
+	return notes
+}

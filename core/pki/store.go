@@ -1,0 +1,182 @@
+package pki
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+// The files in Files.State.
+const (
+	renewedFile  = "renewed.pem"
+	learnedFile  = "learned-ca.pem"
+	enrolledCert = "enrolled.pem"
+	enrolledKey  = "enrolled.key"
+)
+
+// state returns the path of a file in the state directory, or "" without one.
+func (f Files) state(name string) string {
+	if f.State == "" {
+		return ""
+	}
+	return filepath.Join(f.State, name)
+}
+
+// EnrolledFiles returns where an agent that enrols itself keeps its credentials. ca may be empty.
+func EnrolledFiles(ca, state string) Files {
+	return Files{CA: ca, Cert: filepath.Join(state, enrolledCert), Key: filepath.Join(state, enrolledKey), State: state}
+}
+
+// SaveEnrolment stores the result of an enrolment in the files of [EnrolledFiles].
+func (f Files) SaveEnrolment(cert, key, authorities []byte) error {
+	if _, err := f.learn(authorities); err != nil {
+		return err
+	}
+	if err := f.writeState(enrolledKey, key); err != nil {
+		return err
+	}
+	return f.writeState(enrolledCert, cert)
+}
+
+func (f Files) writeState(name string, text []byte) error {
+	if f.State == "" {
+		return core.Errorf(core.Invalid, "write %s: no state directory is set", name)
+	}
+	// The parent is a data or spool directory, which other users must be able to enter.
+	if err := os.MkdirAll(filepath.Dir(f.State), 0o755); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(f.State, 0o700); err != nil {
+		return err
+	}
+	return renameio.WriteFile(f.state(name), text, 0o600, renameio.WithTempDir(f.State))
+}
+
+// configuredCAs returns the contents of the CA file, and the first line of a list that was learned while it had them.
+// Editing the file thus discards the list, and an administrator can always withdraw a CA.
+func (f Files) configuredCAs() (text, header []byte, err error) {
+	if f.CA != "" || f.State == "" {
+		if text, err = inputfile.ReadSmall(f.CA); err != nil {
+			return nil, nil, core.Errorf(core.Invalid, "read the authorities: %w", err)
+		}
+	}
+	return text, fmt.Appendf(nil, "# Learned from the controllers while tls.ca had the SHA-256 %x\n", sha256.Sum256(text)), nil
+}
+
+// readTrust returns the configured CAs and those learned from the controllers.
+func (f Files) readTrust(cluster string) (*Trust, error) {
+	text, header, err := f.configuredCAs()
+	if err != nil {
+		return nil, err
+	}
+	if learned, err := inputfile.ReadSmall(f.state(learnedFile)); err == nil && bytes.HasPrefix(learned, header) {
+		text = slices.Concat(text, []byte("\n"), learned)
+	}
+	trust, err := ReadTrust(cluster, text)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "%s: %w", f.CA, err)
+	}
+	return trust, nil
+}
+
+// learn replaces the learned CAs with those in authorities that are not configured.
+func (f Files) learn(authorities []byte) (changed bool, err error) {
+	offered, err := ReadCertificates(authorities)
+	if err != nil {
+		return false, err
+	}
+	text, header, err := f.configuredCAs()
+	if err != nil {
+		return false, err
+	}
+	configured, _ := ReadCertificates(text) // there may be none
+	learned := slices.Clone(header)
+	for _, ca := range offered {
+		if !slices.ContainsFunc(configured, ca.Equal) {
+			learned = append(learned, encodeCertificate(ca.Raw)...)
+		}
+	}
+	before, err := inputfile.ReadSmall(f.state(learnedFile))
+	if bytes.Equal(before, learned) || err != nil && bytes.Equal(learned, header) {
+		return false, nil
+	}
+	return true, f.writeState(learnedFile, learned)
+}
+
+// Learn trusts the CAs of an authenticated controller in addition to the configured ones, and reports whether that
+// changed anything. CAs learned earlier are dropped.
+func (c *Credentials) Learn(authorities []byte) (changed bool, err error) {
+	if changed, err = c.files.learn(authorities); !changed || err != nil {
+		return false, err
+	}
+	return true, c.Reread()
+}
+
+// Install verifies a renewed certificate, stores it atomically, and uses it for new connections. It replaces the
+// configured file if it can, and otherwise writes to the state directory. It returns the path.
+func (c *Credentials) Install(cert []byte) (path string, err error) {
+	key, err := inputfile.ReadSmall(c.files.Key)
+	if err != nil {
+		return "", err
+	}
+	m := &material{trust: c.Trust()}
+	if m.own, err = tls.X509KeyPair(cert, key); err != nil {
+		return "", core.Errorf(core.Invalid, "invalid renewed certificate: %w", err)
+	}
+	if holder, err := m.complete(); err != nil {
+		return "", err
+	} else if holder != c.holder {
+		return "", core.Errorf(core.Invalid, "invalid renewed certificate: it names %s, not %s", holder, c.holder)
+	}
+	path = c.files.Cert
+	if !c.files.trusts(m.own.Leaf) || !replace(path, cert) {
+		path = c.files.state(renewedFile)
+		if err := c.files.writeState(renewedFile, cert); err != nil {
+			return "", fmt.Errorf("store the renewed certificate: %w", err)
+		}
+	}
+	return path, c.Reread()
+}
+
+// trusts reports whether the configured files would be usable with this certificate and no learned CA.
+func (f Files) trusts(cert *x509.Certificate) bool {
+	if f.CA == "" {
+		return true
+	}
+	trust, err := Files{CA: f.CA}.readTrust("")
+	return err == nil && trust.Signed([]*x509.Certificate{cert})
+}
+
+// replace overwrites a certificate file atomically with its mode and owner. It leaves alone a file that is read-only,
+// is a symbolic link, or also holds the key.
+func replace(path string, cert []byte) (done bool) {
+	info, err := os.Lstat(path)
+	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o200 == 0 {
+		return false
+	}
+	if old, err := inputfile.ReadSmall(path); err != nil || bytes.Contains(old, []byte("PRIVATE KEY")) {
+		return false
+	}
+	file, err := renameio.NewPendingFile(path,
+		renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(info.Mode().Perm()))
+	if err != nil {
+		return false
+	}
+	defer file.Cleanup()
+	if owner, ok := info.Sys().(*syscall.Stat_t); ok && file.Chown(int(owner.Uid), int(owner.Gid)) != nil {
+		return false
+	}
+	_, err = file.Write(cert)
+	return err == nil && file.CloseAtomicallyReplace() == nil
+}
