@@ -72,8 +72,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())
 	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
 	s.checks = checksFor(s.tenure.view(), s.node)
-	s.push(welcome(s.tenure.config, s.tenure.binding(), s.checks))
-	s.welcomed.Store(true)
+	s.outbox.begin(welcome(s.tenure.config, s.tenure.binding(), s.checks), &s.welcomed)
 	join := joining{session: s, stepJobs: hello.GetSteps().GetJobs(), known: make(chan struct{})}
 	for _, run := range hello.GetRunning() {
 		join.running = append(join.running, attempt{core.JobID(run.GetJob()), run.GetAttempt()})

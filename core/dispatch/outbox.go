@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -27,6 +28,22 @@ type outbox struct {
 
 func newOutbox() *outbox { return &outbox{ready: make(chan struct{}, 1)} }
 
+// begin adds the first message and sets begun, as one step: whoever sees the message sent also sees begun.
+func (o *outbox) begin(message *wire.ControllerMessage, begun *atomic.Bool) {
+	o.mu.Lock()
+	o.waiting = append(o.waiting, message)
+	begun.Store(true)
+	o.mu.Unlock()
+	o.wake()
+}
+
+func (o *outbox) wake() {
+	select {
+	case o.ready <- struct{}{}:
+	default:
+	}
+}
+
 // push adds a message and reports whether there was room.
 func (o *outbox) push(message *wire.ControllerMessage) bool {
 	o.mu.Lock()
@@ -35,10 +52,7 @@ func (o *outbox) push(message *wire.ControllerMessage) bool {
 		o.waiting = append(o.waiting, message)
 	}
 	o.mu.Unlock()
-	select {
-	case o.ready <- struct{}{}:
-	default:
-	}
+	o.wake()
 	return !full
 }
 
