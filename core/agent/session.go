@@ -93,7 +93,7 @@ func (c *conversation) close(ctx context.Context, sent error, received <-chan er
 	}
 	c.readers.running.Wait()
 	c.queries.Wait()
-	if sent != nil {
+	if sent != nil && cause == nil { // otherwise Send failed because the conversation had ended
 		return sent
 	}
 	return why
