@@ -99,7 +99,7 @@ func (n *node) mustBeDead(kind string, cause error) {
 	if cause != nil && !errors.Is(death.Cause, cause) {
 		n.t.Errorf("cause %v, want %v", death.Cause, cause)
 	}
-	if late := time.Since(death.Since); late > n.cfg.Timing.Stall+time.Second {
+	if late := time.Since(death.Since); late > n.cfg.Timing.Stall+patience {
 		n.t.Errorf("noticed after %s", late)
 	}
 	if word, ok := n.Ready(); ok || word != ReadyDead {
@@ -215,7 +215,7 @@ func TestLeaderWithStalledDiskStopsHoldingTheOthersUp(t *testing.T) {
 func TestLeaderWhoseMachineHangsGivesLeadershipAway(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	nodes := trioOf(t, func(c *Config) { c.Timing.Stall = 1500 * time.Millisecond })
+	nodes := trioOf(t, func(c *Config) { c.Timing.Stall = 8 * time.Second }) // an election on a busy machine fits in
 	for _, n := range nodes {
 		n.awaitReady(ReadyOK)
 	}

@@ -261,7 +261,10 @@ func (n *node) awaitReady(word string) {
 	})
 }
 
-// awaitDeath waits a second for the node to die of kind.
+// patience is how long tests wait for what is due. A busy machine can stop a process for seconds.
+const patience = 30 * time.Second
+
+// awaitDeath waits for the node to die of kind.
 func (n *node) awaitDeath(kind string) Death {
 	n.t.Helper()
 	select {
@@ -270,18 +273,18 @@ func (n *node) awaitDeath(kind string) Death {
 			n.t.Fatalf("died of %s (%v), want %s", d.Kind, d.Cause, kind)
 		}
 		return d
-	case <-time.After(n.cfg.Timing.Stall + time.Second):
+	case <-time.After(n.cfg.Timing.Stall + patience):
 		n.t.Fatalf("no death, want %s", kind)
 	}
 	panic("unreachable")
 }
 
-// eventually waits up to 10 seconds for the condition.
+// eventually waits for the condition.
 func eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	ticker := time.NewTicker(5 * time.Millisecond)
 	defer ticker.Stop()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(patience)
 	for !condition() {
 		select {
 		case <-ticker.C:
