@@ -44,17 +44,33 @@ type JobSpec struct {
 	Nice        uint32        `json:"nice"`
 	Exclusive   bool          `json:"exclusive,omitempty"` // its nodes run nothing else, and all they have is its own
 
+	Hold      bool `json:"hold,omitempty"`       // held from the start, by its owner
+	Requeue   bool `json:"requeue,omitempty"`    // queued again when its node fails
+	NoRequeue bool `json:"no_requeue,omitempty"` // never queued again, whoever asks
+
 	WorkDir string `json:"work_dir"`
 	Output  string `json:"output"` // pattern; empty: the agent's spool
 	Error   string `json:"error"`  // pattern; empty: where Output goes, or the spool
 
 	Array *ArraySpec `json:"array,omitempty"`
 
-	Hold      bool `json:"hold,omitempty"`       // held from the start, by its owner
-	Requeue   bool `json:"requeue,omitempty"`    // queued again when its node fails
-	NoRequeue bool `json:"no_requeue,omitempty"` // never queued again, whoever asks
-
 	Terms *Terms `json:"terms,omitempty"` // nil: none; read them with On
+
+	Origin *Origin `json:"-"` // nil: unknown; read it with From. It is stored from feature level 4
+}
+
+// Origin is how a job was submitted. The client reports it, so it is for display only.
+type Origin struct {
+	Command string // the batch script's absolute path, or srun's program; empty for --wrap and standard input
+	Host    string // short name of the submit host
+}
+
+// From returns how the job was submitted.
+func (s *JobSpec) From() Origin {
+	if s.Origin == nil {
+		return Origin{}
+	}
+	return *s.Origin
 }
 
 // ArraySpec asks for one job for each index.

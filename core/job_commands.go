@@ -77,6 +77,8 @@ type RequeueJobs struct {
 	JobSelection
 	Hold Hold // given to them at the same time, or NotHeld
 	By   string
+
+	Finished bool // also requeues the finished jobs that Refs names; feature level 4
 }
 
 // SuspendJobs stops the processes of running jobs, whose CPUs others get meanwhile. Only

@@ -56,6 +56,8 @@ type Terms struct {
 	Hints Hints `json:"hints,omitempty"` // for plugins; feature level 4
 
 	Layout CPULayout `json:"layout,omitzero"` // feature level 4
+
+	ExclusiveUser bool `json:"exclusive_user,omitempty"` // shares its nodes only with its user's jobs; feature level 4
 }
 
 // noTerms is what On returns of a job without any. It is never changed.

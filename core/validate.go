@@ -42,6 +42,8 @@ func (s *JobSpec) Validate() error {
 		{"working directory", s.WorkDir, MaxPathBytes},
 		{"output", s.Output, MaxPathBytes},
 		{"error", s.Error, MaxPathBytes},
+		{"command", s.From().Command, MaxPathBytes},
+		{"submit host", s.From().Host, MaxNameBytes},
 	}
 	for _, text := range texts {
 		if err := validateText(text.field, text.value, text.limit); err != nil {

@@ -44,6 +44,7 @@ func jobFields(j *abi.Submission, set *abi.Amendment) []jobField {
 		bindField("mincpus", &j.MinCPUs, &set.MinCPUs),
 		bindField("overcommit", &j.Overcommit, &set.Overcommit),
 		bindField("exclusive", &j.Exclusive, &set.Exclusive),
+		bindField("exclusive_user", &j.ExclusiveUser, &set.ExclusiveUser),
 		bindField("gres", &j.Gres, &set.Gres),
 		bindField("gres_per_task", &j.GresPerTask, &set.GresPerTask),
 		bindField("gres_per_job", &j.GresPerJob, &set.GresPerJob),

@@ -184,12 +184,12 @@ func (r *review) essence(spec core.JobSpec) core.JobSpec {
 	r.view.Rules().Assign(&spec)
 	on := spec.On()
 	spec.Name, spec.Comment, spec.Nice, spec.Array = "", "", 0, nil
-	spec.WorkDir, spec.Output, spec.Error = "", "", ""
+	spec.WorkDir, spec.Output, spec.Error, spec.Origin = "", "", "", nil
 	spec.Terms = &core.Terms{
 		Constraint: on.Constraint, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: on.Reservation,
 		Licenses: on.Licenses, GresPerTask: on.GresPerTask, GresPerJob: on.GresPerJob, CPUsPerGPU: on.CPUsPerGPU,
 		CPUsPerNode: on.CPUsPerNode, Overcommit: on.Overcommit, TmpMiB: on.TmpMiB, Contiguous: on.Contiguous,
-		Begin: on.Begin, End: on.End, Priority: on.Priority, Layout: on.Layout,
+		Begin: on.Begin, End: on.End, Priority: on.Priority, Layout: on.Layout, ExclusiveUser: on.ExclusiveUser,
 	}
 	return spec
 }

@@ -79,7 +79,7 @@ func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.R
 			case q.GetHold():
 				hold = core.HeldByOperator
 			}
-			return s.control(ctx, core.RequeueJobs{JobSelection: jobs, Hold: hold, By: id.User})
+			return s.control(ctx, core.RequeueJobs{JobSelection: jobs, Hold: hold, By: id.User, Finished: true})
 		})
 }
 

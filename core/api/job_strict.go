@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 // preferMostNodes makes a job with a node range, such as --nodes=2-4, take as many nodes as are free. It does not
@@ -25,4 +26,16 @@ func preferMostNodes(job *core.Submission) {
 		spec.Gres, terms.GresPerTask = spec.Gres.Plus(terms.GresPerTask.Times(perNode)), ""
 	}
 	spec.Terms = &terms
+}
+
+// checkFeasible adds a warning to notes if no registered nodes could ever run a job. In strict mode it refuses the job.
+func checkFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
+	why := view.Rules().Infeasible(*spec, view.Nodes())
+	switch {
+	case why == "":
+		return notes, nil
+	case view.Rules().Spec().Slurm.Strict:
+		return nil, core.Errorf(core.Invalid, "%s", why)
+	}
+	return append(notes, "warning: "+why+"; the job cannot start until such nodes join the cluster"), nil
 }

@@ -195,6 +195,9 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 		if view := s.config.View(); err == nil {
 			view.Rules().Assign(&job.Spec)
 			err = view.Rules().CheckAllocation(job.Spec, view.Nodes())
+			if err == nil {
+				said, err = checkFeasible(view, &job.Spec, said)
+			}
 		}
 		if err != nil && len(command.Jobs) > 1 {
 			return nil, core.Errorf(core.KindOf(err), "job %d of the request: %w", i+1, err)

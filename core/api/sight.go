@@ -83,7 +83,7 @@ func redacted(job *core.Job) *wire.Job {
 	m.Message, m.CancelledBy, m.RequeuedBy, m.Awaits = "", "", "", nil
 	spec := m.Spec
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
-	spec.Uid, spec.Gid = noID, noID
+	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost = noID, noID, "", ""
 	spec.WorkDir, spec.Output, spec.Error, spec.Terms = "", "", "", nil
 	return m
 }

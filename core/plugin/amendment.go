@@ -119,6 +119,7 @@ func replaceFields(spec *core.JobSpec, terms *core.Terms, set *abi.Amendment) {
 	replace(&terms.CPUsPerNode, set.MinCPUs)
 	replace(&terms.Overcommit, set.Overcommit)
 	replace(&spec.Exclusive, set.Exclusive)
+	replace(&terms.ExclusiveUser, set.ExclusiveUser)
 	replace(&terms.CPUsPerGPU, set.CPUsPerGPU)
 	replace(&terms.MemPerGPU, set.MemPerGPU)
 	replace(&terms.TmpMiB, set.TmpMiB)

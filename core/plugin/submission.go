@@ -37,6 +37,7 @@ func Submission(s *core.Submission) abi.Submission {
 		MinCPUs:          terms.CPUsPerNode,
 		Overcommit:       terms.Overcommit,
 		Exclusive:        spec.Exclusive,
+		ExclusiveUser:    terms.ExclusiveUser,
 		Gres:             string(spec.Gres),
 		GresPerTask:      string(terms.GresPerTask),
 		GresPerJob:       string(terms.GresPerJob),

@@ -58,7 +58,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 		for field := range parts[part].Type().Fields() {
 			want, values := plain()
 			switch field.Name {
-			case "Terms":
+			case "Terms", "Origin": // rules must not decide by an Origin, which the client chooses freely
 				continue
 			case "Partition":
 				want.Spec.Partition = "other"

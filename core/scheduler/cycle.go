@@ -134,6 +134,7 @@ func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decis
 		if wrong == nil {
 			out.Policy = policy.Name()
 			s.ledger.deferOvertakers(plan)
+			s.ledger.packOwnedNodes()
 			if s.config.WatchStranded {
 				s.picture.findStranded(plan, policy.Name())
 			}

@@ -97,7 +97,7 @@ func (p *picture) sift(e *core.Explanation, region uint32) {
 			at = bySize
 		case !node.Schedulable():
 			at = byService
-		case !e.Need.FitsIn(p.free[row]), spec.Exclusive && node.Jobs > 0:
+		case !e.Need.FitsIn(p.free[row]), needsIdleNodes(spec) && node.Jobs > 0:
 			at = byJobs
 		default:
 			e.Free++

@@ -122,7 +122,7 @@ func (l *ledger) start(job uint32, rows []uint32, number uint32) *illegal {
 		l.tell(job, core.ReasonResources)
 		return nil
 	}
-	takes := l.picture.gate.limits(c.spec, c.nodes, c.need.CPUs)
+	takes := l.picture.gate.limits(c.spec, c.nodes, c.request().CPUs)
 	if _, limit := l.taken.room(takes, 1); limit != nil {
 		l.exceed(job, limit.Verdict())
 		return nil
@@ -224,7 +224,7 @@ func (l *ledger) skip(plan *abi.Plan, proposal abi.Proposal) *illegal {
 		l.tell(job, core.ReasonPriority)
 	case abi.BecauseLimit:
 		c := l.picture.jobs[job]
-		if _, limit := l.taken.room(l.picture.gate.limits(c.spec, c.nodes, c.need.CPUs), 1); limit != nil {
+		if _, limit := l.taken.room(l.picture.gate.limits(c.spec, c.nodes, c.request().CPUs), 1); limit != nil {
 			l.exceed(job, limit.Verdict())
 		} else {
 			l.tell(job, core.ReasonPriority)

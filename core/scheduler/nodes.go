@@ -56,7 +56,7 @@ func (p *picture) drawNodes(nodes iter.Seq[*core.Node], stands bool) bool {
 func (p *picture) drawNode(row int) {
 	node, c := p.nodes[row], &p.Nodes
 	p.free[row] = core.Resources{}
-	if node.Schedulable() {
+	if node.Schedulable() && p.owners[node.Name] == nil {
 		p.free[row] = node.Free()
 	}
 	c.CPUs[row], c.Memory[row] = node.Capacity.CPUs, mebibytes(node.Capacity.MemoryMiB)

@@ -16,6 +16,7 @@ type outlook struct {
 	nodes    []*core.Node
 	free     []core.Resources
 	rows     map[string]uint32
+	owners   owners
 	running  func() iter.Seq[*core.Job]
 	releases [][]release // by row, by time; nil: not made yet
 }
@@ -30,7 +31,7 @@ type release struct {
 const never = math.MaxInt64
 
 func (o *outlook) reset(p *picture, running func() iter.Seq[*core.Job]) {
-	*o = outlook{nodes: p.nodes, free: p.free, rows: p.rows, running: running}
+	*o = outlook{nodes: p.nodes, free: p.free, rows: p.rows, owners: p.owners, running: running}
 }
 
 func (o *outlook) make() {
@@ -42,7 +43,7 @@ func (o *outlook) make() {
 		}
 		for i := range job.Placements {
 			if row, known := o.rows[job.Placements[i].Node]; known {
-				o.releases[row] = append(o.releases[row], release{at, job.Holds(job.Placements[i])})
+				o.releases[row] = append(o.releases[row], release{at, o.owners.holds(job, job.Placements[i])})
 			}
 		}
 	}

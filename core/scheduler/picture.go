@@ -35,6 +35,7 @@ type picture struct {
 	shapes  shapes
 	threads threadKinds
 	outlook outlook
+	owners  owners
 	choices map[ask]choice
 	reasons reasons
 
@@ -85,6 +86,7 @@ type candidate struct {
 	count    uint32 // how many times it may start
 	region   uint32
 	alone    bool   // it takes whole nodes, and only idle ones
+	spare    uint32 // CPUs in need that only keep other users away
 	tier     uint32 // of its partition
 
 	id        core.JobID // beside what else the picture has of it, as records are far apart in memory
@@ -136,6 +138,7 @@ func (p *picture) prepare(of scene, now time.Time) {
 	p.gate.reset(of)
 	p.order = of.Priorities(now)
 	p.kin.weigh(p.order)
+	p.readOwners(of)
 	if stands = p.drawNodes(of.Nodes(), stands); !stands || p.learned() > 2*p.needed+64 {
 		p.forget()
 	}
@@ -161,16 +164,26 @@ func (p *picture) assessAs(submitted, spec *core.JobSpec) (c candidate, barred v
 
 // candidate returns a request as a policy sees it. An exclusive one needs all CPUs of the smallest node.
 func (p *picture) candidate(spec *core.JobSpec, form shape, region uint32) candidate {
-	if spec.Exclusive {
-		form.need.CPUs = max(form.need.CPUs, p.shapes.leastCPUs(form.set))
-	}
 	c := candidate{
-		spec: spec, nodes: form.nodes, need: form.need, set: form.set, region: region, alone: spec.Exclusive,
+		spec: spec, nodes: form.nodes, need: form.need, set: form.set, region: region, alone: needsIdleNodes(spec),
 		tier: p.regions.all[region].partition.Tier, limit: limitSeconds(spec.LimitAt(p.now)),
-		takes: slices.Clone(p.gate.limits(spec, form.nodes, form.need.CPUs)),
 	}
+	if c.alone {
+		c.need.CPUs = max(form.need.CPUs, p.shapes.leastCPUs(form.set))
+	}
+	if !spec.Exclusive {
+		c.spare = c.need.CPUs - form.need.CPUs
+	}
+	c.takes = slices.Clone(p.gate.limits(spec, form.nodes, c.request().CPUs))
 	c.count, c.reached = p.gate.room(c.takes)
 	return c
+}
+
+// request returns what the job is allocated on each node.
+func (c *candidate) request() core.Resources {
+	need := c.need
+	need.CPUs -= c.spare
+	return need
 }
 
 // shape is on how many nodes a job is to run, what it needs of each, and which it may have.
@@ -190,7 +203,7 @@ func (p *picture) shape(spec *core.JobSpec, region uint32) (form shape) {
 	fits := func(n uint32) bool {
 		form.nodes, form.need = n, layout.Charge(spec.PerNode(n), threads)
 		if p.particular(at) {
-			form.set, form.size = p.choose(ask{request{form.need, region}, n, spec.Exclusive}, at)
+			form.set, form.size = p.choose(ask{request{form.need, region}, n, needsIdleNodes(spec)}, at)
 		} else {
 			form.set, form.size = p.shapes.setOf(request{form.need, region})
 		}
@@ -202,7 +215,7 @@ func (p *picture) shape(spec *core.JobSpec, region uint32) (form shape) {
 		fits(min(least+1+uint32(more), most))
 	}
 	if spec.On().Spread && form.size >= form.nodes {
-		if most = p.widestAllowed(spec, form.nodes, min(most, p.roomy(form, spec.Exclusive))); most > form.nodes {
+		if most = p.widestAllowed(spec, form.nodes, min(most, p.roomy(form, needsIdleNodes(spec)))); most > form.nodes {
 			fits(most)
 		}
 	}
@@ -303,7 +316,7 @@ func (p *picture) drawRunning(allocated iter.Seq[*core.Job]) {
 			if !known {
 				continue
 			}
-			held := job.Holds(job.Placements[i])
+			held := p.owners.holds(job, job.Placements[i])
 			c.Job = append(c.Job, uint64(job.ID))
 			c.Node = append(c.Node, row)
 			c.CPUs = append(c.CPUs, held.CPUs)

@@ -134,7 +134,7 @@ func (p *picture) freeAfterPreemption(by cluster.Level) []core.Resources {
 		}
 		for _, placement := range job.Placements {
 			if row, known := p.rows[placement.Node]; known {
-				free[row] = free[row].Plus(job.Holds(placement))
+				free[row] = free[row].Plus(p.owners.holds(job, placement))
 			}
 		}
 	}

@@ -53,8 +53,11 @@ func (e *entry) keepAttempt(job *core.Job, end core.JobReport) {
 	ended.Reason, ended.Message = core.Reason(shorten(string(end.Reason), maxReasonBytes)), shorten(end.Message, maxMessageBytes)
 	ended.ExitCode, ended.Signal, ended.Usage = end.ExitCode, end.Signal, usageWith(end.Usage, job.Placements)
 	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, "controller")
-	e.tables.attempts.set(attemptKey(&ended.Job), ended)
-	e.wrote(nil, ended)
+	e.putAttempt(ended)
+}
+
+func (e *entry) putAttempt(ended *attempt) {
+	e.wrote(record(e.tables.attempts.set(attemptKey(&ended.Job), ended)), ended)
 }
 
 // forgetAttempts drops the attempts that ended earlier than at and are in the history.

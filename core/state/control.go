@@ -12,6 +12,8 @@ type control struct {
 	refuse func(*core.Job) error
 	// change does it, to a record that is not refused, and returns whether it did.
 	change func(*core.Job) bool
+	// begin, if set, is called with the records of each reference before any is refused or changed.
+	begin func([]*core.Job)
 }
 
 // controlJobs does something to a selection of jobs. Each reference stands by itself: one
@@ -59,6 +61,9 @@ func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, do 
 	}
 	if err := e.owned(s, by, jobs[0]); err != nil {
 		return 0, err
+	}
+	if do.begin != nil {
+		do.begin(jobs)
 	}
 	done := false
 	for _, job := range jobs {

@@ -64,7 +64,7 @@ type hasher struct {
 // its content instead of the content: it is written again with every job that ends.
 func (h *hasher) record(record any) [sha256.Size]byte {
 	if payload, ok := record.(*storedPayload); ok {
-		counted := &wire.StoredPayload{Job: uint64(payload.job), Unfinished: payload.unfinished}
+		counted := &wire.StoredPayload{Job: uint64(payload.job), Unfinished: payload.unfinished, RetiredUnixNano: payload.retired}
 		h.marshal(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Payload{Payload: counted}})
 		h.buffer = append(h.buffer, payload.hash[:]...)
 	} else if feed, ok := record.(*core.Feed); ok { // its checksum was verified, and stands for the content

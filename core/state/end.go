@@ -24,7 +24,7 @@ func (e *entry) end(job *core.Job, state core.JobState) {
 	job.Held = core.NotHeld
 	job.Awaits = nil
 	e.happened = append(e.happened, job.ID)
-	e.finish(job.PayloadID(), elements(job))
+	e.finish(job)
 }
 
 // free gives back what a staged record holds.

@@ -79,6 +79,7 @@ func (e *entry) commit() *View {
 	e.flush()
 	e.resumeSuspended()
 	e.settleDependencies()
+	e.trimRetired()
 	changes := e.txn.Changes()
 	if slices.ContainsFunc(changes, func(c memdb.Change) bool { return c.Table == tableSlots }) {
 		e.edition = new(Edition)
@@ -108,12 +109,7 @@ func (e *entry) flush() {
 	}
 	e.nodes.clear()
 	for _, id := range e.payloads.order {
-		payload := e.payloads.records[id]
-		if payload.unfinished > 0 {
-			e.wrote(record(e.tables.payloads.set(id, payload)), payload)
-		} else {
-			e.wrote(record(e.tables.payloads.remove(id)), nil)
-		}
+		e.storePayload(e.payloads.records[id])
 	}
 	e.payloads.clear()
 	for _, payer := range e.bills.order {
@@ -171,30 +167,12 @@ func (e *entry) editNode(name string) *core.Node {
 	return e.nodes.put(name, &node)
 }
 
-// finish notes that some jobs of a payload need it no longer, and drops it with the last.
-func (e *entry) finish(id core.JobID, jobs uint32) {
-	stored, ok := e.payloads.records[id]
-	if !ok {
-		known := e.tables.payloads.get(id)
-		if known == nil {
-			e.breaks("payload %d of a job that just ended is not there", id)
-			return
-		}
-		payload := *known
-		stored = e.payloads.put(id, &payload)
-	}
-	if stored.unfinished < jobs {
-		e.breaks("payload %d is needed by %d jobs, and %d of them ended", id, stored.unfinished, jobs)
-		return
-	}
-	stored.unfinished -= jobs
-}
-
 // forgetJob drops the record of a job that is over.
 func (e *entry) forgetJob(job *core.Job) {
 	e.counts.remove(job)
 	e.tables.jobs.remove(job)
 	e.wrote(job, nil)
+	e.forgetPayload(job)
 }
 
 // wrote takes into the sum that a record of a table has another in its place; nil is none. Neither changes any more, so

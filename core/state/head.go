@@ -16,6 +16,8 @@ type head struct {
 	seeded  bool // the plugins of the configuration were installed
 	tally   tally
 
+	retiredBytes int // of tables.retired
+
 	edition   *Edition   // of the plugins' slots; no part of what replicas agree on
 	revoked   *Edition   // of the revocation list; not replicated
 	removals  *Edition   // of the last node removal; not replicated

@@ -86,9 +86,19 @@ func checkInvariants(t *testing.T, v *View) {
 	}
 	checkClaims(t, v)
 	stored := map[core.JobID]uint32{}
+	retired, retiredBytes := 0, 0
 	for payload := range records(v.tables.payloads) {
-		stored[payload.job] = payload.unfinished
+		if payload.retired == 0 {
+			stored[payload.job] = payload.unfinished
+			continue
+		}
+		retired, retiredBytes = retired+1, retiredBytes+payload.size()
+		if !slices.ContainsFunc(jobs, func(j *core.Job) bool { return j.PayloadID() == payload.job }) {
+			t.Errorf("payload %d outlives its jobs", payload.job)
+		}
 	}
+	want(t, "retired payloads", len(slices.Collect(records(v.tables.retired))), retired)
+	want(t, "retired bytes", v.retiredBytes, retiredBytes)
 	want(t, "payloads", stored, unfinished)
 	rates := map[cluster.Payer]uint64{}
 	for payer, b := range v.Bills() {

@@ -14,6 +14,7 @@ type jobTable struct {
 	phases   index[uint64, core.Job] // waiting, allocated or over; then ID
 	arrays   index[pair, core.Job]   // jobs of arrays: array, then master before elements by index
 	nodes    index[named, core.Job]  // jobs that hold resources: by each of their nodes, then ID
+	owners   index[named, core.Job]  // likewise, those with --exclusive=user
 	modified index[pair, core.Job]   // last change, then ID
 	ended    index[pair, core.Job]   // jobs that are over: when, then ID
 
@@ -31,6 +32,7 @@ func newJobTable() jobTable {
 		phases:   newIndex[uint64, core.Job](func(a, b uint64) bool { return a < b }),
 		arrays:   newIndex[pair, core.Job](pair.less),
 		nodes:    newIndex[named, core.Job](named.less),
+		owners:   newIndex[named, core.Job](named.less),
 		modified: newIndex[pair, core.Job](pair.less),
 		ended:    newIndex[pair, core.Job](pair.less),
 		names:    newIndex[triple, core.Job](triple.less),
@@ -42,7 +44,7 @@ func (t jobTable) copied() jobTable {
 	return jobTable{
 		ids: t.ids.copied(), phases: t.phases.copied(), arrays: t.arrays.copied(),
 		nodes: t.nodes.copied(), modified: t.modified.copied(), ended: t.ended.copied(),
-		names: t.names.copied(), waiting: t.waiting.copied(),
+		names: t.names.copied(), waiting: t.waiting.copied(), owners: t.owners.copied(),
 	}
 }
 
@@ -66,6 +68,7 @@ func (t jobTable) arrange(before, job *core.Job) {
 	arrange(t.ended, before, job, endedKey)
 	arrange(t.names, before, job, nameKey)
 	arrangeAll(t.nodes, before, job, nodeKeys)
+	arrangeAll(t.owners, before, job, ownerKeys)
 	arrangeAll(t.waiting, before, job, waitingKeys)
 }
 

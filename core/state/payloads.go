@@ -12,7 +12,8 @@ import (
 // in the store is never changed: a change replaces it.
 type storedPayload struct {
 	job        core.JobID // the PayloadID of the jobs that run it
-	unfinished uint32     // at least 1
+	unfinished uint32     // 0 only if it is retired
+	retired    int64      // when its last job ended, in Unix nanoseconds; 0 while any is unfinished
 	payload    core.Payload
 	hash       [sha256.Size]byte // of the payload
 }
@@ -30,8 +31,10 @@ func (e *entry) share(job *core.Job, payload *storedPayload) {
 	p := &payload.payload
 	spec, script, environment, hashed := false, len(p.Script) == 0, len(p.Environment) == 0, false
 	for id := job.ID - 1; id > 0 && id+lookedBack >= job.ID && !(spec && script && environment); id-- {
-		if earlier := e.job(id); earlier != nil && !spec && *earlier.Spec == *job.Spec {
-			job.Spec, spec = earlier.Spec, true
+		if earlier := e.job(id); earlier != nil && !spec && earlier.Spec.From() == job.Spec.From() {
+			if job.Spec.Origin = earlier.Spec.Origin; *earlier.Spec == *job.Spec {
+				job.Spec, spec = earlier.Spec, true
+			}
 		}
 		earlier := e.payload(id)
 		if earlier == nil {

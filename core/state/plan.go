@@ -66,7 +66,7 @@ func (e *entry) admits(start core.Start) error {
 	if err := e.permits(job, start.Nodes); err != nil {
 		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 	}
-	return nil
+	return e.sharesNodes(job, start.Nodes)
 }
 
 // mayStart returns why the start may not happen now whatever the nodes have free, or nil.
@@ -178,6 +178,9 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	e.countRunning(job, +1)
 	e.account.take(e.takesOf(job))
 	e.charge(job, starts)
+	if job.Spec.On().ExclusiveUser {
+		e.flush() // later starts must see who owns its nodes
+	}
 	return job.ID
 }
 

@@ -26,7 +26,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	}
 	need := job.Spec.PerNode(uint32(len(p.Nodes)))
 	for _, name := range p.Nodes {
-		if !e.suffices(name, p.Victims, e.needOn(name, job.Spec, need), job.Spec.Exclusive) {
+		if !e.suffices(name, p.Victims, e.needOn(name, job.Spec, need), job.Spec.Exclusive) || !e.sharesAfter(job, name, p.Victims) {
 			return core.Errorf(core.Conflict, "job %s: node %.80s would have too little without the %d jobs that are to make way",
 				job.DisplayID(), name, len(p.Victims))
 		}

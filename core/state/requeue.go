@@ -1,18 +1,33 @@
 package state
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
 
-// requeueJobs has running jobs ended and queued again.
+// requeueJobs has running jobs ended and queued again, and finished ones queued at once.
 func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 	by := shorten(c.By, core.MaxNameBytes)
+	finished := false // whether the finished records of the current reference are meant
 	return e.controlJobs(c.JobSelection, by, control{
-		refuse: refuseRequeue,
+		begin: func(jobs []*core.Job) {
+			active := func(job *core.Job) bool { return !job.State.Terminal() }
+			finished = c.Finished && (e.rules.Spec().Slurm.Strict || !slices.ContainsFunc(jobs, active))
+		},
+		refuse: func(job *core.Job) error {
+			if finished && job.State.Terminal() {
+				return e.refuseRevival(job)
+			}
+			return refuseRequeue(job)
+		},
 		change: func(job *core.Job) bool {
 			job = e.editJob(job.ID)
+			if job.State.Terminal() {
+				e.revive(job, c.Hold, by)
+				return true
+			}
 			if job.State != core.JobCompleting {
 				e.transition(job, core.JobCompleting)
 			}
@@ -50,4 +65,53 @@ func (e *entry) requeue(job *core.Job, end core.JobReport) {
 		hold(job, job.Held, job.RequeuedBy)
 	}
 	job.RequeuedBy = ""
+}
+
+// refuseRevival returns why a finished job cannot be requeued, or nil.
+func (e *entry) refuseRevival(job *core.Job) error {
+	refusal := func(why string) error {
+		return core.Errorf(core.Conflict, "job %s is %s and cannot be requeued: %s", job.DisplayID(), job.State, why)
+	}
+	switch {
+	case job.Interactive:
+		return refusal("it is an allocation of salloc or srun")
+	case job.Spec.NoRequeue:
+		return refusal("it was submitted with --no-requeue")
+	case job.ArrayMaster():
+		return refusal("these elements never started; submit them again")
+	case e.payload(job.PayloadID()) == nil || e.payload(job.PayloadID()).discarded():
+		return refusal("its script is no longer kept; submit it again")
+	}
+	spec := *job.Spec
+	if _, err := e.admitted(&spec); err != nil {
+		return err
+	}
+	if limit := e.account.lacks(e.queuedOf(job)); limit != nil {
+		return core.Errorf(core.Exhausted, "%s: wait until some jobs have finished", limit.Verdict().Message)
+	}
+	return nil
+}
+
+// revive makes a staged record of a finished job pending again. The history keeps its end as an earlier attempt.
+func (e *entry) revive(job *core.Job, held core.Hold, by string) {
+	ended := &attempt{*job}
+	ended.RequeuedBy = by
+	e.putAttempt(ended)
+	payload := e.editPayload(job.PayloadID())
+	payload.unfinished, payload.retired = payload.unfinished+1, 0
+	*job = core.Job{
+		ID: job.ID, Spec: job.Spec, State: core.JobPending, Priority: job.Priority, Attempt: job.Attempt,
+		ArrayID: job.ArrayID, ArrayIndex: job.ArrayIndex, SubmittedAt: job.SubmittedAt, ModifyIndex: job.ModifyIndex,
+	}
+	e.account.take(e.queuedOf(job))
+	e.failures = nil
+	if job.Attempt == 0 { // its dependencies may never have been met
+		if job.Awaits = e.awaits(job.Spec); job.Awaits != nil {
+			e.dependent = append(e.dependent, job.ID)
+		}
+	}
+	e.tell(job)
+	if held != core.NotHeld {
+		hold(job, held, by)
+	}
 }

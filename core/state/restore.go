@@ -277,10 +277,15 @@ func (b *restoration) readJob(m *wire.Job) (*core.Job, error) {
 func (b *restoration) addPayload(m *wire.StoredPayload) error {
 	payload := &storedPayload{
 		job: core.JobID(m.GetJob()), unfinished: m.GetUnfinished(), payload: *wire.ToPayload(m.GetPayload()),
+		retired: m.GetRetiredUnixNano(),
 	}
 	payload.hash = b.hasher.payload(&payload.payload)
-	if payload.unfinished == 0 {
-		return fmt.Errorf("payload %d is needed by no job", payload.job)
+	if (payload.unfinished == 0) != (payload.retired != 0) {
+		return fmt.Errorf("payload %d is needed by no job, or is both needed and retired", payload.job)
+	}
+	if payload.retired != 0 {
+		b.tables.retired.set(payload.retiredKey(), payload)
+		b.retiredBytes += payload.size()
 	}
 	b.tables.payloads.set(payload.job, payload)
 	return b.take(payloadRecord, string(numberKey(uint64(payload.job))), payload)

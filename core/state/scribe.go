@@ -60,7 +60,9 @@ func (s *scribe) job(j *core.Job) *wire.Job {
 }
 
 func fromStoredPayload(p *storedPayload) *wire.StoredPayload {
-	return &wire.StoredPayload{Job: uint64(p.job), Payload: wire.FromPayload(&p.payload), Unfinished: p.unfinished}
+	return &wire.StoredPayload{
+		Job: uint64(p.job), Payload: wire.FromPayload(&p.payload), Unfinished: p.unfinished, RetiredUnixNano: p.retired,
+	}
 }
 
 func fromStoredRequest(r *storedRequest) *wire.StoredRequest {

@@ -11,6 +11,7 @@ type tables struct {
 	jobs     jobTable
 	attempts attemptTable
 	payloads index[core.JobID, storedPayload]
+	retired  index[pair, storedPayload] // the payloads of finished jobs, oldest first
 	requests requestTable
 	bills    index[cluster.Payer, bill]
 	steps    index[uint64, stepBatch]
@@ -19,7 +20,7 @@ type tables struct {
 func newTables() tables {
 	return tables{
 		jobs: newJobTable(), attempts: newAttemptTable(), payloads: newPayloadTable(), requests: newRequestTable(),
-		bills: newBillTable(), steps: newStepTable(),
+		bills: newBillTable(), steps: newStepTable(), retired: newIndex[pair, storedPayload](pair.less),
 	}
 }
 
@@ -27,7 +28,7 @@ func newTables() tables {
 func (t tables) copied() tables {
 	return tables{
 		jobs: t.jobs.copied(), attempts: t.attempts.copied(), payloads: t.payloads.copied(), requests: t.requests.copied(),
-		bills: t.bills.copied(), steps: t.steps.copied(),
+		bills: t.bills.copied(), steps: t.steps.copied(), retired: t.retired.copied(),
 	}
 }
 

@@ -67,8 +67,8 @@ func (v *View) Requested(key string) bool {
 	return v.tables.requests.keys.get(key) != nil
 }
 
-// Payload returns what a job runs. It returns nil if there is no such job, or if no job
-// that shares the payload can still run.
+// Payload returns what a job runs. It returns nil if there is no such job, or if the job
+// has finished and its payload is no longer kept for a requeue.
 func (v *View) Payload(id core.JobID) *core.Payload {
 	job := v.Job(id)
 	if job == nil {

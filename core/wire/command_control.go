@@ -23,7 +23,9 @@ func fromControlCommand(command core.Command) (*Command, error) {
 		return &Command{Kind: &Command_ReleaseJobs{&ReleaseJobs{Jobs: jobs, By: c.By}}}, err
 	case core.RequeueJobs:
 		jobs, err := FromJobSelection(&c.JobSelection)
-		return &Command{Kind: &Command_RequeueJobs{&RequeueJobs{Jobs: jobs, Hold: uint32(c.Hold), By: c.By}}}, err
+		return &Command{Kind: &Command_RequeueJobs{&RequeueJobs{
+			Jobs: jobs, Hold: uint32(c.Hold), By: c.By, Finished: c.Finished,
+		}}}, err
 	case core.SuspendJobs:
 		jobs, err := FromJobSelection(&c.JobSelection)
 		return &Command{Kind: &Command_SuspendJobs{&SuspendJobs{Jobs: jobs, By: c.By}}}, err
@@ -65,7 +67,9 @@ func toControlCommand(message *Command) (core.Command, error) {
 			return nil, err
 		}
 		hold, err := toHold(kind.RequeueJobs.GetHold())
-		return core.RequeueJobs{JobSelection: jobs, Hold: hold, By: kind.RequeueJobs.GetBy()}, err
+		return core.RequeueJobs{
+			JobSelection: jobs, Hold: hold, By: kind.RequeueJobs.GetBy(), Finished: kind.RequeueJobs.GetFinished(),
+		}, err
 	case *Command_SuspendJobs:
 		jobs, err := ToJobSelection(kind.SuspendJobs.GetJobs())
 		return core.SuspendJobs{JobSelection: jobs, By: kind.SuspendJobs.GetBy()}, err

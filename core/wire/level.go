@@ -36,6 +36,10 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Command.event":   true, // the audit trail begins when all are upgraded
 	"rowel.v1.JobReport.usage": true,
 
+	"rowel.v1.JobSpec.command":      true,
+	"rowel.v1.JobSpec.submit_host":  true,
+	"rowel.v1.RequeueJobs.finished": true, // only running jobs can be requeued
+
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
 
 	"rowel.v1.JobReport.faulty_node":     true, // the job is requeued at once, and held at its third start

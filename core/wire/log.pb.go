@@ -1523,6 +1523,7 @@ type RequeueJobs struct {
 	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
 	Hold          uint32                 `protobuf:"varint,2,opt,name=hold,proto3" json:"hold,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	Finished      bool                   `protobuf:"varint,4,opt,name=finished,proto3" json:"finished,omitempty"` // also the finished jobs that the selection names
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1576,6 +1577,13 @@ func (x *RequeueJobs) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *RequeueJobs) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
 }
 
 type SuspendJobs struct {
@@ -4290,12 +4298,13 @@ func (x *StoredBill) GetTimeUnixNano() int64 {
 
 // The payload of the jobs whose PayloadID is job, until none of them is left.
 type StoredPayload struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Payload       *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
-	Unfinished    uint32                 `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"` // elements not over yet
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Job             uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Payload         *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
+	Unfinished      uint32                 `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`                                    // elements not over yet
+	RetiredUnixNano int64                  `protobuf:"varint,4,opt,name=retired_unix_nano,json=retiredUnixNano,proto3" json:"retired_unix_nano,omitempty"` // when the last element ended, if none is unfinished
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StoredPayload) Reset() {
@@ -4345,6 +4354,13 @@ func (x *StoredPayload) GetPayload() *Payload {
 func (x *StoredPayload) GetUnfinished() uint32 {
 	if x != nil {
 		return x.Unfinished
+	}
+	return 0
+}
+
+func (x *StoredPayload) GetRetiredUnixNano() int64 {
+	if x != nil {
+		return x.RetiredUnixNano
 	}
 	return 0
 }
@@ -4571,11 +4587,12 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\"I\n" +
 	"\vReleaseJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"]\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"y\n" +
 	"\vRequeueJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x12\n" +
 	"\x04hold\x18\x02 \x01(\rR\x04hold\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\tR\x02by\"I\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\x12\x1a\n" +
+	"\bfinished\x18\x04 \x01(\bR\bfinished\"I\n" +
 	"\vSuspendJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\"H\n" +
@@ -4794,13 +4811,14 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04cost\x18\x03 \x01(\x04R\x04cost\x12$\n" +
-	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\"n\n" +
+	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\"\x9a\x01\n" +
 	"\rStoredPayload\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x03 \x01(\rR\n" +
-	"unfinished\"[\n" +
+	"unfinished\x12*\n" +
+	"\x11retired_unix_nano\x18\x04 \x01(\x03R\x0fretiredUnixNano\"[\n" +
 	"\rStoredRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\x12$\n" +

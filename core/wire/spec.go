@@ -35,6 +35,8 @@ func FromSpec(s *core.JobSpec) *JobSpec {
 		Gres:             string(s.Gres),
 		Exclusive:        s.Exclusive,
 		Terms:            fromTerms(s.Terms),
+		Command:          s.From().Command,
+		SubmitHost:       s.From().Host,
 	}
 }
 
@@ -82,7 +84,15 @@ func ToSpec(m *JobSpec) (*core.JobSpec, error) {
 		Gres:        core.Gres(m.Gres),
 		Exclusive:   m.Exclusive,
 		Terms:       terms,
+		Origin:      toOrigin(m),
 	}, nil
+}
+
+func toOrigin(m *JobSpec) *core.Origin {
+	if m.Command == "" && m.SubmitHost == "" {
+		return nil
+	}
+	return &core.Origin{Command: m.Command, Host: m.SubmitHost}
 }
 
 // maxWireSeconds is what a time.Duration holds.

@@ -237,6 +237,7 @@ type StepBody struct {
 	//	*StepBody_Progress
 	//	*StepBody_Result
 	//	*StepBody_Exchange
+	//	*StepBody_Attach
 	Kind          isStepBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -387,6 +388,15 @@ func (x *StepBody) GetExchange() *StepExchange {
 	return nil
 }
 
+func (x *StepBody) GetAttach() *StepAttach {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Attach); ok {
+			return x.Attach
+		}
+	}
+	return nil
+}
+
 type isStepBody_Kind interface {
 	isStepBody_Kind()
 }
@@ -439,6 +449,10 @@ type StepBody_Exchange struct {
 	Exchange *StepExchange `protobuf:"bytes,12,opt,name=exchange,proto3,oneof"` // between a host and the caller, both ways
 }
 
+type StepBody_Attach struct {
+	Attach *StepAttach `protobuf:"bytes,13,opt,name=attach,proto3,oneof"` // first from sattach to the manager
+}
+
 func (*StepBody_Start) isStepBody_Kind() {}
 
 func (*StepBody_Input) isStepBody_Kind() {}
@@ -462,6 +476,8 @@ func (*StepBody_Progress) isStepBody_Kind() {}
 func (*StepBody_Result) isStepBody_Kind() {}
 
 func (*StepBody_Exchange) isStepBody_Kind() {}
+
+func (*StepBody_Attach) isStepBody_Kind() {}
 
 // The tasks of a step on one node.
 type StartTasks struct {
@@ -1025,8 +1041,10 @@ type TaskInput struct {
 	End           bool                   `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`       // of that
 	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"` // for all
 	Resized       *WindowSize            `protobuf:"bytes,4,opt,name=resized,proto3" json:"resized,omitempty"`
-	Terminate     bool                   `protobuf:"varint,5,opt,name=terminate,proto3" json:"terminate,omitempty"` // SIGTERM once, and SIGKILL after the kill wait
-	Notice        string                 `protobuf:"bytes,6,opt,name=notice,proto3" json:"notice,omitempty"`        // a line for the standard error of the node's first task
+	Terminate     bool                   `protobuf:"varint,5,opt,name=terminate,proto3" json:"terminate,omitempty"`                     // SIGTERM once, and SIGKILL after the kill wait
+	Notice        string                 `protobuf:"bytes,6,opt,name=notice,proto3" json:"notice,omitempty"`                            // a line for the standard error of the node's first task
+	Viewer        string                 `protobuf:"bytes,7,opt,name=viewer,proto3" json:"viewer,omitempty"`                            // the sattach that sends it
+	OnlyRank      *uint32                `protobuf:"varint,8,opt,name=only_rank,json=onlyRank,proto3,oneof" json:"only_rank,omitempty"` // of the tasks that read standard input, only this one gets data
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1103,8 +1121,23 @@ func (x *TaskInput) GetNotice() string {
 	return ""
 }
 
+func (x *TaskInput) GetViewer() string {
+	if x != nil {
+		return x.Viewer
+	}
+	return ""
+}
+
+func (x *TaskInput) GetOnlyRank() uint32 {
+	if x != nil && x.OnlyRank != nil {
+		return *x.OnlyRank
+	}
+	return 0
+}
+
 type InputTaken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Viewer        string                 `protobuf:"bytes,1,opt,name=viewer,proto3" json:"viewer,omitempty"` // the sattach that may send more
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1139,11 +1172,20 @@ func (*InputTaken) Descriptor() ([]byte, []int) {
 	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
 }
 
+func (x *InputTaken) GetViewer() string {
+	if x != nil {
+		return x.Viewer
+	}
+	return ""
+}
+
 type TaskOutput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rank          uint32                 `protobuf:"varint,1,opt,name=rank,proto3" json:"rank,omitempty"`
 	Error         bool                   `protobuf:"varint,2,opt,name=error,proto3" json:"error,omitempty"` // on standard error
 	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	Viewer        string                 `protobuf:"bytes,4,opt,name=viewer,proto3" json:"viewer,omitempty"` // the sattach that this copy is for
+	Gap           bool                   `protobuf:"varint,5,opt,name=gap,proto3" json:"gap,omitempty"`      // of a copy: output before it was dropped, because the viewer was too slow
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1197,6 +1239,20 @@ func (x *TaskOutput) GetData() []byte {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *TaskOutput) GetViewer() string {
+	if x != nil {
+		return x.Viewer
+	}
+	return ""
+}
+
+func (x *TaskOutput) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
 }
 
 type TaskEnd struct {
@@ -1424,7 +1480,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\v2\x12.rowel.v1.StepBodyR\x04body\x12\x18\n" +
 	"\amanager\x18\v \x01(\bR\amanager\x12\x1a\n" +
 	"\breceived\x18\f \x01(\x04R\breceived\x12\x14\n" +
-	"\x05final\x18\r \x01(\bR\x05final\"\xcb\x04\n" +
+	"\x05final\x18\r \x01(\bR\x05final\"\xfb\x04\n" +
 	"\bStepBody\x12,\n" +
 	"\x05start\x18\x01 \x01(\v2\x14.rowel.v1.StartTasksH\x00R\x05start\x12+\n" +
 	"\x05input\x18\x02 \x01(\v2\x13.rowel.v1.TaskInputH\x00R\x05input\x12.\n" +
@@ -1438,7 +1494,8 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\bprogress\x18\n" +
 	" \x01(\v2\x16.rowel.v1.StepProgressH\x00R\bprogress\x12.\n" +
 	"\x06result\x18\v \x01(\v2\x14.rowel.v1.StepResultH\x00R\x06result\x124\n" +
-	"\bexchange\x18\f \x01(\v2\x16.rowel.v1.StepExchangeH\x00R\bexchangeB\x06\n" +
+	"\bexchange\x18\f \x01(\v2\x16.rowel.v1.StepExchangeH\x00R\bexchange\x12.\n" +
+	"\x06attach\x18\r \x01(\v2\x14.rowel.v1.StepAttachH\x00R\x06attachB\x06\n" +
 	"\x04kind\"\xf6\x02\n" +
 	"\n" +
 	"StartTasks\x12\x12\n" +
@@ -1497,21 +1554,28 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\n" +
 	"WindowSize\x12\x12\n" +
 	"\x04rows\x18\x01 \x01(\rR\x04rows\x12\x18\n" +
-	"\acolumns\x18\x02 \x01(\rR\acolumns\"\xaf\x01\n" +
+	"\acolumns\x18\x02 \x01(\rR\acolumns\"\xf7\x01\n" +
 	"\tTaskInput\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\bR\x03end\x12\x16\n" +
 	"\x06signal\x18\x03 \x01(\x05R\x06signal\x12.\n" +
 	"\aresized\x18\x04 \x01(\v2\x14.rowel.v1.WindowSizeR\aresized\x12\x1c\n" +
 	"\tterminate\x18\x05 \x01(\bR\tterminate\x12\x16\n" +
-	"\x06notice\x18\x06 \x01(\tR\x06notice\"\f\n" +
+	"\x06notice\x18\x06 \x01(\tR\x06notice\x12\x16\n" +
+	"\x06viewer\x18\a \x01(\tR\x06viewer\x12 \n" +
+	"\tonly_rank\x18\b \x01(\rH\x00R\bonlyRank\x88\x01\x01B\f\n" +
 	"\n" +
-	"InputTaken\"J\n" +
+	"_only_rank\"$\n" +
+	"\n" +
+	"InputTaken\x12\x16\n" +
+	"\x06viewer\x18\x01 \x01(\tR\x06viewer\"t\n" +
 	"\n" +
 	"TaskOutput\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\bR\x05error\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\"\xe8\x01\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\x12\x16\n" +
+	"\x06viewer\x18\x04 \x01(\tR\x06viewer\x12\x10\n" +
+	"\x03gap\x18\x05 \x01(\bR\x03gap\"\xe8\x01\n" +
 	"\aTaskEnd\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\rR\bexitCode\x12\x18\n" +
@@ -1570,11 +1634,12 @@ var (
 		(*StepOrder)(nil),    // 17: rowel.v1.StepOrder
 		(*StepProgress)(nil), // 18: rowel.v1.StepProgress
 		(*StepResult)(nil),   // 19: rowel.v1.StepResult
-		(*StepContext)(nil),  // 20: rowel.v1.StepContext
-		(*StepShare)(nil),    // 21: rowel.v1.StepShare
-		(*TaskBinding)(nil),  // 22: rowel.v1.TaskBinding
-		(*StepUsage)(nil),    // 23: rowel.v1.StepUsage
-		(*Job)(nil),          // 24: rowel.v1.Job
+		(*StepAttach)(nil),   // 20: rowel.v1.StepAttach
+		(*StepContext)(nil),  // 21: rowel.v1.StepContext
+		(*StepShare)(nil),    // 22: rowel.v1.StepShare
+		(*TaskBinding)(nil),  // 23: rowel.v1.TaskBinding
+		(*StepUsage)(nil),    // 24: rowel.v1.StepUsage
+		(*Job)(nil),          // 25: rowel.v1.Job
 	}
 )
 
@@ -1592,23 +1657,24 @@ var file_core_wire_step_proto_depIdxs = []int32{
 	18, // 10: rowel.v1.StepBody.progress:type_name -> rowel.v1.StepProgress
 	19, // 11: rowel.v1.StepBody.result:type_name -> rowel.v1.StepResult
 	7,  // 12: rowel.v1.StepBody.exchange:type_name -> rowel.v1.StepExchange
-	8,  // 13: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
-	4,  // 14: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
-	20, // 15: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
-	21, // 16: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
-	5,  // 17: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
-	22, // 18: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
-	6,  // 19: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
-	0,  // 20: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
-	8,  // 21: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
-	23, // 22: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
-	1,  // 23: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
-	24, // 24: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	20, // 13: rowel.v1.StepBody.attach:type_name -> rowel.v1.StepAttach
+	8,  // 14: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
+	4,  // 15: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
+	21, // 16: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
+	22, // 17: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
+	5,  // 18: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
+	23, // 19: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
+	6,  // 20: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
+	0,  // 21: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
+	8,  // 22: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
+	24, // 23: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
+	1,  // 24: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
+	25, // 25: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_proto_init() }
@@ -1633,7 +1699,9 @@ func file_core_wire_step_proto_init() {
 		(*StepBody_Progress)(nil),
 		(*StepBody_Result)(nil),
 		(*StepBody_Exchange)(nil),
+		(*StepBody_Attach)(nil),
 	}
+	file_core_wire_step_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -654,6 +654,8 @@ type StepOrder struct {
 	Signal        int32                  `protobuf:"varint,1,opt,name=signal,proto3" json:"signal,omitempty"`
 	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"` // SIGTERM once, and SIGKILL after the kill wait
 	Cause         string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`          // of that, such as "DUE TO TIME LIMIT"; may be empty
+	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`        // instead of the above: copy the output for this viewer from now on
+	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`        // and no longer
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -709,6 +711,65 @@ func (x *StepOrder) GetCause() string {
 	return ""
 }
 
+func (x *StepOrder) GetAttach() string {
+	if x != nil {
+		return x.Attach
+	}
+	return ""
+}
+
+func (x *StepOrder) GetDetach() string {
+	if x != nil {
+		return x.Detach
+	}
+	return ""
+}
+
+// A request to follow a running step. The manager answers with its grant, and later with its result.
+type StepAttach struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          uint32                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepAttach) Reset() {
+	*x = StepAttach{}
+	mi := &file_core_wire_step_manager_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepAttach) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepAttach) ProtoMessage() {}
+
+func (x *StepAttach) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_manager_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepAttach.ProtoReflect.Descriptor instead.
+func (*StepAttach) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *StepAttach) GetStep() uint32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
 type StepProgress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Usage         *StepUsage             `protobuf:"bytes,1,opt,name=usage,proto3" json:"usage,omitempty"`
@@ -720,7 +781,7 @@ type StepProgress struct {
 
 func (x *StepProgress) Reset() {
 	*x = StepProgress{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[6]
+	mi := &file_core_wire_step_manager_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +793,7 @@ func (x *StepProgress) String() string {
 func (*StepProgress) ProtoMessage() {}
 
 func (x *StepProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[6]
+	mi := &file_core_wire_step_manager_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +806,7 @@ func (x *StepProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepProgress.ProtoReflect.Descriptor instead.
 func (*StepProgress) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepProgress) GetUsage() *StepUsage {
@@ -783,7 +844,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[7]
+	mi := &file_core_wire_step_manager_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +856,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[7]
+	mi := &file_core_wire_step_manager_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +869,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StepResult) GetState() JobState {
@@ -917,11 +978,16 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05ranks\x18\x02 \x03(\rR\x05ranks\x12)\n" +
 	"\x05share\x18\x03 \x01(\v2\x13.rowel.v1.StepShareR\x05share\x12\"\n" +
-	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\"W\n" +
+	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\"\x87\x01\n" +
 	"\tStepOrder\x12\x16\n" +
 	"\x06signal\x18\x01 \x01(\x05R\x06signal\x12\x1c\n" +
 	"\tterminate\x18\x02 \x01(\bR\tterminate\x12\x14\n" +
-	"\x05cause\x18\x03 \x01(\tR\x05cause\"y\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06attach\x18\x04 \x01(\tR\x06attach\x12\x16\n" +
+	"\x06detach\x18\x05 \x01(\tR\x06detach\" \n" +
+	"\n" +
+	"StepAttach\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\"y\n" +
 	"\fStepProgress\x12)\n" +
 	"\x05usage\x18\x01 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\x05R\bsessions\x12\"\n" +
@@ -954,7 +1020,7 @@ func file_core_wire_step_manager_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_manager_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_manager_proto_msgTypes  = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_step_manager_proto_msgTypes  = make([]protoimpl.MessageInfo, 9)
 	file_core_wire_step_manager_proto_goTypes   = []any{
 		Distribution(0),      // 0: rowel.v1.Distribution
 		(*StepRequest)(nil),  // 1: rowel.v1.StepRequest
@@ -963,11 +1029,12 @@ var (
 		(*StepContext)(nil),  // 4: rowel.v1.StepContext
 		(*StepNode)(nil),     // 5: rowel.v1.StepNode
 		(*StepOrder)(nil),    // 6: rowel.v1.StepOrder
-		(*StepProgress)(nil), // 7: rowel.v1.StepProgress
-		(*StepResult)(nil),   // 8: rowel.v1.StepResult
-		(*StepShare)(nil),    // 9: rowel.v1.StepShare
-		(*StepUsage)(nil),    // 10: rowel.v1.StepUsage
-		JobState(0),          // 11: rowel.v1.JobState
+		(*StepAttach)(nil),   // 7: rowel.v1.StepAttach
+		(*StepProgress)(nil), // 8: rowel.v1.StepProgress
+		(*StepResult)(nil),   // 9: rowel.v1.StepResult
+		(*StepShare)(nil),    // 10: rowel.v1.StepShare
+		(*StepUsage)(nil),    // 11: rowel.v1.StepUsage
+		JobState(0),          // 12: rowel.v1.JobState
 	}
 )
 
@@ -977,10 +1044,10 @@ var file_core_wire_step_manager_proto_depIdxs = []int32{
 	0,  // 2: rowel.v1.StepRequest.distribution:type_name -> rowel.v1.Distribution
 	4,  // 3: rowel.v1.StepGrant.context:type_name -> rowel.v1.StepContext
 	5,  // 4: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
-	9,  // 5: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
-	10, // 6: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
-	11, // 7: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
-	10, // 8: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
+	10, // 5: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
+	11, // 6: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
+	12, // 7: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
+	11, // 8: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
 	9,  // [9:9] is the sub-list for method output_type
 	9,  // [9:9] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
@@ -1005,7 +1072,7 @@ func file_core_wire_step_manager_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_manager_proto_rawDesc), len(file_core_wire_step_manager_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

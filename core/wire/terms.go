@@ -44,6 +44,7 @@ func fromTerms(t *core.Terms) *Terms {
 		Spread:         t.Spread,
 		NoKill:         t.NoKill,
 		Hints:          t.Hints,
+		ExclusiveUser:  t.ExclusiveUser,
 	}
 	if l := t.Layout; l != (core.CPULayout{}) {
 		m.Layout = &CPULayout{
@@ -91,6 +92,8 @@ func toTerms(m *Terms) (*core.Terms, error) {
 		Spread:       m.Spread,
 		NoKill:       m.NoKill,
 		Hints:        m.Hints,
+
+		ExclusiveUser: m.ExclusiveUser,
 	}
 	if l := m.Layout; l != nil {
 		t.Layout = core.CPULayout{

@@ -320,7 +320,9 @@ type JobSpec struct {
 	MaxNodes         uint32                 `protobuf:"varint,23,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"` // 0: exactly nodes
 	Gres             string                 `protobuf:"bytes,24,opt,name=gres,proto3" json:"gres,omitempty"`                          // on each node
 	Exclusive        bool                   `protobuf:"varint,25,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
-	Terms            *Terms                 `protobuf:"bytes,26,opt,name=terms,proto3" json:"terms,omitempty"` // not set: none
+	Terms            *Terms                 `protobuf:"bytes,26,opt,name=terms,proto3" json:"terms,omitempty"`                             // not set: none
+	Command          string                 `protobuf:"bytes,27,opt,name=command,proto3" json:"command,omitempty"`                         // path of the batch script, or the program; for display only
+	SubmitHost       string                 `protobuf:"bytes,28,opt,name=submit_host,json=submitHost,proto3" json:"submit_host,omitempty"` // as the client reports it; for display only
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -537,6 +539,20 @@ func (x *JobSpec) GetTerms() *Terms {
 	return nil
 }
 
+func (x *JobSpec) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *JobSpec) GetSubmitHost() string {
+	if x != nil {
+		return x.SubmitHost
+	}
+	return ""
+}
+
 // What only some jobs ask for besides resources. Fields are those of core.Terms.
 type Terms struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -564,17 +580,18 @@ type Terms struct {
 	Append         bool                   `protobuf:"varint,22,opt,name=append,proto3" json:"append,omitempty"`
 	Priority       uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // 0: what the cluster's rules give
 	Input          string                 `protobuf:"bytes,24,opt,name=input,proto3" json:"input,omitempty"`
-	Partitions     string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                         // by commas; empty: the job's own alone
-	Prefer         string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                 // features, where that costs no time
-	CpusPerNode    uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"` // at least
-	Overcommit     bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                        // the tasks of a node share the CPUs of one
-	Wckey          string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                   // a label to account by
-	TmpMib         uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                  // that each node has for temporary files
-	Contiguous     bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                        // the names of its nodes follow one another
-	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                // over as many nodes as have room
-	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                  // it goes on without nodes that fail, but for the first
-	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                   // KEY=VALUE, for plugins
-	Layout         *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                 // not set: any CPUs
+	Partitions     string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                             // by commas; empty: the job's own alone
+	Prefer         string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                     // features, where that costs no time
+	CpusPerNode    uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`     // at least
+	Overcommit     bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                            // the tasks of a node share the CPUs of one
+	Wckey          string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                       // a label to account by
+	TmpMib         uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                      // that each node has for temporary files
+	Contiguous     bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                            // the names of its nodes follow one another
+	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                    // over as many nodes as have room
+	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                      // it goes on without nodes that fail, but for the first
+	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                       // KEY=VALUE, for plugins
+	Layout         *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                     // not set: any CPUs
+	ExclusiveUser  bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"` // shares its nodes only with jobs of the same user
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -852,6 +869,13 @@ func (x *Terms) GetLayout() *CPULayout {
 		return x.Layout
 	}
 	return nil
+}
+
+func (x *Terms) GetExclusiveUser() bool {
+	if x != nil {
+		return x.ExclusiveUser
+	}
+	return false
 }
 
 // How a job's CPUs are arranged on each node. Fields are those of core.CPULayout.
@@ -2490,7 +2514,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xc8\x05\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\x83\x06\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -2520,7 +2544,10 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tmax_nodes\x18\x17 \x01(\rR\bmaxNodes\x12\x12\n" +
 	"\x04gres\x18\x18 \x01(\tR\x04gres\x12\x1c\n" +
 	"\texclusive\x18\x19 \x01(\bR\texclusive\x12%\n" +
-	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\"\xe9\b\n" +
+	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\x12\x18\n" +
+	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
+	"\vsubmit_host\x18\x1c \x01(\tR\n" +
+	"submitHost\"\x90\t\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2567,7 +2594,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06spread\x18  \x01(\bR\x06spread\x12\x17\n" +
 	"\ano_kill\x18! \x01(\bR\x06noKill\x12\x14\n" +
 	"\x05hints\x18\" \x03(\tR\x05hints\x12+\n" +
-	"\x06layout\x18# \x01(\v2\x13.rowel.v1.CPULayoutR\x06layout\"\xc4\x01\n" +
+	"\x06layout\x18# \x01(\v2\x13.rowel.v1.CPULayoutR\x06layout\x12%\n" +
+	"\x0eexclusive_user\x18$ \x01(\bR\rexclusiveUser\"\xc4\x01\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +

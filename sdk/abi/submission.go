@@ -34,6 +34,7 @@ type Submission struct {
 	MinCPUs          uint32   `json:"mincpus,omitempty"`         // per node
 	Overcommit       bool     `json:"overcommit,omitempty"`
 	Exclusive        bool     `json:"exclusive,omitempty"`
+	ExclusiveUser    bool     `json:"exclusive_user,omitempty"`
 	Gres             string   `json:"gres,omitempty"` // per node, such as "gpu:a100:2,nic:1"
 	GresPerTask      string   `json:"gres_per_task,omitempty"`
 	GresPerJob       string   `json:"gres_per_job,omitempty"`
@@ -148,6 +149,7 @@ type Amendment struct {
 	MinCPUs          *uint32   `json:"mincpus,omitempty"`
 	Overcommit       *bool     `json:"overcommit,omitempty"`
 	Exclusive        *bool     `json:"exclusive,omitempty"`
+	ExclusiveUser    *bool     `json:"exclusive_user,omitempty"`
 	Gres             *string   `json:"gres,omitempty"`
 	GresPerTask      *string   `json:"gres_per_task,omitempty"`
 	GresPerJob       *string   `json:"gres_per_job,omitempty"`

@@ -67,8 +67,8 @@ var fields = map[string]field{
 
 	"contiguous":    flag("contiguous", noVal16, 1, func(j *job) *bool { return &j.Contiguous }),
 	"overcommit":    flag("overcommit", 0xfe, 1, func(j *job) *bool { return &j.Overcommit }),
-	"oversubscribe": flag("exclusive", noVal16, 0, func(j *job) *bool { return &j.Exclusive }),
-	"shared":        flag("exclusive", noVal16, 0, func(j *job) *bool { return &j.Exclusive }),
+	"oversubscribe": sharing(),
+	"shared":        sharing(),
 
 	"req_switch":   hint("switches", noVal),
 	"wait4switch":  hint("switches-wait", noVal),
@@ -145,6 +145,24 @@ func flag(name string, unset, ifTrue lua.LNumber, of func(*job) *bool) field {
 		setNumber: func(d *descriptor, n lua.LNumber) bool {
 			assign(d, name, of, n == ifTrue, n != unset)
 			return n <= 1 || n == unset
+		},
+	}
+}
+
+// sharing converts Slurm's job_desc.shared: 0 for --exclusive, 1 for --oversubscribe, 2 for --exclusive=user.
+func sharing() field {
+	const byUser = 2
+	whole := flag("exclusive", noVal16, 0, func(j *job) *bool { return &j.Exclusive })
+	return field{
+		get: func(d *descriptor) lua.LValue {
+			if d.ExclusiveUser && !d.Exclusive {
+				return lua.LNumber(byUser)
+			}
+			return whole.get(d)
+		},
+		setNumber: func(d *descriptor, n lua.LNumber) bool {
+			d.ExclusiveUser = n == byUser
+			return whole.setNumber(d, n) || n == byUser
 		},
 	}
 }

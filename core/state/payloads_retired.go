@@ -1,0 +1,95 @@
+package state
+
+import "github.com/rowelhq/rowel/core"
+
+// A payload is retired when its last job ends. It stays, so that the job can be requeued, until the job's record is
+// forgotten or newer payloads need the space.
+const (
+	levelOfRetiredPayloads = 4
+
+	maxRetiredBytes = 32 << 20 // part of the feature level: replicas must drop the same payloads
+	payloadOverhead = 256      // bytes that a payload counts for beyond its contents
+)
+
+func (p *storedPayload) retiredKey() pair { return pair{uint64(p.retired), uint64(p.job)} }
+
+func (p *storedPayload) size() int { return p.payload.Size() + payloadOverhead }
+
+// discarded reports whether a staged payload is about to be removed.
+func (p *storedPayload) discarded() bool { return p.unfinished == 0 && p.retired == 0 }
+
+// editPayload returns the entry's own copy of a payload, or nil if there is none.
+func (e *entry) editPayload(id core.JobID) *storedPayload {
+	if staged, ok := e.payloads.records[id]; ok {
+		return staged
+	}
+	known := e.tables.payloads.get(id)
+	if known == nil {
+		return nil
+	}
+	payload := *known
+	return e.payloads.put(id, &payload)
+}
+
+// finish notes that a record has ended, and retires or discards its payload if no other job needs it.
+func (e *entry) finish(job *core.Job) {
+	stored := e.editPayload(job.PayloadID())
+	if stored == nil || stored.unfinished < elements(job) {
+		e.breaks("payload %d does not count job %d, which just ended", job.PayloadID(), job.ID)
+		return
+	}
+	stored.unfinished -= elements(job)
+	if stored.unfinished == 0 && e.level >= levelOfRetiredPayloads && !job.Interactive && !job.Spec.NoRequeue {
+		stored.retired = unixNano(e.at)
+	}
+}
+
+// storePayload writes a staged payload to the tables.
+func (e *entry) storePayload(p *storedPayload) {
+	if p.discarded() {
+		e.removePayload(p.job)
+		return
+	}
+	before := e.tables.payloads.set(p.job, p)
+	e.unlistRetired(before)
+	if p.retired != 0 {
+		e.tables.retired.set(p.retiredKey(), p)
+		e.retiredBytes += p.size()
+	}
+	e.wrote(record(before), p)
+}
+
+func (e *entry) removePayload(id core.JobID) {
+	before := e.tables.payloads.remove(id)
+	e.unlistRetired(before)
+	e.wrote(record(before), nil)
+}
+
+func (e *entry) unlistRetired(p *storedPayload) {
+	if p != nil && p.retired != 0 {
+		e.tables.retired.remove(p.retiredKey())
+		e.retiredBytes -= p.size()
+	}
+}
+
+// trimRetired drops the oldest retired payloads until the rest fit the limit. Nothing may be staged.
+func (e *entry) trimRetired() {
+	for e.retiredBytes > maxRetiredBytes {
+		var oldest *storedPayload
+		for oldest = range records(e.tables.retired) {
+			break
+		}
+		e.removePayload(oldest.job)
+	}
+}
+
+// forgetPayload drops the payload of a forgotten record, unless other elements of its array remain. Nothing may be
+// staged.
+func (e *entry) forgetPayload(job *core.Job) {
+	if job.ArrayID != 0 {
+		for range e.tables.jobs.ofArray(job.ArrayID) {
+			return
+		}
+	}
+	e.removePayload(job.PayloadID())
+}
