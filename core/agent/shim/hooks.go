@@ -27,6 +27,11 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 	}()
 	c.path, c.argv = path, []string{path}
 	c.environment = append(slices.Clip(c.environment), hook.Moment(moment)...)
+	return j.capture(c, j.order.GetHooks().GetTimeout().AsDuration(), hook.MaxOutput)
+}
+
+// capture runs a command before or after the job's own processes, and returns up to most bytes of its output.
+func (j *job) capture(c command, limit time.Duration, most int64) (output string, err error) {
 	if c.stdin, err = os.Open(os.DevNull); err != nil {
 		return "", err
 	}
@@ -43,7 +48,6 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 	if err != nil {
 		return "", bareError(err)
 	}
-	limit := j.order.GetHooks().GetTimeout().AsDuration()
 	var status unix.WaitStatus
 	select {
 	case status = <-ended:
@@ -51,7 +55,7 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 		j.family.kill(killPatience)
 		return "", fmt.Errorf("not over after %v", limit)
 	}
-	text, err := io.ReadAll(io.NewSectionReader(c.stdout, 0, hook.MaxOutput))
+	text, err := io.ReadAll(io.NewSectionReader(c.stdout, 0, most))
 	if err != nil {
 		return "", fmt.Errorf("its output: %w", err)
 	}

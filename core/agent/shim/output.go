@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/internal/pattern"
+	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -24,7 +23,7 @@ type outputFile struct {
 // files are found long after the job is over.
 func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr outputFile) {
 	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}
-	place := func(pattern string) outputFile { return outputFile{path: pathOf(pattern, job, node)} }
+	place := func(name string) outputFile { return outputFile{path: pattern.JobFile(name, job, node)} }
 	stdout = outputFile{path: s.OutputPath(attempt, spool.Stdout), spool: true}
 	stderr = outputFile{path: s.OutputPath(attempt, spool.Stderr), spool: true}
 	if job.Spec.Output != "" {
@@ -37,22 +36,10 @@ func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr out
 	return stdout, stderr
 }
 
-// pathOf returns the file that a job's pattern names.
-func pathOf(name string, job *core.Job, node string) string {
-	path := pattern.Expand(name, pattern.Values{
-		Job: uint64(job.ID), ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex, InArray: job.ArrayID != 0,
-		Name: job.Spec.Name, User: job.Spec.User, Node: node, Step: pattern.BatchStep,
-	})
-	if !filepath.IsAbs(path) {
-		path = directoryOf(job.Spec) + "/" + path // not cleaned: a/../b may cross a link
-	}
-	return path
-}
-
 // openInput opens what a job reads, with the rights of its account: nothing unless it names a file.
 func openInput(job *core.Job, node string, acc account) (*os.File, error) {
-	if pattern := job.Spec.On().Input; pattern != "" {
-		return openAs(acc, pathOf(pattern, job, node), unix.O_RDONLY, 0)
+	if name := job.Spec.On().Input; name != "" {
+		return openAs(acc, pattern.JobFile(name, job, node), unix.O_RDONLY, 0)
 	}
 	return os.Open(os.DevNull)
 }

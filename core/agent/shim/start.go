@@ -24,8 +24,9 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
 		script: len(j.payload.Script) > 0, host: j.order.GetHost(),
 	}
+	submitted, noLogin := j.submittedEnvironment(acc, group)
 	c = command{
-		directory: directoryOf(j.info.Spec), environment: jobEnvironment(j.info, j.payload.Environment, at),
+		directory: directoryOf(j.info.Spec), environment: jobEnvironment(j.info, submitted, at),
 		credential: acc.credential, group: group,
 	}
 	if c.environment, err = j.steps.open(c, at); err != nil {
@@ -48,6 +49,9 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 			c.closeFiles()
 		}
 	}()
+	if noLogin != nil {
+		_, _ = fmt.Fprintf(c.stderr, "rowel: warning: %v\n", noLogin) // the job can run without
+	}
 	if err := j.runTaskProlog(&c); err != nil {
 		return c, err
 	}

@@ -26,10 +26,17 @@ type managerLink struct {
 	link   *steplink.Link
 	grants chan *wire.StepGrant
 	orders chan *wire.StepOrder
-	lost   chan string // why the manager cannot be reached any more
+	inputs chan *wire.TaskInput // from viewers, each of which has one piece in flight
+	lost   chan string          // why the manager cannot be reached any more
+
+	viewed chan<- *wire.StepMessage // set for sattach, which gets every message instead of the above
 }
 
 func (l *managerLink) take(m *wire.StepMessage) {
+	if l.viewed != nil {
+		offer(l.viewed, m) // the manager repeats what finds no room
+		return
+	}
 	if why := m.GetUndelivered(); why != "" {
 		l.link.Close()
 		offer(l.lost, why)
@@ -40,6 +47,8 @@ func (l *managerLink) take(m *wire.StepMessage) {
 		offer(l.grants, kind.Grant)
 	case *wire.StepBody_Order:
 		offer(l.orders, kind.Order)
+	case *wire.StepBody_Input:
+		offer(l.inputs, kind.Input)
 	}
 }
 
@@ -93,24 +102,34 @@ func (c *Call) refusal(why error) error {
 	return core.Errorf(core.Conflict, "Unable to create step for job %d: %w", c.Job, why)
 }
 
-// request asks the manager, and waits for as long as other steps have the resources.
-func (c *Call) request(ctx context.Context) (*wire.StepGrant, *managerLink, error) {
+// openManager connects the call to the step manager. viewed is nil, except for sattach.
+func (c *Call) openManager(ctx context.Context, viewed chan<- *wire.StepMessage) (*managerLink, error) {
 	way := c.Options.ManagerWay
 	if way == nil {
 		if err := c.connect(ctx); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		way = c.Way
 	}
 	address := c.address(c.Options.Allocation[0].Node)
 	address.Manager = true
 	manager := &managerLink{
-		link: steplink.New(way, address), grants: make(chan *wire.StepGrant, 2),
+		link: steplink.New(way, address), grants: make(chan *wire.StepGrant, 2), viewed: viewed,
 		orders: make(chan *wire.StepOrder, 8*steplink.Window), lost: make(chan string, 1),
+		inputs: make(chan *wire.TaskInput, steplink.Window),
 	}
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.manager = manager
-	c.mu.Unlock()
+	return manager, nil
+}
+
+// request asks the manager, and waits for as long as other steps have the resources.
+func (c *Call) request(ctx context.Context) (*wire.StepGrant, *managerLink, error) {
+	manager, err := c.openManager(ctx, nil)
+	if err != nil {
+		return nil, nil, err
+	}
 	manager.link.Send(&wire.StepBody{Kind: &wire.StepBody_Request{Request: c.Options.Request}})
 	grant, err := c.awaitGrant(ctx, manager)
 	if err != nil {

@@ -46,7 +46,8 @@ func newCrew(order *wire.StartTasks, tell func(*wire.StepBody)) *crew {
 		order: order, ranks: ranksOf(order), hooks: hook.Here(), tell: tell,
 		over: make(chan struct{}), terminated: make(chan struct{}), killed: make(chan struct{}),
 	}
-	c.files, c.input, c.peers = newTaskFiles(order), &inputFeed{tell: tell, over: c.over}, newPeers(tell)
+	c.files, c.peers = newTaskFiles(order), newPeers(tell)
+	c.input = &inputFeed{tell: tell, over: c.over, readers: map[uint32]chan *piece{}}
 	return c
 }
 

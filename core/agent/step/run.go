@@ -20,6 +20,7 @@ type run struct {
 	call    *Call
 	grant   *wire.StepGrant
 	manager *managerLink // nil: none
+	mirror  *mirror      // nil without a manager
 	total   uint32       // tasks
 
 	// Set by start, before any message is handled.
@@ -69,15 +70,20 @@ func newRun(c *Call, grant *wire.StepGrant, manager *managerLink) *run {
 		r.total += uint32(len(node.GetRanks()))
 	}
 	r.left = r.total
+	if manager != nil {
+		r.mirror = &mirror{link: manager.link, viewers: map[string]bool{}}
+	}
 	return r
 }
 
 // attend serves the tasks until all have exited. It never writes output, so that a blocked reader delays no signal.
 func (r *run) attend(ctx context.Context) error {
 	var orders <-chan *wire.StepOrder
+	var inputs <-chan *wire.TaskInput
 	var lost <-chan string
 	if r.manager != nil {
-		orders, lost = r.manager.orders, r.manager.lost
+		orders, inputs, lost = r.manager.orders, r.manager.inputs, r.manager.lost
+		defer r.mirror.close()
 	}
 	for {
 		select {
@@ -90,11 +96,16 @@ func (r *run) attend(ctx context.Context) error {
 		case size := <-r.call.Resized:
 			r.members[0].sendInput(&wire.TaskInput{Resized: size})
 		case order := <-orders:
-			if order.GetTerminate() {
+			switch {
+			case order.GetAttach()+order.GetDetach() != "":
+				r.mirror.follow(order)
+			case order.GetTerminate():
 				r.cancel(syscall.Signal(order.GetSignal()), order.GetCause())
-			} else {
+			default:
 				r.signal(syscall.Signal(order.GetSignal()))
 			}
+		case in := <-inputs:
+			go r.passViewerInput(in)
 		case why := <-lost:
 			// The job is over, so the nodes are ending the tasks. Their last output may still come.
 			time.AfterFunc(partPatience, func() { offer(r.done, error(core.Errorf(core.Unavailable, "%s", why))) })
@@ -142,6 +153,9 @@ func (r *run) take(m *wire.StepMessage) {
 func (r *run) hear(from *member, body *wire.StepBody) {
 	switch kind := body.GetKind().(type) {
 	case *wire.StepBody_Output:
+		if r.mirror != nil {
+			r.mirror.write(kind.Output)
+		}
 		if err := r.output.write(kind.Output); err != nil {
 			r.outputFailed(err)
 		}

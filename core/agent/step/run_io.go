@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/internal/pattern"
+	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/wire"
 )
 

@@ -12,7 +12,8 @@ import (
 type inputFeed struct {
 	tell    func(*wire.StepBody)
 	over    <-chan struct{}
-	readers []chan *piece
+	readers map[uint32]chan *piece // by rank
+	ended   bool
 }
 
 // piece is a part of standard input.
@@ -22,9 +23,9 @@ type piece struct {
 }
 
 // add feeds one more task. The caller is told of each piece once all tasks have it.
-func (f *inputFeed) add(stdin io.WriteCloser) {
+func (f *inputFeed) add(rank uint32, stdin io.WriteCloser) {
 	pieces := make(chan *piece, steplink.Window+1)
-	f.readers = append(f.readers, pieces)
+	f.readers[rank] = pieces
 	go func() {
 		defer stdin.Close()
 		for {
@@ -45,18 +46,30 @@ func (f *inputFeed) add(stdin io.WriteCloser) {
 }
 
 func (f *inputFeed) take(in *wire.TaskInput) {
-	if len(in.GetData()) > 0 {
-		f.pass(in.GetData())
+	readers := f.readers
+	if in.OnlyRank != nil {
+		readers = map[uint32]chan *piece{}
+		if reader := f.readers[in.GetOnlyRank()]; reader != nil {
+			readers[in.GetOnlyRank()] = reader
+		}
+	}
+	switch {
+	case len(in.GetData()) == 0:
+	case len(readers) == 0 || f.ended:
+		go f.tell(&wire.StepBody{Kind: &wire.StepBody_Taken{Taken: &wire.InputTaken{}}}) // tell may block
+	default:
+		pass(readers, in.GetData())
 	}
 	if in.GetEnd() {
-		f.pass(nil)
+		f.ended = true
+		pass(readers, nil)
 	}
 }
 
-func (f *inputFeed) pass(data []byte) {
+func pass(readers map[uint32]chan *piece, data []byte) {
 	p := &piece{data: data}
-	p.left.Store(int32(len(f.readers)))
-	for _, reader := range f.readers {
+	p.left.Store(int32(len(readers)))
+	for _, reader := range readers {
 		select {
 		case reader <- p:
 		default: // only a caller that does not wait for InputTaken gets here

@@ -65,7 +65,7 @@ func (t *task) openInput(pattern string) (file *os.File, err error) {
 	if pattern == "" && (order.GetInputForAll() || t.rank == order.GetInputRank()) {
 		var ours *os.File
 		if file, ours, err = os.Pipe(); err == nil {
-			t.crew.input.add(ours)
+			t.crew.input.add(t.rank, ours)
 		}
 	} else {
 		file, err = os.Open(t.crew.files.path(cmp.Or(pattern, os.DevNull), t.rank))

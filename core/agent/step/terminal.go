@@ -23,7 +23,7 @@ func (t *task) openInTerminal() error {
 		return fmt.Errorf("size of the terminal: %w", err)
 	}
 	t.crew.pty = master
-	t.crew.input.add(hangingUp{master})
+	t.crew.input.add(t.rank, hangingUp{master})
 	return nil
 }
 

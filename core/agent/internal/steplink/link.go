@@ -25,6 +25,8 @@ const (
 
 	defaultWindowBytes = 1 << 20
 	bulkBytes          = 256 << 10
+	maxOffered         = 4096
+	maxOfferedBytes    = 2 << 20
 	firstRepeat        = 300 * time.Millisecond
 	lastRepeat         = 4 * time.Second
 )
@@ -105,6 +107,18 @@ func (l *Link) SendPaced(body *wire.StepBody) {
 		l.changed.Wait()
 	}
 	l.add(body)
+}
+
+// Offer is Send for data that must neither wait nor pile up. It reports false, and sends nothing, if the other end is
+// too far behind.
+func (l *Link) Offer(body *wire.StepBody) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.out.queue) >= maxOffered || l.out.bytes >= maxOfferedBytes {
+		return false
+	}
+	l.add(body)
+	return true
 }
 
 func (l *Link) add(body *wire.StepBody) {

@@ -84,6 +84,7 @@ func (m *Manager) Close() {
 		m.finish(m.running[0], killed("the job ended"))
 	}
 	clear(m.callers)
+	clear(m.viewers)
 }
 
 // tend repeats lost messages and enforces time limits, for as long as there are callers.
@@ -106,7 +107,8 @@ func (m *Manager) tend() {
 			s.link.Tend(now)
 		}
 	}
-	if len(m.callers) == 0 {
+	m.tendViewers(now)
+	if len(m.callers)+len(m.viewers) == 0 {
 		m.timer = nil
 		return
 	}

@@ -38,9 +38,10 @@ type Manager struct {
 
 	mu        sync.Mutex // guards all below
 	pool      *layout.Pool
-	callers   map[string]*step // by name; finished steps stay for a while, to confirm repeated messages
-	waiting   []*step          // in order of arrival
-	running   []*step          // in order of ID
+	callers   map[string]*step   // by name; finished steps stay for a while, to confirm repeated messages
+	viewers   map[string]*viewer // by name
+	waiting   []*step            // in order of arrival
+	running   []*step            // in order of ID
 	nextID    uint32
 	timer     *time.Timer // nil: there are no callers
 	tendedAt  time.Time
@@ -57,6 +58,9 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 	defer m.mu.Unlock()
 	s := m.callers[message.GetCaller()]
 	switch {
+	case s == nil && (m.viewers[message.GetCaller()] != nil || message.GetBody().GetAttach() != nil):
+		m.takeFromViewer(message, reply)
+		return
 	case message.GetUndelivered() != "":
 		if s != nil {
 			m.miss(s, message.GetFinal())
@@ -87,6 +91,10 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 		s.progress(kind.Progress)
 	case *wire.StepBody_Result:
 		m.finish(s, kind.Result)
+	case *wire.StepBody_Output:
+		m.passToViewer(s, kind.Output.GetViewer(), body)
+	case *wire.StepBody_Taken:
+		m.passToViewer(s, kind.Taken.GetViewer(), body)
 	}
 }
 
@@ -173,7 +181,9 @@ func (m *Manager) finish(s *step, result *wire.StepResult) {
 	}
 	m.running = slices.DeleteFunc(m.running, is)
 	m.pool.Release(s.parts)
-	m.config.Record(s.end(result))
+	record := s.end(result)
+	m.config.Record(record)
+	m.endViewers(s, record)
 	m.waiting = slices.DeleteFunc(m.waiting, m.start)
 }
 

@@ -1,0 +1,20 @@
+package pattern
+
+import (
+	"cmp"
+	"path/filepath"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// JobFile returns the absolute path that a pattern names for the script of a job on a node.
+func JobFile(pattern string, job *core.Job, node string) string {
+	path := Expand(pattern, Values{
+		Job: uint64(job.ID), ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex, InArray: job.ArrayID != 0,
+		Name: job.Spec.Name, User: job.Spec.User, Node: node, Step: BatchStep,
+	})
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return cmp.Or(job.Spec.WorkDir, "/") + "/" + path // not cleaned: a/../b may cross a link
+}
