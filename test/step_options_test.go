@@ -213,7 +213,7 @@ func TestNoStepOptionIsIgnored(t *testing.T) {
 				return false
 			}
 			s, err := r.Step([]string{"true"}, batch.Submitter{})
-			return err == nil && len(s.Notes) == 1 && strings.HasPrefix(s.Notes[0], "--"+o.Name+" ")
+			return err == nil && len(s.Notes) == 1 && strings.Contains(s.Notes[0], "--"+o.Name+" ")
 		})
 		if !warned {
 			t.Errorf("no case shows the effect of srun --%s on a step, and srun does not warn about it", o.Name)

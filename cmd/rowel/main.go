@@ -33,7 +33,7 @@ func main() {
 func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	app := newApp(now)
 	app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
-	return command.Run(app, words[1:])
+	return command.RunWith(app, words[1:], slurmcmd.StrictExitCode)
 }
 
 // newApp lists every command. Help shows them by category, in this order.
@@ -104,6 +104,7 @@ func newApp(now command.Clock) *cli.App {
 		slurmcmd.Sshare(),
 		slurmcmd.Scontrol(),
 		runcmd.Broadcast(),
+		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),
 
 		command.Completion(),

@@ -2,6 +2,7 @@ package batch
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -53,7 +54,7 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	if r.exportFile != "" {
 		chosen, err = readExportFile(r.exportFile)
 	} else {
-		chosen, err = exported(r.export, current)
+		chosen, err = exported(r.export, current, r.loginTimeout == "")
 	}
 	if err != nil {
 		return nil, nil, err
@@ -61,6 +62,9 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	if !r.step {
 		chosen["SLURM_SUBMIT_DIR"], chosen["SLURM_SUBMIT_HOST"] = by.Directory, by.Host
 		maps.Copy(chosen, r.optionVariables())
+		if r.loginTimeout != "" {
+			chosen["ROWEL_GET_USER_ENV"] = r.loginTimeout
+		}
 	}
 	maps.Copy(chosen, r.passedOn(by.Limits))
 	maps.Copy(chosen, r.contained)
@@ -73,12 +77,12 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	}
 	slices.Sort(variables)
 	slices.Sort(notes)
-	return variables, notes, nil
+	return variables, append(notes, r.warnings...), nil
 }
 
 // exported chooses as sbatch --export does: "ALL", "NONE" (what a login would set), or a
-// list of NAME and NAME=value in which ALL may stand too.
-func exported(export string, current map[string]string) (map[string]string, error) {
+// list of NAME and NAME=value in which ALL may stand too. Without withLogin, the job's own login is left to set them.
+func exported(export string, current map[string]string, withLogin bool) (map[string]string, error) {
 	items, err := splitExport(export)
 	if err != nil {
 		return nil, err
@@ -90,7 +94,7 @@ func exported(export string, current map[string]string) (map[string]string, erro
 		}
 	}
 	for name := range current {
-		if slices.Contains(loginVariables[:], name) || strings.HasPrefix(name, "SLURM_") || strings.HasPrefix(name, "ROWEL_") {
+		if withLogin && slices.Contains(loginVariables[:], name) || strings.HasPrefix(name, "SLURM_") || strings.HasPrefix(name, "ROWEL_") {
 			choose(name)
 		}
 	}
@@ -168,4 +172,14 @@ func readExportFile(name string) (map[string]string, error) {
 		entries = append(entries, string(entry))
 	}
 	return variableMap(entries), nil
+}
+
+// setLoginTimeout reads the value of --get-user-env. Both of Slurm's modes, S and L, mean a login shell.
+func (r *Request) setLoginTimeout(text string) error {
+	seconds := cmp.Or(strings.TrimRight(text, "SsLl"), "0")
+	if _, err := strconv.ParseUint(seconds, 10, 16); err != nil {
+		return fmt.Errorf("%.80q is not a timeout in seconds, such as 10 or 10L", text)
+	}
+	r.loginTimeout = seconds
+	return nil
 }

@@ -1,48 +1,94 @@
 package batch
 
-import "strings"
-
-// Why options of Slurm are refused that the cluster does nothing about.
-const (
-	noTopology   = "jobs cannot reserve cores for the system; remove it, or set agent.reserved_cpus"
-	noNetwork    = "the network between nodes is not known; name nodes or features instead"
-	noFrequency  = "clocks and power are left to the nodes; remove it"
-	noClusters   = "there is one cluster; --address names its controllers"
-	noProfiling  = "nothing but how the job ended is recorded; remove it"
-	noBurstSpace = "there are no burst buffers; copy the files in the script"
-	noContainers = "name an image with --container-image"
-	noReboot     = "nodes are never rebooted for a job; remove it"
+import (
+	"fmt"
+	"strings"
 )
 
-// foreignOptions are Slurm's options that are refused for good. They are known so that the
-// error can say what to do, and so that abbreviations mean what they mean to Slurm.
+const heterogeneous = "Rowel has no heterogeneous jobs; use one job or step for each component, or srun --multi-prog"
+
+// foreignOptions are Slurm's options that Rowel does not implement. Tuning hints are accepted with a warning. The others
+// would change what a job does, and are refused with an alternative. All take part in resolving abbreviations.
 func foreignOptions() []Option {
+	const (
+		noBurstSpace = "there are no burst buffers; copy the files in the script"
+		noContainers = "name an image with --container-image"
+	)
 	var options []Option
-	for _, o := range []struct{ name, short, lacks string }{
-		{"acctg-freq", "", noProfiling},
-		{"batch", "", "the script runs on the job's first node; remove it"},
-		{"bb", "", noBurstSpace},
-		{"bbf", "", noBurstSpace},
-		{"cluster-constraint", "", noClusters},
-		{"clusters", "M", noClusters},
-		{"container", "", noContainers},
-		{"container-id", "", noContainers},
-		{"container-name", "", "containers end with their program; unpack the image once, and name the directory"},
-		{"container-save", "", "containers end with their program; write to what --container-mounts names"},
-		{"core-spec", "S", noTopology},
-		{"cpu-freq", "", noFrequency},
-		{"delay-boot", "", noReboot},
-		{"extra", "", "it is for Slurm's own node records; use --comment"},
-		{"gpu-freq", "", noFrequency},
-		{"mcs-label", "", "there are no such labels; remove it"},
-		{"network", "", noNetwork},
-		{"power", "", noFrequency},
-		{"profile", "", noProfiling},
-		{"reboot", "", noReboot},
-		{"thread-spec", "", noTopology},
+	for _, o := range []struct{ name, lacks string }{
+		{"batch", "the script runs on the job's first node; remove it"},
+		{"bb", noBurstSpace},
+		{"bbf", noBurstSpace},
+		{"cluster-constraint", "there is no federation of clusters; --address names the controllers of one"},
+		{"container", noContainers},
+		{"container-id", noContainers},
+		{"container-name", "containers end with their program; unpack the image once, and name the directory"},
+		{"container-save", "containers end with their program; write to what --container-mounts names"},
+		{"extra", "it is for Slurm's own node records; use --comment"},
+		{"mcs-label", "there are no MCS labels; use --exclusive=user"},
+		{"reboot", "nodes are never rebooted for a job; remove it"},
 	} {
-		variable := "SBATCH_" + strings.ReplaceAll(strings.ToUpper(o.name), "-", "_")
-		options = append(options, Option{Name: o.name, Short: o.short, Variable: variable, Lacks: o.lacks})
+		options = append(options, Option{Name: o.name, Variable: sbatchVariable(o.name), Lacks: o.lacks})
+	}
+	return append(options, ignoredHints()...)
+}
+
+func sbatchVariable(option string) string {
+	return "SBATCH_" + strings.ReplaceAll(strings.ToUpper(option), "-", "_")
+}
+
+// ignoredHints are the tuning options that cannot change the result of a job.
+func ignoredHints() (options []Option) {
+	const (
+		frequency = "Rowel does not set clock frequencies or power limits"
+		profiling = "Rowel records usage totals, not profiles"
+		reserved  = "only agent.reserved_cpus reserves cores for the system"
+	)
+	for _, o := range []struct {
+		name, short, why string
+		where            Place
+	}{
+		{"acctg-freq", "", profiling, 0},
+		{"core-spec", "S", reserved, 0},
+		{"cpu-freq", "", frequency, 0},
+		{"delay-boot", "", "nodes are never rebooted for a job", 0},
+		{"gpu-freq", "", frequency, 0},
+		{"msg-timeout", "", "messages are repeated until they arrive", OnRun},
+		{"network", "", "Rowel does not configure the interconnect", 0},
+		{"power", "", frequency, 0},
+		{"profile", "", profiling, 0},
+		{"thread-spec", "", reserved, 0},
+	} {
+		hint := Option{
+			Name: o.name, Short: o.short, Value: "VALUE", Where: o.where, Usage: "ignored with a warning: " + o.why,
+			set: func(r *Request, _ string) error {
+				r.Warn(fmt.Sprintf("--%s is ignored: %s", o.name, o.why))
+				return nil
+			},
+		}
+		if hint.At(InScript) {
+			hint.Variable = sbatchVariable(o.name)
+		}
+		options = append(options, hint)
 	}
 	return options
+}
+
+// ForeignDirectives returns a warning if the header of a script has #PBS or #BSUB lines, which Slurm would read.
+func (r *Request) ForeignDirectives(script []byte) (warning string) {
+	number := 0
+	for line := range strings.Lines(string(script)) {
+		if number++; isCommand(line) || r.ignorePBS {
+			break
+		}
+		if words := strings.Fields(line); len(words) > 1 && (words[0] == "#PBS" || words[0] == "#BSUB") {
+			return fmt.Sprintf("line %d: %s lines are ignored: write them as #SBATCH, or give --ignore-pbs", number, words[0])
+		}
+	}
+	return ""
+}
+
+// RefuseComponent returns the error for a word that begins another component of a heterogeneous job, such as hetjob.
+func RefuseComponent(separator string) error {
+	return fmt.Errorf("%q is not supported: %s", separator, heterogeneous)
 }

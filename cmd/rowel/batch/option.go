@@ -62,6 +62,9 @@ func match(options []Option, words []string) ([]Setting, error) {
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
+		if strings.EqualFold(word, "hetjob") || strings.EqualFold(word, "packjob") || word == ":" {
+			return nil, RefuseComponent(word)
+		}
 		if !strings.HasPrefix(word, "-") {
 			return nil, fmt.Errorf("%.80q is not an option", word)
 		}

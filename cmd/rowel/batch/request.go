@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"path/filepath"
 	"reflect"
+	"slices"
+	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/core"
@@ -23,19 +26,26 @@ type Request struct {
 	Label    bool // begin each line of output with the number of its task
 	ForOther bool // root submits it as somebody else
 
+	Clusters string // of --clusters: comma-separated names; empty: any
+	Command  string // path of the batch script, or srun's program, if the payload does not tell it
+	Alloc    AllocSettings
+
 	now   time.Time // that points in time are read by
 	spec  core.JobSpec
 	terms core.Terms
 	given []string // names of the options applied
 
-	fromVariables int // how many of those came from srun's input variables
+	warnings      []string // about options that have no effect
+	fromVariables int      // how many of those came from srun's input variables
 
 	// As far as they were given: count makes the numbers of the spec out of them.
 	nodes, mostNodes, tasks, tasksPerNode, tasksPerGPU uint32
 	gpus, gpusPerNode, gpusPerTask                     core.Gres
 
 	chdir, export, exportFile string
-	owner, group              string   // instead of who submits it
+	owner, group              string // instead of who submits it
+	loginTimeout              string // of --get-user-env; empty: not given
+	ignorePBS                 bool
 	propagate                 []string // soft limits; nil: those that a job needs as they are
 
 	binding binding
@@ -84,6 +94,28 @@ func (r *Request) Apply(settings []Setting) error {
 	return nil
 }
 
+// Warn adds a warning to the notes of the submission or step, once.
+func (r *Request) Warn(text string) {
+	if text = "warning: " + text; !slices.Contains(r.warnings, text) {
+		r.warnings = append(slices.Clip(r.warnings), text)
+	}
+}
+
+// origin returns how the job is submitted. Text that a job cannot hold is left out.
+func (r *Request) origin(payload *core.Payload, by Submitter) *core.Origin {
+	o := core.Origin{Command: r.Command}
+	if o.Command == "" && len(payload.Script) == 0 && len(payload.Argv) > 0 && payload.Argv[0] != core.HoldCommand {
+		o.Command = payload.Argv[0]
+	}
+	if len(o.Command) > core.MaxPathBytes || !utf8.ValidString(o.Command) || strings.ContainsFunc(o.Command, unicode.IsControl) {
+		o.Command = ""
+	}
+	if o.Host, _, _ = strings.Cut(by.Host, "."); o == (core.Origin{}) {
+		return nil
+	}
+	return &o
+}
+
 // Submitter is who submits, from where.
 type Submitter struct {
 	User        string
@@ -105,7 +137,7 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	if spec.Name == "" {
 		spec.Name = name
 	}
-	spec.WorkDir = r.directory(by)
+	spec.WorkDir, spec.Origin = r.directory(by), r.origin(&payload, by)
 	notes, err = r.count(&spec, &terms)
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "%w", err)

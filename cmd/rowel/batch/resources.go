@@ -47,12 +47,13 @@ func resourceOptions() []Option {
 			set: func(r *Request, v string) error { return r.setMemory(&r.spec.MemPerCPU, v) },
 		},
 		{
-			Name: "exclusive", Variable: "SBATCH_EXCLUSIVE", Usage: "run alone on the job's nodes, with all that they have",
-			set: func(r *Request, _ string) error { r.spec.Exclusive = true; return nil },
+			Name: "exclusive", Value: "user", Bare: "true", Variable: "SBATCH_EXCLUSIVE",
+			Usage: "allocate whole nodes; with =user, share them only with your other jobs",
+			set:   func(r *Request, v string) error { return r.setExclusive(v) },
 		},
 		{
 			Name: "oversubscribe", Short: "s", Usage: "let others run on the job's nodes: undoes --exclusive",
-			set: func(r *Request, _ string) error { r.spec.Exclusive = false; return nil },
+			set: func(r *Request, _ string) error { return r.setExclusive("false") },
 		},
 		{
 			Name: "gres", Value: "LIST", Variable: "SBATCH_GRES", Usage: "generic resources on each node, such as gpu:2 or gpu:a100:2,nic:1",
@@ -167,4 +168,21 @@ func setGres(to *core.Gres, prefix, text string) (err error) {
 	}
 	*to, err = core.ParseGres(text)
 	return err
+}
+
+// setExclusive also accepts the values of a flag, which SBATCH_EXCLUSIVE and SLURM_EXCLUSIVE can have.
+func (r *Request) setExclusive(text string) error {
+	r.spec.Exclusive, r.terms.ExclusiveUser = false, false
+	switch word := strings.ToLower(text); {
+	case word == "user":
+		r.terms.ExclusiveUser = true
+	case word == "mcs" || word == "topo":
+		return fmt.Errorf("%s is not supported: use --exclusive or --exclusive=user", word)
+	case word == "false" || word == "no" || word == "oversubscribe" || word != "" && strings.Trim(word, "0") == "":
+	case word == "true" || word == "yes" || word == "exclusive" || strings.Trim(word, "0123456789") == "":
+		r.spec.Exclusive = true
+	default:
+		return fmt.Errorf("invalid value %.80q: use --exclusive or --exclusive=user", text)
+	}
+	return nil
 }

@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // runOptions say where and with what a job's processes run.
@@ -42,12 +40,13 @@ func runOptions() []Option {
 			set: func(r *Request, v string) error { return setText(&r.exportFile, v) },
 		},
 		{
-			Name: "get-user-env", Value: "ANY", Bare: "0", Usage: "give the job your environment, as --export=ALL does", Where: OnSubmit | InScript,
-			set: func(r *Request, _ string) error { r.export = "ALL"; return nil },
+			Name: "get-user-env", Value: "SECONDS", Bare: "0", Where: OnSubmit | InScript, Variable: "SBATCH_GET_USER_ENV",
+			Usage: "add the variables of your login shell on the node to those of --export; default timeout: 120 seconds",
+			set:   func(r *Request, v string) error { return r.setLoginTimeout(v) },
 		},
 		{
-			Name: "ignore-pbs", Where: OnSubmit | InScript, Variable: "SBATCH_IGNORE_PBS", Usage: "read no #PBS lines, as is always so",
-			set: nothing,
+			Name: "ignore-pbs", Where: OnSubmit | InScript, Variable: "SBATCH_IGNORE_PBS", Usage: "do not warn that #PBS and #BSUB lines are ignored",
+			set: func(r *Request, _ string) error { r.ignorePBS = true; return nil },
 		},
 		{
 			Name: "propagate", Value: "LIMITS", Bare: "ALL", Variable: "SBATCH_PROPAGATE", Usage: "soft limits that the job gets from your shell: ALL, NONE, or some of " + strings.Join(shellLimits, ", "),
@@ -136,6 +135,10 @@ func newsOptions() []Option {
 			set: func(r *Request, v string) error { return setText(&r.terms.MailTo, v) },
 		},
 		{
+			Name: "clusters", Short: "M", Value: "LIST", Variable: "SBATCH_CLUSTERS", Usage: "fail unless this cluster is in the comma-separated list, or that is all",
+			set: func(r *Request, v string) error { return setText(&r.Clusters, v) },
+		},
+		{
 			Name: "parsable", Where: OnSubmit | InScript, Usage: "print the job's number alone",
 			set: func(r *Request, _ string) error { r.Parsable = true; return nil },
 		},
@@ -181,11 +184,7 @@ func (r *Request) setSignal(text string) error {
 		flags, rest = "", flags
 	}
 	name, seconds, timed := strings.Cut(rest, "@")
-	number, err := strconv.ParseUint(name, 10, 8)
-	if err != nil {
-		number = uint64(unix.SignalNum("SIG" + strings.TrimPrefix(name, "SIG")))
-	}
-	notice := defaultNotice
+	number, notice := signalNumber(name), defaultNotice
 	if timed && seconds != "" {
 		n, err := strconv.ParseUint(seconds, 10, 16)
 		if err != nil {
@@ -193,7 +192,7 @@ func (r *Request) setSignal(text string) error {
 		}
 		notice = time.Duration(n) * time.Second
 	}
-	if number == 0 || number > 64 || strings.Trim(flags, "BR") != "" {
+	if number == 0 || strings.Trim(flags, "BR") != "" {
 		return fmt.Errorf("%.80q is no signal: write a name or number and seconds before the end, such as USR1@120 or B:USR1@120", text)
 	}
 	r.terms.Signal, r.terms.Notice, r.terms.ToScript = int32(number), notice, strings.Contains(flags, "B")

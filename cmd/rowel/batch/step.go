@@ -60,7 +60,8 @@ func (r *Request) Step(argv []string, by Submitter) (*Step, error) {
 		return nil, err
 	}
 	for _, name := range r.given[r.fromVariables:] {
-		if !isStepOption(name) && !slices.Contains(forSteps, name) && !strings.HasPrefix(name, "container-") {
+		warned := slices.ContainsFunc(r.warnings, func(text string) bool { return strings.Contains(text, "--"+name+" ") })
+		if !warned && !isStepOption(name) && !slices.Contains(forSteps, name) && !strings.HasPrefix(name, "container-") {
 			s.Notes = append(s.Notes, fmt.Sprintf("--%s applies to a whole job and has no effect on a step within one", name))
 		}
 	}

@@ -126,7 +126,7 @@ func stepOptions() []Option {
 			Usage: "run on this machine after the step, with the step's command as arguments",
 		},
 		{Name: "bcast", Where: OnRun, Lacks: "copy the program with sbcast first"},
-		{Name: "het-group", Where: OnRun, Lacks: "there are no heterogeneous jobs; use --multi-prog, or one step for each program"},
+		{Name: "het-group", Where: OnRun, Lacks: heterogeneous},
 		{Name: "resv-ports", Where: OnRun, Lacks: "ports are not reserved; MPI needs none with --mpi=pmix or pmi2"},
 		{Name: "accel-bind", Where: OnRun, Lacks: "use --gpu-bind=closest"},
 	}

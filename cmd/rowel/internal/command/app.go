@@ -2,25 +2,40 @@ package command
 
 import (
 	"context"
+	"errors"
 	"os/signal"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // Run parses and runs the words after the program name, prints any error and returns the exit code.
-func Run(app *cli.App, words []string) int {
+func Run(app *cli.App, words []string) int { return reportError(app.ErrWriter, execute(app, words)) }
+
+// RunWith is Run, but the exit code of a printed error, as opposed to that of a job, passes through translate.
+func RunWith(app *cli.App, words []string, translate func(words []string, code int) int) int {
+	err := execute(app, words)
+	code := reportError(app.ErrWriter, err)
+	if exit, ok := errors.AsType[*ExitError](err); err == nil || ok && (exit.Err == nil || exit.Code != core.ExitUsage) {
+		return code
+	}
+	return translate(words, code)
+}
+
+func execute(app *cli.App, words []string) error {
 	line, err := Parse(app, words)
 	if err != nil {
-		return reportError(app.ErrWriter, err)
+		return err
 	}
 	if line.Help {
-		return reportError(app.ErrWriter, writeHelp(app.Writer, app, line.Path))
+		return writeHelp(app.Writer, app, line.Path)
 	}
 	dropUnusedOptions(line)
-	return reportError(app.ErrWriter, app.RunContext(context.Background(), line.Words(app.Name)))
+	return app.RunContext(context.Background(), line.Words(app.Name))
 }
 
 // Clock returns the current time. Tests pass a fixed one.

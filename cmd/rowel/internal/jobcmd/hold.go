@@ -56,10 +56,10 @@ func Requeue() *cli.Command {
 	return &cli.Command{
 		Name:      "requeue",
 		Category:  command.CategoryJobs,
-		Usage:     "end running jobs and queue them again",
+		Usage:     "requeue running or finished jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Ends running jobs as cancel does and queues them again with the same number once their processes are gone. Jobs
-submitted with --no-requeue, and those that are over, are refused. `+selectionHelp,
+		Description: command.Manual(`Makes jobs pending again under the same ID. A running job is first ended as by cancel. A finished job must
+be given by ID. Jobs submitted with --no-requeue are refused. `+selectionHelp,
 			`rowel requeue 7
 			rowel requeue --hold --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(),

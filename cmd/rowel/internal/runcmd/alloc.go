@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -12,17 +13,15 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Alloc returns the command "rowel alloc".
@@ -31,11 +30,11 @@ func Alloc(now command.Clock) *cli.Command {
 		Name:      "alloc",
 		Aliases:   []string{"salloc"},
 		Category:  command.CategoryJobs,
-		Usage:     "get nodes, and a shell here to use them from",
+		Usage:     "allocate nodes and start a shell to use them from",
 		ArgsUsage: "[[--] COMMAND [arguments]]",
-		Description: command.Manual(`Queues a job that runs nothing by itself. Once it has its nodes, it starts a shell on this machine,
-or the command: there "rowel run" starts tasks on the nodes. The job ends with the shell, and a while after this
-machine is lost.`,
+		Description: command.Manual(`Submits a job that only holds its nodes, then starts a shell or COMMAND on this machine. There,
+"rowel run" starts tasks on the nodes. The job ends when the shell exits, or a minute after this machine becomes
+unreachable. With --no-shell, it lasts until it is cancelled or reaches its time limit.`,
 			`rowel alloc -N2 -n8 --time=1:00:00
 			rowel alloc -N4 -- rowel run hostname`,
 			"N the exit code of the shell or the command",
@@ -55,23 +54,66 @@ func alloc(c *cli.Context, now time.Time) error {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	argv := c.Args().Slice()
+	if r.Alloc.NoShell {
+		return allocDetached(c, r)
+	}
 	if len(argv) == 0 {
 		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
 	}
-	return withAllocation(c, r, "interactive", func(ctx context.Context, submission *core.Submission, _ *core.Job, variables []string) (int, error) {
+	if err := refuseComponents(c, argv); err != nil {
+		return err
+	}
+	return withAllocation(c, r, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+		announce(c, r, job)
 		for _, variable := range submission.Payload.Environment {
 			if rest, found := strings.CutPrefix(variable, "SLURM_SUBMIT_"); found {
 				variables = append(variables, variable, "ROWEL_SUBMIT_"+rest)
 			}
 		}
-		return runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), r.JobVariables(), variables))
+		return runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), r.JobVariables(), variables),
+			cmp.Or(r.Alloc.KillSignal, unix.SIGHUP))
 	})
 }
 
-// runLocal runs a command on this machine and returns its exit code. The command gets SIGHUP when ctx is done.
-func runLocal(ctx context.Context, c *cli.Context, argv, environment []string) (int, error) {
+// allocDetached submits a job that only holds nodes, and returns once it runs. No process holds it, so it lasts until it
+// is cancelled or reaches its time limit.
+func allocDetached(c *cli.Context, r *batch.Request) error {
+	if c.NArg() > 0 {
+		return command.UsageErrorf("%s: --no-shell runs no command: remove it, or %.80q", command.Name(c), c.Args().First())
+	}
+	submission, err := holdSubmission(c, r, "no-shell")
+	if err != nil {
+		return err
+	}
+	return remote.Do(c, func(client *api.Client) error {
+		ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
+		defer stop()
+		ref, err := submitHold(c, client, r, submission)
+		if err != nil {
+			return err
+		}
+		job, err := awaitRunning(ctx, c, client, ref, r.Immediate())
+		if err == nil {
+			announce(c, r, job)
+		}
+		return err
+	})
+}
+
+// announce prints the line from which tools read the ID of an allocation.
+func announce(c *cli.Context, r *batch.Request, job *core.Job) {
+	if r.Alloc.Bell && view.IsTerminal(c.App.Writer) {
+		fmt.Fprint(c.App.Writer, "\a")
+	}
+	if !r.Quiet {
+		fmt.Fprintf(c.App.ErrWriter, "salloc: Granted job allocation %d\n", job.ID)
+	}
+}
+
+// runLocal runs a command on this machine and returns its exit code. The command gets the signal when ctx is done.
+func runLocal(ctx context.Context, c *cli.Context, argv, environment []string, kill unix.Signal) (int, error) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGHUP) }
+	cmd.Cancel = func() error { return cmd.Process.Signal(kill) }
 	cmd.Env = environment
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.App.Reader, c.App.Writer, c.App.ErrWriter
 	ignored := make(chan os.Signal, 1) // caught, because the shell would inherit SIG_IGN
@@ -86,147 +128,4 @@ func runLocal(ctx context.Context, c *cli.Context, argv, environment []string) (
 		return signalBase + int(status.Signal()), nil
 	}
 	return cmd.ProcessState.ExitCode(), nil
-}
-
-// errJobFinished is the cancellation cause when the job ends while its allocation is in use.
-var errJobFinished = errors.New("the job is over")
-
-// withAllocation submits a job that only holds nodes, calls use once it runs, and ends the job with the exit code of
-// use. variables are the job's environment variables.
-func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error)) error {
-	sender, err := Submitter()
-	if err != nil {
-		return err
-	}
-	submission, notes, err := r.Submission(core.Payload{Argv: []string{core.HoldCommand}}, name, sender)
-	if err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	command.WarnAll(c.App.ErrWriter, notes)
-	return remote.Do(c, func(client *api.Client) error {
-		ctx, cancel := context.WithCancelCause(c.Context)
-		defer cancel(nil)
-		job, hold, err := awaitNodes(ctx, c, client, submission, r.Immediate())
-		if err != nil {
-			return err
-		}
-		watching, unwatch := context.WithCancel(ctx)
-		defer unwatch()
-		go func() {
-			if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
-				command.Warn(c.App.ErrWriter, cmp.Or(endMessage(ended[0]), errJobFinished.Error()))
-				cancel(errJobFinished)
-			}
-		}()
-		variables, err := jobVariables(ctx, client, job, submission.Payload.Environment)
-		if err != nil {
-			return errors.Join(err, cancelJob(client, job.ID))
-		}
-		code, err := use(ctx, submission, job, variables)
-		if context.Cause(ctx) == errJobFinished {
-			return command.ExitWith(max(code, core.ExitFailure))
-		}
-		unwatch()
-		if !hold.End(code, 5*time.Second) {
-			err = errors.Join(err, cancelJob(client, job.ID))
-		}
-		return errors.Join(command.ExitWith(code), err)
-	})
-}
-
-func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	name := step.NewName()
-	held := make(chan *step.Hold, 1)
-	var hold *step.Hold
-	transport, _, err := openStepTransport(ctx, cancel, c, job.ID, job.Attempt, name, func(m *wire.StepMessage) {
-		if hold == nil {
-			hold = <-held
-		}
-		hold.Take(m)
-	})
-	if err != nil {
-		cancel(err)
-		return nil, err
-	}
-	h := step.NewHold(transport, job, name)
-	held <- h
-	go h.Keep(ctx)
-	return h, nil
-}
-
-// awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
-// holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job, and so does
-// the end of immediate, unless that is 0.
-func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, submission *core.Submission, immediate time.Duration) (*core.Job, *step.Hold, error) {
-	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
-	defer stop()
-	job := *submission
-	job.Payload.Environment = nil // only the steps need it
-	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
-	if err != nil {
-		return nil, nil, err
-	}
-	command.WarnAll(c.App.ErrWriter, submitted.Notes)
-	ref := core.JobRef{ID: submitted.Jobs[0]}
-	var refused error // node error of the latest attempt
-	var hold *step.Hold
-	for tried := uint32(0); ; {
-		running, err := awaitRunning(ctx, c, client, ref, immediate)
-		if err != nil {
-			return nil, nil, err
-		}
-		if running.Attempt == tried { // it was not requeued
-			if !hold.End(core.ExitFailure, 5*time.Second) {
-				refused = errors.Join(refused, cancelJob(client, ref.ID))
-			}
-			return nil, nil, errors.Join(command.ExitWith(core.ExitFailure), refused)
-		}
-		if hold, err = acquireHold(holding, c, running); err != nil {
-			return nil, nil, errors.Join(err, cancelJob(client, ref.ID))
-		}
-		if tried, refused = running.Attempt, hold.Ready(ctx); refused == nil {
-			return running, hold, nil
-		}
-	}
-}
-
-// awaitRunning returns a job once it runs, and cancels it if ctx is done or immediate has passed first.
-func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef, immediate time.Duration) (*core.Job, error) {
-	began := time.Now()
-	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
-	explaining, explained := context.WithCancel(ctx)
-	defer explained()
-	go a.reportPendingReason(explaining, client, ref)
-	delays := backoff.ExponentialBackOff{
-		InitialInterval: 5 * time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 2,
-	}
-	for {
-		jobs, _, err := client.Job(ctx, ref, false)
-		switch {
-		case ctx.Err() != nil:
-			return nil, errors.Join(command.ExitWith(exitInterrupted), cancelJob(client, ref.ID))
-		case err != nil:
-			return nil, err
-		case jobs[0].State.Terminal():
-			return nil, exitWithJobs(jobs, c.App.ErrWriter)
-		case jobs[0].State == core.JobRunning:
-			return jobs[0], nil
-		case immediate > 0 && time.Since(began) >= immediate:
-			return nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(delays.NextBackOff()):
-		}
-	}
-}
-
-// cancelJob cancels a job, even if the command's context is done.
-func cancelJob(client *api.Client, id core.JobID) error {
-	done, err := client.Cancel(context.Background(), core.JobSelection{Refs: []core.JobRef{{ID: id}}})
-	if err == nil && len(done.Errors) > 0 && core.KindOf(done.Errors[0]) != core.Conflict { // Conflict: already finished
-		err = done.Errors[0]
-	}
-	return err
 }

@@ -129,6 +129,9 @@ func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch
 		job.Spec.Terms = &terms
 	}
 	return remote.Do(c, func(client *api.Client) error {
+		if err := checkClusters(c, client, r); err != nil {
+			return err
+		}
 		if settings, err := client.SlurmSettings(c.Context); err == nil && settings.Strict {
 			return runInNewJob(c, r, payload.Argv, sender)
 		} else if core.KindOf(err) == core.Unavailable {

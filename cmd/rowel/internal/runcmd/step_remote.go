@@ -23,6 +23,7 @@ func runInNewJob(c *cli.Context, r *batch.Request, argv []string, sender batch.S
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	name := filepath.Base(argv[0])
+	r.Command = argv[0]
 	if s.Input.Reader != nil {
 		job, _, err := r.Submission(core.Payload{Argv: argv}, name, sender)
 		if err == nil {

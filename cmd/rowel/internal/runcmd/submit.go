@@ -47,7 +47,7 @@ func Submit(now command.Clock) *cli.Command {
 		ArgsUsage: "[SCRIPT | -- COMMAND] [arguments]",
 		Description: command.Manual(`Queues a job and prints its number. A script says what it needs in #SBATCH lines before its
 first command, with the options below; the command line wins over the script.
-What is not supported is refused, never ignored.`,
+Unsupported options are refused; tuning hints without effect, and requests that no node can satisfy, give a warning.`,
 			`rowel submit --time=10 --mem=2G train.sh fold-1
 			rowel submit -n4 -- make -j4
 			rowel submit --array=0-99%10 --wrap 'echo $SLURM_ARRAY_TASK_ID'`,
@@ -69,6 +69,9 @@ func submit(c *cli.Context, now time.Time) error {
 		if r.ForOther && client.Remote() {
 			return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone",
 				command.Name(c))
+		}
+		if err := checkClusters(c, client, r); err != nil {
+			return err
 		}
 		if r.TestOnly {
 			forecast, notes, err := client.TestSubmission(c.Context, job)
@@ -126,6 +129,12 @@ func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Re
 	if err != nil {
 		return nil, nil, err
 	}
+	if warning := r.ForeignDirectives(payload.Script); warning != "" {
+		r.Warn(scriptLabel(c) + ": " + warning)
+	}
+	if path := c.Args().First(); len(payload.Script) > 0 && path != "" && path != "-" {
+		r.Command, _ = filepath.Abs(path) // Submitter has found the working directory
+	}
 	job, notes, err := r.Submission(payload, name, sender)
 	switch {
 	case err != nil && directives == 0:
@@ -162,6 +171,8 @@ func applyScript(r *batch.Request, payload *core.Payload) (directives int, err e
 func batchPayload(c *cli.Context) (core.Payload, string, error) {
 	args := c.Args().Slice()
 	switch {
+	case c.Args().First() == ":":
+		return core.Payload{}, "", command.UsageErrorf("%s: %w", command.Name(c), batch.RefuseComponent(":"))
 	case c.IsSet("wrap") && len(args) > 0:
 		return core.Payload{}, "",
 			command.UsageErrorf("%s: --wrap takes the place of a script: give one of them", command.Name(c))
@@ -200,7 +211,7 @@ func CommandPayload(c *cli.Context, argv []string) (core.Payload, error) {
 		return core.Payload{},
 			command.UsageErrorf("%s: the command is missing. Type \"rowel %[1]s --help\" for an example", command.Name(c))
 	}
-	return core.Payload{Argv: argv}, checkUTF8(c, argv)
+	return core.Payload{Argv: argv}, cmp.Or(refuseComponents(c, argv), checkUTF8(c, argv))
 }
 
 // checkUTF8 rejects arguments that are not UTF-8, which protobuf strings require.

@@ -15,7 +15,7 @@ import (
 )
 
 // slurmNames are the supported Slurm commands, valid as subcommands and as program names.
-var slurmNames = []string{"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sstat", "sprio", "sshare", "sbcast"}
+var slurmNames = []string{"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sstat", "sprio", "sshare", "sbcast", "sattach"}
 
 // ExpandProgramName turns a call through a Slurm link into a subcommand: "squeue -u alice" becomes "rowel squeue -u
 // alice". It also handles --version and --usage, which all of Slurm's commands have.

@@ -14,23 +14,24 @@ type termsOutput struct {
 	Account string `json:"account"`
 	QOS     string `json:"qos"`
 
-	Partitions  []string `json:"partitions"` // eligible partitions; while pending, the current one first
-	MaxNodes    *uint32  `json:"max_nodes"`  // null: same as node_count
-	Gres        string   `json:"gres"`       // on each node
-	Exclusive   bool     `json:"exclusive"`
-	Licenses    string   `json:"licenses"`
-	Constraint  string   `json:"constraint"`
-	NodeList    string   `json:"node_list"`
-	Prefer      string   `json:"prefer"`        // features preferred if they do not delay the start
-	CPUsPerNode uint32   `json:"cpus_per_node"` // minimum
-	Overcommit  bool     `json:"overcommit"`    // a node's tasks share one task's CPUs
-	Exclude     string   `json:"exclude"`
-	Reservation *string  `json:"reservation"`
-	TmpMiB      uint64   `json:"tmp_mib"`    // minimum size of /tmp on each node
-	Contiguous  bool     `json:"contiguous"` // requires consecutive node names
-	SpreadJob   bool     `json:"spread_job"` // uses as many nodes as possible
-	NoKill      bool     `json:"no_kill"`    // survives the failure of any node but the first
-	WCKey       *string  `json:"wckey"`      // accounting label
+	Partitions    []string `json:"partitions"` // eligible partitions; while pending, the current one first
+	MaxNodes      *uint32  `json:"max_nodes"`  // null: same as node_count
+	Gres          string   `json:"gres"`       // on each node
+	Exclusive     bool     `json:"exclusive"`
+	ExclusiveUser bool     `json:"exclusive_user"`
+	Licenses      string   `json:"licenses"`
+	Constraint    string   `json:"constraint"`
+	NodeList      string   `json:"node_list"`
+	Prefer        string   `json:"prefer"`        // features preferred if they do not delay the start
+	CPUsPerNode   uint32   `json:"cpus_per_node"` // minimum
+	Overcommit    bool     `json:"overcommit"`    // a node's tasks share one task's CPUs
+	Exclude       string   `json:"exclude"`
+	Reservation   *string  `json:"reservation"`
+	TmpMiB        uint64   `json:"tmp_mib"`    // minimum size of /tmp on each node
+	Contiguous    bool     `json:"contiguous"` // requires consecutive node names
+	SpreadJob     bool     `json:"spread_job"` // uses as many nodes as possible
+	NoKill        bool     `json:"no_kill"`    // survives the failure of any node but the first
+	WCKey         *string  `json:"wckey"`      // accounting label
 
 	PolicyHints []string `json:"policy_hints"` // KEY=VALUE
 
@@ -52,8 +53,8 @@ func toTermsOutput(j *core.Job) termsOutput {
 	s, on := j.Spec, j.Spec.On()
 	out := termsOutput{
 		Account: s.Account, QOS: s.QOS, Partitions: s.Partitions(), MaxNodes: OrNull(s.MaxNodes), Gres: string(s.Gres),
-		Exclusive: s.Exclusive,
-		Licenses:  string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode,
+		Exclusive: s.Exclusive, ExclusiveUser: on.ExclusiveUser,
+		Licenses: string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode,
 		Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
 		TmpMiB: on.TmpMiB, Contiguous: on.Contiguous, SpreadJob: on.Spread, NoKill: on.NoKill, WCKey: OrNull(on.WCKey),
 		BeginAt: TimeOrNull(on.Begin), DeadlineAt: TimeOrNull(on.End), MinTimeSeconds: OrNull(int64(on.MinTime / time.Second)),
@@ -97,6 +98,8 @@ func ConstraintLines(s *core.JobSpec) []string {
 	exclusive := ""
 	if s.Exclusive {
 		exclusive = "EXCLUSIVE"
+	} else if on.ExclusiveUser {
+		exclusive = "USER"
 	}
 	tmp := ""
 	if on.TmpMiB > 0 {

@@ -44,11 +44,15 @@ func CheckClusters(c *cli.Context, from *client.Client) (string, error) {
 	}
 	for _, name := range Clusters(c) {
 		if !strings.EqualFold(name, "all") && !strings.EqualFold(name, settings.Name()) {
-			return "", Failf(c, "%s: error: No cluster %.80q known: this is %q; select another with --address",
-				command.Name(c), name, settings.Name())
+			return "", UnknownCluster(c, name, settings.Name())
 		}
 	}
 	return settings.Name(), nil
+}
+
+// UnknownCluster reports that --clusters names a cluster other than own.
+func UnknownCluster(c *cli.Context, name, own string) error {
+	return Failf(c, "%s: error: No cluster %.80q known: this is %q; select another with --address", command.Name(c), name, own)
 }
 
 // FromEnvironment sets each flag that the command line omits from its variable. A switch is on if its variable has

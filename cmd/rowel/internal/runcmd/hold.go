@@ -1,0 +1,183 @@
+package runcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os/signal"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// errJobFinished is the cancellation cause when the job ends while its allocation is in use.
+var errJobFinished = errors.New("the job is over")
+
+// withAllocation submits a job that only holds nodes, calls use once it runs, and ends the job with the exit code of
+// use. variables are the job's environment variables.
+func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error)) error {
+	submission, err := holdSubmission(c, r, name)
+	if err != nil {
+		return err
+	}
+	return remote.Do(c, func(client *api.Client) error {
+		ctx, cancel := context.WithCancelCause(c.Context)
+		defer cancel(nil)
+		job, hold, err := awaitNodes(ctx, c, client, r, submission)
+		if err != nil {
+			return err
+		}
+		watching, unwatch := context.WithCancel(ctx)
+		defer unwatch()
+		go func() {
+			if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
+				command.Warn(c.App.ErrWriter, cmp.Or(endMessage(ended[0]), errJobFinished.Error()))
+				cancel(errJobFinished)
+			}
+		}()
+		variables, err := jobVariables(ctx, client, job, submission.Payload.Environment)
+		if err != nil {
+			return errors.Join(err, cancelJob(client, job.ID))
+		}
+		code, err := use(ctx, submission, job, variables)
+		if context.Cause(ctx) == errJobFinished {
+			return command.ExitWith(max(code, core.ExitFailure))
+		}
+		unwatch()
+		if !hold.End(code, 5*time.Second) {
+			err = errors.Join(err, cancelJob(client, job.ID))
+		}
+		return errors.Join(command.ExitWith(code), err)
+	})
+}
+
+func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	name := step.NewName()
+	held := make(chan *step.Hold, 1)
+	var hold *step.Hold
+	transport, _, err := openStepTransport(ctx, cancel, c, job.ID, job.Attempt, name, func(m *wire.StepMessage) {
+		if hold == nil {
+			hold = <-held
+		}
+		hold.Take(m)
+	})
+	if err != nil {
+		cancel(err)
+		return nil, err
+	}
+	h := step.NewHold(transport, job, name)
+	held <- h
+	go h.Keep(ctx)
+	return h, nil
+}
+
+// awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
+// holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job, and so does
+// the end of --immediate.
+func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (*core.Job, *step.Hold, error) {
+	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
+	defer stop()
+	ref, err := submitHold(c, client, r, submission)
+	if err != nil {
+		return nil, nil, err
+	}
+	var refused error // node error of the latest attempt
+	var hold *step.Hold
+	for tried := uint32(0); ; {
+		running, err := awaitRunning(ctx, c, client, ref, r.Immediate())
+		if err != nil {
+			return nil, nil, err
+		}
+		if running.Attempt == tried { // it was not requeued
+			if !hold.End(core.ExitFailure, 5*time.Second) {
+				refused = errors.Join(refused, cancelJob(client, ref.ID))
+			}
+			return nil, nil, errors.Join(command.ExitWith(core.ExitFailure), refused)
+		}
+		if hold, err = acquireHold(holding, c, running); err != nil {
+			return nil, nil, errors.Join(err, cancelJob(client, ref.ID))
+		}
+		if tried, refused = running.Attempt, hold.Ready(ctx); refused == nil {
+			return running, hold, nil
+		}
+	}
+}
+
+// awaitRunning returns a job once it runs, and cancels it if ctx is done or immediate has passed first.
+func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef, immediate time.Duration) (*core.Job, error) {
+	began := time.Now()
+	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
+	explaining, explained := context.WithCancel(ctx)
+	defer explained()
+	go a.reportPendingReason(explaining, client, ref)
+	delays := backoff.ExponentialBackOff{
+		InitialInterval: 5 * time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 2,
+	}
+	for {
+		jobs, _, err := client.Job(ctx, ref, false)
+		switch {
+		case ctx.Err() != nil:
+			return nil, errors.Join(command.ExitWith(exitInterrupted), cancelJob(client, ref.ID))
+		case err != nil:
+			return nil, err
+		case jobs[0].State.Terminal():
+			return nil, exitWithJobs(jobs, c.App.ErrWriter)
+		case jobs[0].State == core.JobRunning:
+			return jobs[0], nil
+		case immediate > 0 && time.Since(began) >= immediate:
+			return nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(delays.NextBackOff()):
+		}
+	}
+}
+
+// cancelJob cancels a job, even if the command's context is done.
+func cancelJob(client *api.Client, id core.JobID) error {
+	done, err := client.Cancel(context.Background(), core.JobSelection{Refs: []core.JobRef{{ID: id}}})
+	if err == nil && len(done.Errors) > 0 && core.KindOf(done.Errors[0]) != core.Conflict { // Conflict: already finished
+		err = done.Errors[0]
+	}
+	return err
+}
+
+// holdSubmission returns a job that runs nothing by itself, and prints any warnings.
+func holdSubmission(c *cli.Context, r *batch.Request, name string) (*core.Submission, error) {
+	sender, err := Submitter()
+	if err != nil {
+		return nil, err
+	}
+	submission, notes, err := r.Submission(core.Payload{Argv: []string{core.HoldCommand}}, name, sender)
+	if err != nil {
+		return nil, command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	command.WarnAll(c.App.ErrWriter, notes)
+	return submission, nil
+}
+
+func submitHold(c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (core.JobRef, error) {
+	if err := checkClusters(c, client, r); err != nil {
+		return core.JobRef{}, err
+	}
+	job := *submission
+	job.Payload.Environment = nil // only the steps need it
+	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
+	if err != nil {
+		return core.JobRef{}, err
+	}
+	command.WarnAll(c.App.ErrWriter, submitted.Notes)
+	return core.JobRef{ID: submitted.Jobs[0]}, nil
+}

@@ -1,0 +1,46 @@
+package slurmcmd
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+)
+
+// exitBadOption is how Slurm's sbatch, srun and salloc exit after an invalid option.
+const exitBadOption = 255
+
+// StrictExitCode returns Slurm's exit code for a failed command that has one of Slurm's names, if the cluster is in strict
+// mode. In every other case, and if no controller answers, it returns code.
+func StrictExitCode(words []string, code int) int {
+	if len(words) == 0 || !slices.Contains(slurmNames, words[0]) || code < core.ExitUsage || code == core.ExitUnavailable ||
+		!isStrict(words) {
+		return code
+	}
+	if code == core.ExitUsage && slices.Contains([]string{"sbatch", "srun", "salloc"}, words[0]) {
+		return exitBadOption
+	}
+	return core.ExitFailure
+}
+
+// isStrict asks the cluster of a command line, which may be one that could not be parsed.
+func isStrict(words []string) (strict bool) {
+	line := []string{"rowel", "--patience=1s"}
+	if i := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word+"=", "--address=") }); i >= 0 {
+		line = append(line, words[i:min(i+2, len(words))]...)
+	}
+	query := cli.App{
+		Flags: remote.Flags(), HideHelp: true, ExitErrHandler: func(*cli.Context, error) {},
+		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return err },
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
+			settings, err := client.SlurmSettings(c.Context)
+			strict = settings.Strict
+			return err
+		}),
+	}
+	return query.Run(line) == nil && strict
+}
