@@ -8,7 +8,7 @@ import (
 
 func TestCancelEndsPendingJobAtOnce(t *testing.T) {
 	r := newReplica(t)
-	id := r.submit(job())[0]
+	id := r.submit(job(func(s *core.JobSpec) { s.NoRequeue = true }))[0]
 	want(t, "error", r.cancel(whole(id)), nil)
 	got := r.View().Job(id)
 	want(t, "state", got.State, core.JobCancelled)
@@ -111,7 +111,7 @@ func TestCancelElementByItsOwnID(t *testing.T) {
 
 func TestCancelKeepsPayloadForTheRest(t *testing.T) {
 	r := newReplica(t)
-	id := r.submit(job(array(t, "0-1")))[0]
+	id := r.submit(job(array(t, "0-1"), func(s *core.JobSpec) { s.NoRequeue = true }))[0]
 	r.cancel(element(id, 0))
 	if r.View().Payload(id) == nil {
 		t.Error("the payload went with the first element")

@@ -47,6 +47,10 @@ func (r *random) dataCommand(v *View) core.Command {
 
 func busyWithPluginData(t testing.TB) *replica {
 	r := busyWithPromises(t)
+	r.Reach(levelOfRetiredPayloads)
+	r.cancel(whole(r.submit(job(func(s *core.JobSpec) {
+		s.Origin, s.Terms = &core.Origin{Command: "/home/ann/job.sh", Host: "login1"}, &core.Terms{ExclusiveUser: true}
+	}))[0]))
 	r.writeState("a", "1", "ab", "2", "b", "3", "\xff\x00", "4")
 	r.writeState("a", "", "b", "5")
 	one[core.Feed](r, putFeed("racks", "old"))

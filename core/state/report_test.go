@@ -21,8 +21,8 @@ func TestReportEndsJob(t *testing.T) {
 	want(t, "message", got.Message, "it said no")
 	want(t, "ended at", got.EndedAt, r.now)
 	want(t, "free", r.View().Node("n1").Free().CPUs, 1)
-	if r.View().Payload(id) != nil {
-		t.Error("the payload is still there")
+	if r.View().Payload(id) == nil {
+		t.Error("the payload is not kept for a requeue")
 	}
 }
 

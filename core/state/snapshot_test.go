@@ -74,6 +74,7 @@ func busyWithTerms(t testing.TB) *replica {
 // busyWithAttempts has one that ended while its job goes on, and another whose use is known.
 func busyWithAttempts(t testing.TB) *replica {
 	r := busyWithChecks(t)
+	r.Reach(levelOfRetiredPayloads - 1)
 	r.addNode("n5", 8, 1000)
 	id := r.run("n5")
 	r.accepted(core.MarkNodes{Marks: []core.NodeMark{{Name: "g1", Down: true, Reason: "gone"}}})
@@ -95,6 +96,8 @@ func busyWithAttempts(t testing.TB) *replica {
 // busyWithJobs is what the first format could hold of it.
 func busyWithJobs(t testing.TB) *replica {
 	r := newReplica(t)
+	r.Reach(levelOfRetiredPayloads - 1) // as the versions that wrote the older snapshots
+	defer r.Reach(levelOfRetiredPayloads)
 	r.accepted(core.AnnounceMember{Member: core.Member{ServerID: "a#1", Name: "a", APIAddress: "a:6817"}})
 	r.accepted(core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 8}, Labels: map[string]string{"b": "2", "a": "1", "c": "3"}})
 	r.addNode("n2", 8, 1000)

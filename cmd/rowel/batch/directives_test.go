@@ -51,8 +51,8 @@ echo hello
 
 func TestDirectivesRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	for line, want := range map[string]string{
-		"#SBATCH --thread-spec=2":     "line 2: --thread-spec is not supported: jobs cannot reserve cores",
-		"#SBATCH -S 1":                "line 2: --core-spec is not supported",
+		"#SBATCH --bb=2":              "line 2: --bb is not supported: there are no burst buffers",
+		"#SBATCH packjob":             "line 2: \"packjob\" is not supported: Rowel has no heterogeneous jobs",
 		"#SBATCH --exc=1":             `line 2: "--exc" may mean --exclusive or --exclude: write it out`,
 		"#SBATCH -é":                  `line 2: no option "-é" is known`,
 		"#SBATCH -":                   `line 2: no option "-" is known`,

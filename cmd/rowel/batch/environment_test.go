@@ -107,8 +107,8 @@ func TestVariablesGiveOptions(t *testing.T) {
 }
 
 func TestAVariableOfARefusedOptionIsRefused(t *testing.T) {
-	_, err := Variables([]string{"SBATCH_NETWORK=1"})
-	if err == nil || !strings.Contains(err.Error(), "SBATCH_NETWORK: --network is not supported") {
+	_, err := Variables([]string{"SBATCH_BB=1"})
+	if err == nil || !strings.Contains(err.Error(), "SBATCH_BB: --bb is not supported") {
 		t.Errorf("got %v", err)
 	}
 }

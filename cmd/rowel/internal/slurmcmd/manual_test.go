@@ -168,7 +168,7 @@ func slurmCommands() string {
 	var b strings.Builder
 	b.WriteString("| command | is | options |\n| --- | --- | --- |\n")
 	app := &cli.App{Commands: []*cli.Command{
-		runcmd.Submit(nil), runcmd.Run(nil), runcmd.Alloc(nil), runcmd.Broadcast(), jobcmd.Cancel(),
+		runcmd.Submit(nil), runcmd.Run(nil), runcmd.Alloc(nil), runcmd.Broadcast(), runcmd.Sattach(), jobcmd.Cancel(),
 		Squeue(nil), Sinfo(), Scontrol(), Sacct(nil), Sstat(), Sprio(), Sshare(),
 	}}
 	for _, name := range slurmNames {
