@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -118,14 +119,8 @@ func credentialsOf(conn net.Conn) *unix.Ucred {
 	if !ok {
 		return nil
 	}
-	raw, err := socket.SyscallConn()
+	credentials, err := localsock.Peer(socket)
 	if err != nil {
-		return nil
-	}
-	var credentials *unix.Ucred
-	if controlErr := raw.Control(func(fd uintptr) {
-		credentials, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	}); controlErr != nil || err != nil {
 		return nil
 	}
 	return credentials

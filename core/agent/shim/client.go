@@ -16,6 +16,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -23,7 +24,7 @@ import (
 const helloTimeout = 20 * time.Second
 
 // processName is what ps shows of a shim.
-const processName = "rowel-shim"
+const processName = localsock.ShimName
 
 // Client is an agent's connection to one shim.
 type Client struct {
@@ -43,7 +44,7 @@ type Client struct {
 // Start starts a shim as the given program with its first arguments, which must call
 // Serve with those that follow.
 func Start(command []string, s *spool.Spool, name string) (*Client, error) {
-	listener, err := listen(s.ShimDir(), name)
+	listener, err := localsock.Listen(filepath.Join(s.ShimDir(), name))
 	if err != nil {
 		return nil, fmt.Errorf("socket for a shim: %w", err)
 	}
@@ -79,7 +80,7 @@ func Start(command []string, s *spool.Spool, name string) (*Client, error) {
 
 // Call connects to a shim that runs. The error is ECONNREFUSED if it is dead.
 func Call(s *spool.Spool, name string) (*Client, error) {
-	conn, err := dial(s.ShimDir(), name)
+	conn, err := localsock.Dial(filepath.Join(s.ShimDir(), name))
 	if err != nil {
 		return nil, fmt.Errorf("call shim %s: %w", name, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -16,7 +17,7 @@ const defaultPath = "/usr/local/bin:/usr/bin:/bin"
 // recordVariable marks every process of an attempt with the path of its spool record,
 // which no other attempt on this machine shares. It is how an agent that was killed
 // between fork and the record's second line finds the process again.
-const recordVariable = "ROWEL_JOB_RECORD"
+const recordVariable = localsock.RecordVariable
 
 // place is where a job finds itself on its node.
 type place struct {

@@ -7,10 +7,10 @@ import (
 	"os"
 	"time"
 
-	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -25,7 +25,7 @@ func (s *steps) accept(listener *net.UnixListener) {
 			time.Sleep(steplink.Beat)
 			continue
 		}
-		peer, err := peerOf(conn)
+		peer, err := localsock.Peer(conn)
 		if err != nil || peer.Uid != s.job.info.Spec.UID && int(peer.Uid) != os.Geteuid() {
 			_ = conn.Close()
 			continue
@@ -35,15 +35,6 @@ func (s *steps) accept(listener *net.UnixListener) {
 		s.mu.Unlock()
 		go s.converse(conn)
 	}
-}
-
-func peerOf(conn *net.UnixConn) (peer *unix.Ucred, err error) {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return nil, err
-	}
-	failed := raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
-	return peer, errors.Join(failed, err)
 }
 
 // socketTransport queues messages for one srun.

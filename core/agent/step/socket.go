@@ -7,17 +7,14 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -30,47 +27,15 @@ const postTimeout = 3 * time.Second
 // Listen makes the socket, in place of an earlier agent's. Every user of the node may connect:
 // the agent knows them by their kernel's word.
 func Listen(spool string) (listener *net.UnixListener, err error) {
-	path := filepath.Join(spool, socketName)
-	unready := path + ".new" // until everybody may connect: who is refused then need not try again
-	if err := os.Remove(unready); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if listener, err = localsock.ListenPublic(filepath.Join(spool, socketName)); err != nil {
 		return nil, fmt.Errorf("socket for steps: %w", err)
-	}
-	err = atSocket(spool, filepath.Base(unready), func(address *net.UnixAddr) (err error) {
-		if listener, err = net.ListenUnix("unix", address); err == nil {
-			listener.SetUnlinkOnClose(false)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, fmt.Errorf("socket for steps: %w", err)
-	}
-	if err := errors.Join(os.Chmod(unready, 0o666), os.Rename(unready, path)); err != nil {
-		return nil, errors.Join(fmt.Errorf("socket for steps: %w", err), listener.Close())
 	}
 	return listener, nil
 }
 
-// atSocket calls use with the address of a socket in the spool, by way of /proc: an address may have a hundred
-// bytes, and a spool be anywhere.
-func atSocket(spool, name string, use func(*net.UnixAddr) error) error {
-	fd, err := unix.Open(spool, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return &os.PathError{Op: "open", Path: spool, Err: err}
-	}
-	defer unix.Close(fd)
-	return use(&net.UnixAddr{Net: "unix", Name: filepath.Join("/proc/self/fd", strconv.Itoa(fd), name)})
-}
-
 // UserOf returns as whom the process at the other end runs.
 func UserOf(conn *net.UnixConn) (uint32, error) {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	var peer *unix.Ucred
-	if failed := raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) }); failed != nil {
-		return 0, failed
-	}
+	peer, err := localsock.Peer(conn)
 	if err != nil {
 		return 0, err
 	}
@@ -138,10 +103,7 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 }
 
 func (w *AgentWay) connect() (conn *net.UnixConn, err error) {
-	err = atSocket(w.spool, socketName, func(address *net.UnixAddr) (err error) {
-		conn, err = net.DialUnix("unix", nil, address)
-		return err
-	})
+	conn, err = localsock.Dial(filepath.Join(w.spool, socketName))
 	if err != nil {
 		return nil, err
 	}
