@@ -167,6 +167,13 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, lack := range a.lacks {
 		a.logger.Warn("node runs with less than it should", "reason", lack)
 	}
+	if a.cfg.StartSocket != nil {
+		stop, err := a.cfg.StartSocket()
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
 	if err := a.recover(); err != nil {
 		return err
 	}

@@ -54,6 +54,10 @@ type Config struct {
 	Feeds checkup.FeedSource
 	// FetchModule returns the module of a check from some controller; nil: it cannot be had.
 	FetchModule func(ctx context.Context, a *core.Activation) ([]byte, error)
+
+	// StartSocket serves the API to local users. Run calls it with the spool locked and before any job starts; nil: the
+	// node has no such socket.
+	StartSocket func() (stop func(), err error)
 }
 
 // DirectLinks configures the listener for step traffic from other nodes and from srun.

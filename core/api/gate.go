@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -17,7 +18,12 @@ import (
 func (s *Server) gate(next http.Handler) http.Handler {
 	refusals := connect.NewErrorWriter()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		call := r.URL.Path
+		call, fromNode := strings.CutPrefix(r.URL.Path, rpc.NodePrefix)
+		if fromNode {
+			w.Header().Set(rpc.NodeSupportHeader, "true")
+			r = r.Clone(r.Context())
+			r.URL.Path, r.URL.RawPath = call, ""
+		}
 		if _, known := rights[call]; !known {
 			http.NotFound(w, r)
 			return
@@ -30,6 +36,9 @@ func (s *Server) gate(next http.Handler) http.Handler {
 		if err != nil {
 			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() {
 				w.Header().Set("Connection", "close") // the next one may show the next certificate
+			}
+			if s.redirectNode(w, r.Header, err) {
+				return
 			}
 			err = rpc.ToStatus(err)
 			(&guard{s}).answered(call, time.Time{}, &err)
@@ -56,8 +65,8 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 	if tooMuch != nil {
 		return ctx, request, tooMuch
 	}
-	if err == nil {
-		err = s.authorize(call, id)
+	if err = s.requireLeader(call, id, header, err); err == nil {
+		err = authorizeOnNode(call, id, s.authorize(call, id))
 	}
 	if err != nil && core.KindOf(err) != core.Denied {
 		return ctx, request, err

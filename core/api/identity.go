@@ -15,6 +15,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -29,9 +30,13 @@ type identity struct {
 	UID     uint32    `json:"uid"`  // noID: not known here, like the group
 	GID     uint32    `json:"gid"`
 	Role    core.Role `json:"role"`
-	From    string    `json:"from"`    // address of the machine, or "socket"
+	From    string    `json:"from"`    // address of the machine, "socket", or "node NAME"
 	Anybody bool      `json:"anybody"` // may submit jobs as whom it likes
 	ByToken bool      `json:"by_token"`
+
+	Node      string            `json:"node,omitempty"`      // whose agent authenticated the user; empty: none did
+	NodeRoot  bool              `json:"node_root,omitempty"` // root on that node, unless it is an admin node
+	NodeTrust cluster.NodeTrust `json:"node_trust,omitempty"`
 
 	agent      string // the node whose agent it is; empty: a person, or a controller
 	controller bool   // that speaks for itself
@@ -53,6 +58,15 @@ func callerOf(ctx context.Context) identity {
 
 // identify returns who sends a request on a connection, or why what it shows does not count.
 func (s *Server) identify(ctx context.Context, header http.Header) (identity, error) {
+	id, err := s.sender(ctx, header)
+	if claim := header.Get(rpc.NodeCallerHeader); claim != "" && err == nil {
+		return s.nodeUser(id, claim)
+	}
+	return id, err
+}
+
+// sender is identify without regard to the user for whom an agent forwards the request.
+func (s *Server) sender(ctx context.Context, header http.Header) (identity, error) {
 	conn, _ := ctx.Value(connectionKey{}).(*connection)
 	switch {
 	case conn != nil && conn.credentials != nil:
@@ -251,19 +265,20 @@ func toID(text string) uint32 {
 // sign makes a job that of who submits it, whatever it says of itself: agents that run as
 // root become whoever a job belongs to.
 func (s *Server) sign(id identity, job *core.JobSpec) error {
+	inCluster := id.local || id.Node != "" // the job's IDs are from a machine with the cluster's accounts
 	switch {
-	case id.Anybody && !(id.local && job.UID == id.UID):
+	case id.Anybody && !(inCluster && job.UID == id.UID):
 		return nil
 	case id.UID == noID:
 		return core.Errorf(core.Denied, "user %s is not known on controller %s, so that no job can run as them: make the account there", id.User, s.config.Name)
-	case id.local && job.UID != id.UID:
+	case inCluster && job.UID != id.UID:
 		return core.Errorf(core.Denied, "user %s may not submit jobs of uid %d", id.User, job.UID)
 	}
 	job.User, job.UID = id.User, id.UID // limits are counted by the name
 	if job.GID == id.GID || id.Anybody || inGroup(id.UID, job.GID) {
 		return nil
 	}
-	if id.local {
+	if inCluster {
 		return core.Errorf(core.Denied, "user %s is not in group %d, as which the job is to run", id.User, job.GID)
 	}
 	job.GID = id.GID // it named a group of the machine where it was written

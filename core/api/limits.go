@@ -17,16 +17,25 @@ func (s *Server) limit(id identity, conn *connection) (*ratelimit.Request, error
 	if id.Role >= core.RoleOperator || conn.ofController() {
 		conn.letIn(nil)
 	}
+	if id.Node != "" && conn != nil && !conn.known.Load() { // the connection is the agent's, and all its users share it
+		opening, err := s.limiter.Begin("the agent of node "+id.Node, s.userLimits, conn.letIn)
+		opening.End()
+		if err != nil {
+			return nil, err
+		}
+	}
 	name, limits := "user "+id.User, s.userLimits
 	switch {
 	case id.Role >= core.RoleOperator:
 		return nil, nil
 	case id.agent != "":
 		name = "the agent of node " + id.agent
+	case id.Node != "" && id.Role == core.RoleNone: // a rejected claim must not use up the named user's limits
+		name, limits = "an unauthenticated user on node "+id.Node, anonymousLimits
 	case id.User == stranger.User:
 		name, limits = "somebody at "+id.From, anonymousLimits
 	}
-	if conn == nil || conn.known.Load() {
+	if conn == nil || conn.known.Load() || id.Node != "" {
 		return s.limiter.Begin(name, limits, nil)
 	}
 	return s.limiter.Begin(name, limits, conn.letIn)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -42,7 +43,8 @@ type replica struct {
 	address  string // TCP
 	socket   string
 
-	stop func() // ends the server with every request under way
+	handler func() http.Handler // the server's, built once
+	stop    func()              // ends the server with every request under way
 }
 
 // newReplica returns one that serves on TCP and on a socket.
@@ -80,6 +82,7 @@ func unserved(t testing.TB, name string, store *state.Store, apply *sync.Mutex, 
 		Answered: func(string, string, time.Duration) {},
 		Logger:   hclog.NewNullLogger(),
 	})
+	r.handler = sync.OnceValue(r.server.Handler)
 	return r
 }
 

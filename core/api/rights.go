@@ -143,7 +143,9 @@ func allow(call string, id identity) error {
 	case id.agent != "":
 		return core.Errorf(core.Denied, "the agent of node %s may not %s: agents may run jobs, and nothing else", id.agent, r.does)
 	case id.User == stranger.User:
-		return core.Errorf(core.Denied, "to %s takes the role %s, and nobody vouches for who you are: use the Unix socket in the controller's data directory, or log in (docs/security.md)", r.does, r.takes)
+		return core.Errorf(core.Denied,
+			`not authenticated: cannot %s without the %s role; run "rowel login", or use the Unix socket of a `+
+				"controller or an agent", r.does, r.takes)
 	}
 	return core.Errorf(core.Denied, "user %s may not %s: that takes the role %s, and theirs is %s", id.User, r.does, r.takes, id.Role)
 }

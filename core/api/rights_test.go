@@ -146,7 +146,7 @@ func TestRightsOfMachines(t *testing.T) {
 			replica.server.config.Credentials = credentials
 			answer := replica.callOn(t, replica.shows(pki.Holder{Cluster: "prod", Role: role, Name: "n1"}), method, job)
 			// Enrol refuses a token that is none in other words.
-			if denied := strings.Contains(answer, " may not ") || strings.Contains(answer, "nobody vouches"); denied == may {
+			if denied := strings.Contains(answer, " may not ") || strings.Contains(answer, "not authenticated"); denied == may {
 				t.Errorf("a machine with the role %q may %s: the table says %v, the answer %.200q", role, r.does, may, answer)
 			}
 		}
@@ -162,6 +162,14 @@ func (r *replica) call(t *testing.T, method protoreflect.MethodDescriptor, uid u
 // callOn makes a call without a network and returns the answer's bytes.
 func (r *replica) callOn(t *testing.T, conn *connection, method protoreflect.MethodDescriptor, job core.JobID) string {
 	t.Helper()
+	return r.callWith(t, conn, http.Header{}, method, job).Body.String()
+}
+
+// callWith is callOn with request headers, and returns the whole response.
+func (r *replica) callWith(
+	t *testing.T, conn *connection, header http.Header, method protoreflect.MethodDescriptor, job core.JobID,
+) *httptest.ResponseRecorder {
+	t.Helper()
 	body, err := proto.Marshal(requestAbout(t, method, job))
 	if err != nil {
 		t.Fatal(err)
@@ -173,11 +181,11 @@ func (r *replica) callOn(t *testing.T, conn *connection, method protoreflect.Met
 	}
 	ctx := context.WithValue(t.Context(), connectionKey{}, conn)
 	request := httptest.NewRequestWithContext(ctx, http.MethodPost, procedure(method), bytes.NewReader(body))
-	request.ProtoMajor, request.ProtoMinor = 2, 0
+	request.ProtoMajor, request.ProtoMinor, request.Header = 2, 0, header
 	request.Header.Set("Content-Type", content)
 	answer := httptest.NewRecorder()
-	r.server.Handler().ServeHTTP(answer, request)
-	return answer.Body.String()
+	r.handler().ServeHTTP(answer, request)
+	return answer
 }
 
 func namesJobs(method protoreflect.MethodDescriptor) bool {
@@ -314,10 +322,11 @@ func TestRightsManualIsMadeOfTheTable(t *testing.T) {
 func rightsManual(t *testing.T) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	out.WriteString(`# Who may do what
+	out.WriteString(`# Authorization (RBAC)
 
-Each role may do all that those before it may. Root, and the user that a controller runs as, are admins on its
-machine; the block ` + "`rights`" + ` of the [specification](specification.md) names the others.
+Each role includes the ones above it. Root and the controller's user are admins on the controller's socket. The
+` + "`rights`" + ` block of the [specification](specification.md) assigns the other roles. Requests through an agent's socket
+have [further limits](security.md#login-nodes-and-compute-nodes).
 
 | role | in short |
 | --- | --- |

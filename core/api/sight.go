@@ -20,7 +20,8 @@ func (s *Server) sightOf(ctx context.Context) sight {
 
 // owns reports whether the caller may act on a job, and see its script and its output.
 func (v sight) owns(job *core.Job) bool {
-	return v.Role >= core.RoleOperator || v.UID != noID && v.UID == job.Spec.UID || v.rules.Coordinates(v.User, job.Spec.Account)
+	return v.Role >= core.RoleOperator || v.UID != noID && v.UID == job.Spec.UID || v.rules.Coordinates(v.User, job.Spec.Account) ||
+		v.onOwnNode(job)
 }
 
 // lookAt returns why the caller may not know of the jobs that a reference names, or nil.

@@ -133,7 +133,7 @@ func TestRemoteCallersAreWhomTheirCertificatesName(t *testing.T) {
 		{"an operator", s.as(pki.User, "ann", now), ""},
 		{"a user", s.as(pki.User, "bob", now), "user bob may not drain nodes: that takes the role operator, and theirs is user"},
 		{"an agent", s.as(pki.Agent, "n1", now), "agents may run jobs, and nothing else"},
-		{"nobody", WithTLS(s.trust.Client(nil)), "nobody vouches for who you are"},
+		{"nobody", WithTLS(s.trust.Client(nil)), "not authenticated"},
 		{"an operator of another cluster", test.as(pki.User, "ann", now), "and this is cluster prod"},
 		{"an operator of yesterday", s.as(pki.User, "ann", now.Add(-24*time.Hour)), "has expired on"},
 		{"an operator by another authority", func(m *rpc.Options) {

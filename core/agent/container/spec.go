@@ -10,6 +10,8 @@ import (
 
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 	"golang.org/x/term"
+
+	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
 // specOf describes the container to its runtime. asked is the job's environment.
@@ -72,6 +74,13 @@ func mountsOf(asked map[string]string, tmp string) ([]specs.Mount, error) {
 	mounts := []specs.Mount{bind("/proc", "/proc"), bind("/sys", "/sys", "ro"), bind("/dev", "/dev"), bind(tmp, "/tmp")}
 	if _, pmix := asked["PMIX_RANK"]; pmix { // its server names session directories by their paths on the node
 		mounts = append(mounts, bind(tmp, tmp))
+	}
+	if record := asked[localsock.RecordVariable]; record != "" {
+		// The directory, because a restarted agent replaces the socket.
+		dir := filepath.Dir(localsock.OfRecord(record))
+		if _, err := os.Stat(dir); err == nil {
+			mounts = append(mounts, bind(dir, localsock.RunDir))
+		}
 	}
 	if home := asked["HOME"]; asked[Home] == "1" && home != "" {
 		mounts = append(mounts, bind(home, home))

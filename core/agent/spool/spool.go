@@ -7,6 +7,7 @@
 //	output/JOB.ATTEMPT.{out,err}  what jobs without output files of their own wrote
 //	tmp/                 the temporary directories of jobs, unless they are elsewhere
 //	shims/NAME           the socket of a shim that runs
+//	api/agent.sock       the API socket for jobs
 //	links/               direct links: the agent's key and port, and JOB.ATTEMPT for each job with its peers
 //	id                   tells this spool from one made in its place
 //	cluster              the cluster that all of the above belongs to

@@ -31,6 +31,9 @@ type Client struct {
 	endpoints    []endpoint
 	current      atomic.Uint32
 	retryTimeout time.Duration
+
+	fallback    *Client // see WithAgentFallback; nil: none
+	useFallback atomic.Bool
 }
 
 // Remote reports whether any address uses TLS. Such a controller takes the owner of submitted jobs from the caller's
@@ -64,6 +67,14 @@ func New(addresses []string, options ...Option) (*Client, error) {
 		}
 		c.endpoints = append(c.endpoints, endpoint{conn, &batcher{jobs: conn.Jobs}})
 	}
+	if o.Fallback == "" {
+		return c, nil
+	}
+	var err error
+	if c.fallback, err = New([]string{o.Fallback}, WithRetryTimeout(o.RetryTimeout)); err != nil {
+		return nil, err
+	}
+	c.useFallback.Store(!slices.ContainsFunc(addresses, mayWorkHere))
 	return c, nil
 }
 
@@ -72,16 +83,24 @@ func (c *Client) Close() {
 	for _, e := range c.endpoints {
 		e.Close()
 	}
+	if c.fallback != nil {
+		c.fallback.Close()
+	}
 }
 
 // call runs do on the current controller. It fails over to the next ones while the error says that the request was
 // not applied or, for an idempotent request, that the outcome is unknown. If no controller accepts a connection, it
 // gives up after a fifth of the retry timeout.
 func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Context, *endpoint) error) error {
+	if c.useFallback.Load() {
+		return c.fallback.call(ctx, idempotent, do)
+	}
 	started := time.Now()
 	backoff := retry.New(20*time.Millisecond, maxRetryDelay, retry.NoJitter)
 	maybeApplied := false // by any attempt so far
 	retriedSame := false  // after an unknown outcome, the same controller gets one more attempt
+	reached := false      // some controller may have read the request
+	tlsOnly := ""         // an address that closed a plaintext connection because it requires TLS
 	for attempt := 1; ; attempt++ {
 		at := c.current.Load() % uint32(len(c.endpoints))
 		err := do(ctx, &c.endpoints[at])
@@ -92,6 +111,10 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", context.Cause(ctx))
 		}
 		unreachable := rpc.IsDialError(err)
+		if !connect.IsWireError(err) && c.endpoints[at].RequiresTLS(ctx) {
+			unreachable, tlsOnly = true, c.endpoints[at].Address()
+		}
+		reached = reached || !unreachable
 		kind := core.KindOf(rpc.FromStatus(err))
 		maybeApplied = maybeApplied || kind == core.Unknown && !unreachable
 		retryable := unreachable || kind == core.Unavailable || kind == core.NotLeader || (idempotent && kind == core.Unknown)
@@ -106,6 +129,9 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 		if attempt%len(c.endpoints) != 0 {
 			continue
 		}
+		if tlsOnly != "" && !reached {
+			return c.withoutCredential(ctx, tlsOnly, idempotent, do)
+		}
 		delay := backoff.Next()
 		if waited := time.Since(started) + delay; waited > c.retryTimeout || (unreachable && waited > c.retryTimeout/5) {
 			return c.finalError(err, unreachable, maybeApplied)
@@ -116,6 +142,18 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 	}
 }
 
+// withoutCredential completes a call for which the address requires TLS.
+func (c *Client) withoutCredential(
+	ctx context.Context, address string, idempotent bool, do func(context.Context, *endpoint) error,
+) error {
+	if c.fallback == nil {
+		return core.Errorf(core.Denied, `not authenticated: %s requires TLS and a credential; run "rowel login", `+
+			`or use a login node without --address and ROWEL_ADDR`, address)
+	}
+	c.useFallback.Store(true)
+	return c.fallback.call(ctx, idempotent, do)
+}
+
 // finalError returns the error of a call that ran out of retries. If any attempt had an unknown outcome, so has the
 // call.
 func (c *Client) finalError(err error, unreachable, maybeApplied bool) error {
@@ -124,11 +162,8 @@ func (c *Client) finalError(err error, unreachable, maybeApplied bool) error {
 		addresses = append(addresses, e.Address())
 	}
 	if maybeApplied {
-		hint := ""
-		if slices.ContainsFunc(c.endpoints, endpoint.Plaintext) {
-			hint = " (if it speaks TLS: rowel login)"
-		}
-		return core.Errorf(core.Unknown, "no controller at %s says what became of the request, which may be done: %w%s", strings.Join(addresses, ", "), rpc.FromStatus(err), hint)
+		return core.Errorf(core.Unknown, "no reply from %s; check whether the request was applied before retrying: %w",
+			strings.Join(addresses, ", "), rpc.FromStatus(err))
 	}
 	if unreachable && core.KindOf(err) == core.Denied {
 		return core.Errorf(core.Unavailable, "what answers at %s is no controller to trust: %s. Compare the address with the cluster that the certificates or the token are of",

@@ -3,8 +3,8 @@
 //
 // # Authentication
 //
-// On a controller's Unix socket the caller is the local user, and no option is needed. Over TCP, pass [WithToken], or
-// [WithTLS] with a client certificate.
+// On the Unix socket of a controller or an agent the caller is the local user, and no option is needed. [LocalAddress]
+// finds that socket. Over TCP, pass [WithToken], or [WithTLS] with a client certificate.
 //
 // # Failover and errors
 //

@@ -162,13 +162,16 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	return rest, nil
 }
 
+// RetryTimeoutAlias is a flag name that cannot be abbreviated, so that --re still means --reason or --requeue.
+const RetryTimeoutAlias = "retry-timeout"
+
 // findByPrefix returns the flag whose long name starts with name, or nil. An ambiguous prefix is an error.
 func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 	var names []string
 	var owners []cli.Flag
 	for _, f := range flags {
 		for _, n := range f.Names() {
-			if len(n) > 1 {
+			if len(n) > 1 && (n != RetryTimeoutAlias || name == n) {
 				names, owners = append(names, n), append(owners, f)
 			}
 		}

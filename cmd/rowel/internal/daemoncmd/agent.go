@@ -25,16 +25,17 @@ func Agent() *cli.Command {
 	return &cli.Command{
 		Name:     "agent",
 		Category: command.CategoryDaemons,
-		Usage:    "run jobs on this machine",
-		Description: command.Manual(`Registers this machine as a node and runs the jobs that the controller gives it. Stays in the
-foreground and logs to standard error. Jobs run on while no controller answers, and while no agent runs: SIGTERM ends the
-agent alone, and the next one on the same spool directory takes its jobs over.
+		Usage:    "run jobs on this machine and authenticate its users",
+		Description: command.Manual(`Registers this machine as a node and runs its jobs. Also serves a Unix socket on which local users
+need no credential. With agent.login_only it serves only that socket.
+Stays in the foreground and logs to standard error. Jobs keep running while the controllers are unreachable or the agent
+is stopped: the next agent on the same spool directory adopts them.
 A node belongs to the first cluster that it registers with and is refused by any other. To move it, stop the agent and
 run this command once with --reset.`,
 			`rowel agent --config /etc/rowel/config.hcl`,
 			"0 it was asked to stop, or the node was reset", "1 --reset found running jobs",
 			command.ExitUsage, "69 something that it needs is not there",
-			"73 the spool directory cannot be made or is in use", "78 the configuration is wrong"),
+			"73 the spool directory or the socket cannot be created or is in use", "78 the configuration is wrong"),
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
@@ -61,6 +62,7 @@ func runAgent(c *cli.Context) error {
 	logger := newLogger(loaded, c.App.ErrWriter)
 	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckAgent, logger)
 	var options []api.Option
+	socket := agentSocket(loaded, logger)
 	if loaded.TLS.Enabled() {
 		// A controller certificate is accepted too, so both daemons on a machine can share one.
 		credentials, err := pki.Open(pki.Files{CA: loaded.TLS.CA, Cert: loaded.TLS.Cert, Key: loaded.TLS.Key},
@@ -68,10 +70,14 @@ func runAgent(c *cli.Context) error {
 		if err != nil {
 			return badConfig(err)
 		}
+		socket.Credentials = credentials
 		options = append(options, api.WithTLS(credentials.Client()))
 		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // returns only when ctx is done
 	}
-	node, err := newAgent(loaded, c.App.Version, loaded.Agent.Controllers, false, logger, options...)
+	if loaded.Agent.LoginOnly {
+		return serveLoginNode(ctx, socket)
+	}
+	node, err := newAgent(loaded, c.App.Version, loaded.Agent.Controllers, false, startSocket(socket), logger, options...)
 	if err != nil {
 		return agentError(err)
 	}
@@ -94,7 +100,10 @@ func resetAgent(c *cli.Context, loaded *config.Config) error {
 
 // newAgent builds an agent from the configuration. With endJobs its jobs are killed when it stops; otherwise the next
 // agent adopts them.
-func newAgent(c *config.Config, version string, controllers []string, endJobs bool, logger hclog.Logger, options ...api.Option) (*agent.Agent, error) {
+func newAgent(
+	c *config.Config, version string, controllers []string, endJobs bool, startSocket func() (func(), error),
+	logger hclog.Logger, options ...api.Option,
+) (*agent.Agent, error) {
 	gres, err := core.ParseGres(c.Agent.Gres)
 	if err != nil {
 		return nil, err
@@ -137,6 +146,7 @@ func newAgent(c *config.Config, version string, controllers []string, endJobs bo
 		Trusted:     trusted,
 		FetchModule: fetchModule(controllers, options),
 		Feeds:       feeds,
+		StartSocket: startSocket,
 
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
 		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},

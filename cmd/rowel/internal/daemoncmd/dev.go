@@ -142,7 +142,10 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 	}
 	defer replica.Close()
 	address := "unix:" + replica.SocketPath()
-	node, err := newAgent(loaded, c.App.Version, []string{address}, true, logger)
+	shareSocket := func() (func(), error) {
+		return func() {}, api.ShareControllerSocket(loaded.Spool(), replica.SocketPath())
+	}
+	node, err := newAgent(loaded, c.App.Version, []string{address}, true, shareSocket, logger)
 	if err != nil {
 		return agentError(err)
 	}

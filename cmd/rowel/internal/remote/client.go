@@ -8,25 +8,24 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 )
-
-// defaultAddress is the local controller's socket in the default data directory.
-const defaultAddress = "unix:/var/lib/rowel/rowel.sock"
 
 // AddressFlag returns the --address flag.
 func AddressFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name:  "address",
-		Usage: "`LIST` controllers by commas, host:port or unix:/path, tried in turn; default: ROWEL_ADDR, the login, the local socket",
+		Usage: "`LIST` comma-separated host:port or unix:/path to try in order (default: ROWEL_ADDR, the saved login, a local socket)",
 	}
 }
 
 // PatienceFlag returns the --patience flag, which sets the retry timeout.
 func PatienceFlag() cli.Flag {
 	return &cli.DurationFlag{
-		Name:  "patience",
-		Value: api.DefaultPatience,
-		Usage: "`TIME` how long to go on looking for a controller that can answer",
+		Name:    "patience",
+		Aliases: []string{command.RetryTimeoutAlias},
+		Value:   api.DefaultPatience,
+		Usage:   "`TIME` how long to retry while no controller can serve the request (default: 15s); also --retry-timeout",
 	}
 }
 
@@ -34,7 +33,7 @@ func PatienceFlag() cli.Flag {
 func StaleFlag() cli.Flag {
 	return &cli.BoolFlag{
 		Name:  "stale",
-		Usage: "take what the controller that answers has, even if it is behind or has no leader",
+		Usage: "read from the connected controller's replica, which may lag but needs no leader",
 	}
 }
 
@@ -61,7 +60,7 @@ func Action(run func(*cli.Context, *api.Client) error) cli.ActionFunc {
 }
 
 // NewClient returns a client with the saved login's credentials. The addresses come from --address, ROWEL_ADDR, the
-// login or the local socket, in that order. The caller must close it.
+// login or a local socket, in that order. The caller must close it.
 func NewClient(c *cli.Context) (*api.Client, error) {
 	patience := c.Duration("patience")
 	if patience <= 0 {
@@ -72,12 +71,10 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 		return nil, err
 	}
 	var options []api.Option
-	defaults := []string{defaultAddress}
 	if login != nil {
 		if options, err = login.Options(); err != nil {
 			return nil, err
 		}
-		defaults = login.Addresses
 	}
 	if c.IsSet("address") {
 		client, err := api.NewClient(command.SplitList(c.String("address")), patience, options...)
@@ -87,8 +84,17 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 		return client, err
 	}
 	addresses := command.SplitList(os.Getenv("ROWEL_ADDR"))
-	if len(addresses) == 0 {
-		addresses = defaults
+	switch {
+	case len(addresses) > 0:
+		options = append(options, apiclient.WithAgentFallback())
+	case login != nil:
+		addresses = login.Addresses
+	default:
+		local, err := apiclient.LocalAddress()
+		if err != nil {
+			return nil, err
+		}
+		addresses = []string{local}
 	}
 	client, err := api.NewClient(addresses, patience, options...)
 	if core.KindOf(err) == core.Invalid {

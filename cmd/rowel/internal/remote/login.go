@@ -56,16 +56,17 @@ func (l *Login) Save() error {
 // loadLogin returns the saved login, or nil if there is none.
 func loadLogin() (*Login, error) {
 	path := LoginPath()
-	contents, err := inputfile.ReadJSON(path)
-	if path == "" || errors.Is(err, os.ErrNotExist) {
+	// After su or setpriv, HOME may be another user's directory; for some daemons it is /dev/null.
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) || err != nil && os.Getenv("ROWEL_LOGIN") == "" {
 		return nil, nil
 	}
+	contents, err := inputfile.ReadJSON(path)
 	l := &Login{}
 	if err == nil {
 		err = json.Unmarshal(contents, l)
 	}
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the login %s: %w. rowel login makes it anew", path, err)
+		return nil, core.Errorf(core.Invalid, `read the login %s: %w; run "rowel login" again`, path, err)
 	}
 	return l, nil
 }

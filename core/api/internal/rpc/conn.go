@@ -68,8 +68,5 @@ func (c *Conn) Address() string { return c.address }
 // TLS reports whether the connection is encrypted.
 func (c *Conn) TLS() bool { return strings.HasPrefix(c.baseURL, "https:") }
 
-// Plaintext reports whether the connection is TCP without TLS.
-func (c *Conn) Plaintext() bool { return c.plaintext }
-
 // Close closes the connection if it is idle.
 func (c *Conn) Close() { c.client.CloseIdleConnections() }

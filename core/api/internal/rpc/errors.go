@@ -50,7 +50,7 @@ func FromStatus(err error) error {
 		return err
 	}
 	if isConnectionLost(status) {
-		return core.Errorf(core.Unknown, "the connection to the controller broke, and what was asked for may be done: %s", status.Message())
+		return core.Errorf(core.Unknown, "connection to the controller lost, outcome unknown: %s", status.Message())
 	}
 	kind := KindOfStatus(status)
 	if kind == core.Internal && status.Message() == "" {

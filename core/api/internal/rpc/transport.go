@@ -3,9 +3,13 @@ package rpc
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -41,15 +45,18 @@ type Options struct {
 	PinnedTLS    bool          // if TLS is nil, use TLS with the CA whose fingerprint is in Token
 	FastFailover bool          // another controller is available, so give up sooner on a silent one
 	RetryTimeout time.Duration // used by package client; a Conn does not retry
+	Fallback     string        // used by package client: the address to use if the others are of no use on this machine
+
+	ReceiveWindow int // unread bytes of one response; 0 means net/http's default
 }
 
 // endpoint is the HTTP client for one controller.
 type endpoint struct {
-	address   string // as given: "host:port" or "unix:/path"
-	baseURL   string
-	token     string // sent with every request, unless empty
-	plaintext bool   // TCP without TLS
-	client    *http.Client
+	address string // as given: "host:port" or "unix:/path"
+	baseURL string
+	token   string      // sent with every request, unless empty
+	hungUp  atomic.Bool // see RequiresTLS
+	client  *http.Client
 }
 
 // newEndpoint parses an address; see NewConn.
@@ -58,8 +65,8 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		e.baseURL = "http://rowel.sock"
 		e.client = newHTTPClient(func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", path)
-		}, nil, o.FastFailover)
+			return DialUnix(ctx, path)
+		}, nil, o)
 		return e, nil
 	}
 	host, plain := strings.CutPrefix(address, "http://")
@@ -76,23 +83,38 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		return nil, core.Errorf(core.Invalid, "address %q is neither host:port nor unix:/path", address)
 	}
-	e.baseURL, e.plaintext = "http://"+host, o.TLS == nil
+	dial := dialer((&net.Dialer{Timeout: dialTimeout}).DialContext)
 	if o.TLS != nil {
 		e.baseURL, e.token = "https://"+host, o.Token
+	} else {
+		e.baseURL, dial = "http://"+host, dial.watchHangUp(&e.hungUp)
 	}
-	e.client = newHTTPClient((&net.Dialer{Timeout: dialTimeout}).DialContext, o.TLS, o.FastFailover)
+	e.client = newHTTPClient(dial, o.TLS, o)
 	return e, nil
+}
+
+// DialUnix connects to a Unix socket. On Linux the path may be longer than a socket address.
+func DialUnix(ctx context.Context, path string) (net.Conn, error) {
+	const maxAddress = 107
+	if len(path) > maxAddress {
+		if dir, err := os.Open(filepath.Dir(path)); err == nil {
+			defer dir.Close()
+			path = fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(path))
+		}
+	}
+	return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", path)
 }
 
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // newHTTPClient returns an HTTP/2 client with one persistent connection. It detects a silent peer within four
-// seconds, or within one with fastFailover.
-func newHTTPClient(dial dialer, tlsConfig *tls.Config, fastFailover bool) *http.Client {
+// seconds, or within one with FastFailover.
+func newHTTPClient(dial dialer, tlsConfig *tls.Config, o Options) *http.Client {
 	pings := &http.HTTP2Config{SendPingTimeout: PingInterval, PingTimeout: PingTimeout}
-	if fastFailover {
+	if o.FastFailover {
 		pings = &http.HTTP2Config{SendPingTimeout: fastPingInterval, PingTimeout: fastPingTimeout}
 	}
+	pings.MaxReceiveBufferPerStream = o.ReceiveWindow
 	var protocols http.Protocols
 	protocols.SetHTTP2(tlsConfig != nil)
 	protocols.SetUnencryptedHTTP2(tlsConfig == nil)

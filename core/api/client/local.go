@@ -1,0 +1,129 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/localsock"
+)
+
+// agentRestart is how long to wait for an agent that has left its socket behind.
+const agentRestart = 2 * time.Second
+
+// LocalAddress returns the address of a Unix socket on this machine, where the caller needs no credential. It prefers
+// a running controller's, then that of the agent that runs the calling job, then a login or compute node's agent. It
+// needs no environment variable. Without any socket it returns an Unavailable error.
+func LocalAddress() (string, error) {
+	return findSocket(localsock.Controller, jobSocket(), localsock.LoginAgent, localsock.Agent)
+}
+
+func findSocket(controller, job string, agents ...string) (string, error) {
+	agents = slices.DeleteFunc(agents, func(path string) bool { return !exists(path) })
+	if exists(controller) && (len(agents) == 0 && !exists(job) || accepts(controller)) {
+		return "unix:" + controller, nil
+	}
+	if exists(job) { // even while it restarts: another agent would not know the job
+		return "unix:" + job, nil
+	}
+	for start := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+		if i := slices.IndexFunc(agents, accepts); i >= 0 {
+			return "unix:" + agents[i], nil
+		}
+		if onThisMachine(controller) {
+			return "unix:" + controller, nil
+		}
+		if len(agents) == 0 {
+			return "", core.Errorf(core.Unavailable, `not authenticated: no agent or controller runs on this machine; `+
+				`use a login node, run "rowel login", or set ROWEL_ADDR`)
+		}
+		if time.Since(start) > agentRestart {
+			return "", core.Errorf(core.Unavailable,
+				`not authenticated: no agent answers at %s; start rowel-agent or run "rowel login"`, agents[0])
+		}
+	}
+}
+
+// WithAgentFallback is for addresses that a job may have inherited from the machine where it was submitted. Inside a
+// job, the client uses the job's agent instead if they are sockets of another machine, or require TLS and the client
+// has no credential. Outside a job it has no effect.
+func WithAgentFallback() Option {
+	return func(o *rpc.Options) {
+		record := os.Getenv(localsock.RecordVariable)
+		if record == "" {
+			return
+		}
+		paths := []string{localsock.OfRecord(record), localsock.Agent} // a container has only the second
+		if i := slices.IndexFunc(paths, exists); i >= 0 {
+			o.Fallback = "unix:" + paths[i]
+		}
+	}
+}
+
+// mayWorkHere reports whether an address is anything but the socket of another machine.
+func mayWorkHere(address string) bool {
+	path, isSocket := strings.CutPrefix(strings.TrimSpace(address), "unix:")
+	return !isSocket || onThisMachine(path)
+}
+
+// onThisMachine reports whether a socket exists, or is in the data directory of a controller that may be restarting.
+func onThisMachine(socket string) bool {
+	return exists(socket) || exists(filepath.Join(filepath.Dir(socket), "raft"))
+}
+
+// jobSocket returns the socket for the job that this process belongs to, or "".
+func jobSocket() string {
+	if record := os.Getenv(localsock.RecordVariable); record != "" {
+		return localsock.OfRecord(record)
+	}
+	if spool := shimSpool("/proc", os.Getppid()); spool != "" {
+		return localsock.InSpool(spool)
+	}
+	return ""
+}
+
+// shimSpool returns the spool directory of the nearest shim among a process and its ancestors, or "". It ignores the
+// processes of other users than root, who could otherwise direct a command under sudo to their own socket.
+func shimSpool(proc string, pid int) string {
+	const maxDepth = 256
+	for depth := 0; pid > 1 && depth < maxDepth; depth++ {
+		dir := filepath.Join(proc, strconv.Itoa(pid))
+		status, _ := os.ReadFile(filepath.Join(dir, "status")) // unreadable: no parent, so the loop ends
+		line, _ := os.ReadFile(filepath.Join(dir, "cmdline"))
+		words := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
+		uid := statusNumber(status, "Uid")
+		if len(words) >= 3 && words[0] == localsock.ShimName && (uid == 0 || uid == os.Geteuid()) {
+			return words[len(words)-2]
+		}
+		pid = statusNumber(status, "PPid")
+	}
+	return ""
+}
+
+// statusNumber returns the first number of a line of /proc/PID/status, or -1.
+func statusNumber(status []byte, key string) int {
+	_, rest, _ := strings.Cut(string(status), "\n"+key+":")
+	n := -1
+	_, _ = fmt.Sscan(rest, &n)
+	return n
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func accepts(socket string) bool {
+	conn, err := rpc.DialUnix(context.Background(), socket)
+	if err == nil {
+		_ = conn.Close()
+	}
+	return err == nil
+}

@@ -1,0 +1,153 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// nodeUser returns the local user for whom an agent forwards a request. The sender is the agent's own identity. The
+// node may be compromised, so its claim counts only as far as the specification and the node's jobs support it.
+func (s *Server) nodeUser(sender identity, header string) (identity, error) {
+	var claim rpc.NodeCaller
+	if err := json.Unmarshal([]byte(header), &claim); err != nil {
+		return sender, core.Errorf(core.Invalid, "invalid %s header: %.200s", rpc.NodeCallerHeader, err)
+	}
+	switch {
+	case sender.agent != "":
+		claim.Node = sender.agent
+	case !sender.controller && (!sender.local || sender.Role < core.RoleAdmin):
+		return sender, core.Errorf(core.Denied, "not authenticated: only an agent can forward the requests of users; "+
+			"give it an agent certificate, or run it as root on a controller's socket")
+	}
+	if err := core.ValidateNodeName(claim.Node); err != nil {
+		return sender, err
+	}
+	trust := s.config.View().Rules().TrustOf(claim.Node)
+	id, err := s.claimedUser(claim, trust)
+	if err != nil {
+		id = identity{User: fmt.Sprintf("%.80s", claim.User), UID: noID, GID: noID}
+		if claim.User == "" {
+			id.User = fmt.Sprintf("uid %d", claim.UID)
+		}
+	}
+	if trust != cluster.AdminNode {
+		id.Role = min(id.Role, core.RoleUser)
+	}
+	id.Node, id.From, id.NodeTrust = claim.Node, "node "+claim.Node, trust
+	return id, err
+}
+
+func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (identity, error) {
+	// A job of the controller's own user could use the controller's socket as an admin, so that user counts as root.
+	privileged := claim.UID == 0 || claim.UID == s.self
+	switch {
+	case privileged && trust == cluster.AdminNode:
+		id := s.person(rpc.UserName(claim.UID))
+		id.UID, id.Role, id.Anybody = claim.UID, core.RoleAdmin, claim.UID == 0
+		return id, nil
+	case privileged: // with neither root's name nor its UID, it owns none of root's jobs and tokens
+		name := rpc.UserName(claim.UID) + "@" + claim.Node
+		return identity{User: name, UID: noID, GID: noID, Role: core.RoleViewer, NodeRoot: true}, nil
+	case claim.User == "":
+		return stranger, core.Errorf(core.Denied,
+			"not authenticated: uid %d has no account on node %s; create one", claim.UID, claim.Node)
+	case trust == cluster.ComputeNode:
+		return s.jobOwner(claim)
+	}
+	id := s.person(claim.User)
+	switch {
+	case id.UID == noID:
+		return stranger, core.Errorf(core.Denied,
+			"not authenticated: user %.80q has no account on controller %s; create one", claim.User, s.config.Name)
+	case id.UID != claim.UID:
+		return stranger, core.Errorf(core.Denied,
+			"not authenticated: user %.80q has uid %d on node %s but %d on controller %s; make them equal",
+			claim.User, claim.UID, claim.Node, id.UID, s.config.Name)
+	}
+	return id, nil
+}
+
+// jobOwner returns the claimed user if they have a job on the node. A job counts from before its prolog until the node
+// has reported its end.
+func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
+	view := s.config.View()
+	var other string
+	for job := range view.JobsOn(claim.Node) {
+		spec := job.Spec
+		if spec.UID != claim.UID {
+			continue
+		}
+		// A job is named after its UID if that has no account on the controller.
+		if spec.User == claim.User || spec.User == strconv.FormatUint(uint64(spec.UID), 10) {
+			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User)}, nil
+		}
+		other = spec.User
+	}
+	if other != "" {
+		return stranger, core.Errorf(core.Denied,
+			"not authenticated: uid %d is user %.80q on node %s but has another name in its job; make the accounts equal",
+			claim.UID, claim.User, claim.Node)
+	}
+	return stranger, core.Errorf(core.Denied, `not authenticated: user %.80q has no job on node %s, which is not in `+
+		`rights.login_nodes; use a login node or run "rowel login"`, claim.User, claim.Node)
+}
+
+// onOwnNode reports whether the caller is root on one of a job's nodes, and so can read the job there anyway.
+func (id identity) onOwnNode(job *core.Job) bool {
+	return id.NodeRoot && slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == id.Node })
+}
+
+// limitedByNode reports whether the request came through a node that confers at most the user role.
+func (id identity) limitedByNode() bool { return id.Node != "" && id.NodeTrust != cluster.AdminNode }
+
+// authorizeOnNode amends the decision for a caller's role with the rules for login and compute nodes.
+func authorizeOnNode(call string, id identity, decision error) error {
+	switch {
+	case !id.limitedByNode():
+		return decision
+	case call == wireconnect.AccessServiceCreateTokenProcedure: // a token would outlast the job, or the trust in the node
+		return core.Errorf(core.Denied,
+			"permission denied: tokens cannot be created through node %s; use a controller's socket or ask an admin", id.Node)
+	case decision != nil:
+		return core.Errorf(core.Denied, "%w; node %s is not in rights.admin_nodes, so it grants at most the user role, "+
+			"and root only the viewer role", decision, id.Node)
+	}
+	return nil
+}
+
+// requireLeader returns an error if this replica should leave a node's request to the leader, and otherwise the result
+// of authentication. A follower's view may lack a job that has just started, or still have one that has ended.
+func (s *Server) requireLeader(call string, id identity, header http.Header, authenticated error) error {
+	if id.Node == "" || header.Get(rpc.NodeCallerHeader) == "" || s.config.Leader().Self {
+		return authenticated
+	}
+	if header.Get(rpc.AnyReplicaHeader) == "" {
+		return core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name)
+	}
+	if id.NodeTrust == cluster.ComputeNode && (authenticated != nil || rights[call].takes > core.RoleViewer) {
+		return core.Errorf(core.Unavailable, "no leader is elected, or node %s cannot reach it", id.Node)
+	}
+	return authenticated
+}
+
+// redirectNode tells an agent to try another controller if that can help, and reports whether it did.
+func (s *Server) redirectNode(w http.ResponseWriter, request http.Header, refusal error) bool {
+	kind := core.KindOf(refusal)
+	if request.Get(rpc.NodeCallerHeader) == "" || request.Get(rpc.AnyReplicaHeader) != "" ||
+		kind != core.NotLeader && kind != core.Unavailable {
+		return false
+	}
+	if kind == core.NotLeader {
+		w.Header().Set(rpc.LeaderHeader, s.config.Leader().APIAddress)
+	}
+	w.WriteHeader(http.StatusMisdirectedRequest)
+	return true
+}
