@@ -2,7 +2,8 @@
 # cluster.sh NODE...: runs a controller and agents in the current directory, prints "ready", and ends with its standard
 # input. It must be the first process of new PID, network and mount namespaces, so that everything ends with it and the
 # programs under test, which listen on every interface, see only loopback. With OWN_HOSTNAMES set, each agent has its
-# node's name as host name. spec.hcl is the cluster's specification.
+# node's name as host name. spec.hcl is the cluster's specification. With LOGIN_NODE set, the cluster uses TLS and has
+# a login node of that name. MORE_CONFIG is added to the configuration of every daemon.
 set -eu
 # shellcheck source=test/ecosystem/testdata/prelude.sh
 . "$TESTDATA/prelude.sh"
@@ -10,17 +11,26 @@ set -eu
 mount --make-rprivate /
 mount -t proc proc /proc
 mount -t tmpfs tmpfs /dev/shm
+mkdir -p /run/rowel
+mount -t tmpfs -o mode=755 tmpfs /run/rowel
 ip link set lo up
 echo "127.0.0.1 localhost $HOSTNAME" >hosts
 address=1
 for node; do echo "127.0.0.$((++address)) $node"; done >>hosts
 mount --bind hosts /etc/hosts
 
-daemon() { # NAME ROLE
+daemon() { # NAME ROLE [AGENT SETTING]
+	local security='insecure = true'
+	if [[ -n ${LOGIN_NODE:-} ]]; then
+		[[ -d tls ]] || rowel tls init rowel >/dev/null
+		rowel tls issue "$2" "$1" >/dev/null
+		printf -v security 'tls {\nca = "%s"\ncert = "%s"\nkey = "%s"\n}' "$PWD"/tls/{ca.pem,"$1".pem,"$1".key}
+	fi
 	cat >"$1.hcl" <<-END
 		name     = "$1"
 		data_dir = "$PWD/$1"
-		insecure = true
+		$security
+		${MORE_CONFIG:-}
 		probes { enabled = false }
 		metrics { enabled = false }
 		agent {
@@ -30,6 +40,7 @@ daemon() { # NAME ROLE
 		  gres           = "gpu:4"
 		  kill_wait      = "5s"
 		  control_groups = "off"
+		  ${3:-}
 		}
 	END
 	local start=(env)
@@ -47,6 +58,10 @@ daemon ctl controller
 eventually test -S ctl/rowel.sock
 eventually rowel apply --yes spec.hcl >&2
 for node; do daemon "$node" agent; done
+if [[ -n ${LOGIN_NODE:-} ]]; then
+	daemon "$LOGIN_NODE" agent 'login_only = true'
+	eventually test -S /run/rowel/login.sock
+fi
 eventually idle $#
 echo ready
 cat
