@@ -81,7 +81,8 @@ UNWATCHED  := github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODU
 RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(PACKAGES))))
 
 # -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
-GOTEST = test -count=1 -vet=off -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
+# Compilers yield to the running tests, whose controllers have timeouts.
+GOTEST = test -count=1 -vet=off -toolexec nice -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
 
 # Compilers, linters and test processes are short-lived, and spend much of their time collecting garbage by default.
 test-short test test-install compat lint: export GOGC ?= 400

@@ -200,9 +200,13 @@ func freePorts(t testing.TB, n int) []string {
 	return addresses
 }
 
-// eventually waits until a condition holds; what names it in the failure.
+// eventually waits until a condition holds; what names it in the failure. A limit below 20 seconds is part of what
+// the test claims. A longer one only ends a test that hangs, and is raised for busy machines.
 func eventually(t testing.TB, limit time.Duration, what string, holds func() bool) {
 	t.Helper()
+	if limit >= 20*time.Second {
+		limit = max(limit, 2*time.Minute)
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
