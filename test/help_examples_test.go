@@ -41,8 +41,9 @@ var exampleSteps = []exampleStep{
 	{command: "sbcast", job: runningJob, before: `mkdir -p tmp scratch; touch model.bin solver`, replace: []string{
 		"sbcast model.bin", "alloc -- rowel sbcast model.bin",
 	}},
-	{command: "sattach", job: runningJob, before: `rowel run --jobid=$job --overlap sh -c 'echo up; until test -s seen; do sleep 0.02; done' >up &
-		until test -s up; do sleep 0.02; done`, replace: []string{".0", ".0 >seen"}},
+	{command: "sattach", before: `job=$(rowel alloc --no-shell 2>&1 | awk '/Granted/ { print $NF }'); trap 'rowel cancel $job' EXIT
+		rowel run --jobid=$job sh -c 'echo up; until test -s seen; do sleep 0.02; done' >up &
+		until test -s up; do sleep 0.02; done`, replace: []string{"7.0", "$job.0 >seen"}},
 	{command: "events", replace: []string{"rowel events -f", "for_a_moment rowel events -f"}},
 	{command: "top", replace: []string{"10s", "100ms"}},
 	{command: "scontrol", before: `export SLURM_JOB_NODELIST='n[1-2]'`},
