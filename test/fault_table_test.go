@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-var update = flag.Bool("update", false, "write the table of faults into docs/reliability.md")
+var update = flag.Bool("update", false, "write the table of faults into docs/benchmarks.md")
 
 // outcome is what a fault came to, counted from when it happened.
 type outcome struct {
@@ -40,7 +40,7 @@ type faultTable struct {
 
 var outcomes = faultTable{alone: make(map[string]outcome), leading: make(map[string]outcome)}
 
-const faultColumns = "| fault | alone: /readyz fails, process gone | leading three: likewise | the others take 20 more jobs by | the line about the death says |"
+const faultColumns = "| fault | single controller: unready, exited | leader of three: unready, exited | next 20 jobs accepted | logged kind |"
 
 var kindOfDeath = regexp.MustCompile(`kind=(\S+)`)
 
@@ -72,7 +72,7 @@ func (f *faultTable) record(t *testing.T, column map[string]outcome, fault strin
 	if !*update {
 		return
 	}
-	const manual = "../docs/reliability.md"
+	const manual = "../docs/benchmarks.md"
 	text, err := os.ReadFile(manual)
 	if err != nil {
 		t.Fatal(err)

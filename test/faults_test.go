@@ -20,7 +20,7 @@ import (
 // death soon enough to wait for.
 const smallDisk = "  stall_timeout = \"2s\"\n  disk_reserve = \"0B\"\n"
 
-// deadline is for processes that never end. How long they take is in the table of docs/reliability.md; a disk that other
+// deadline is for processes that never end. How long they take is in the table of docs/benchmarks.md; a disk that other
 // tests keep busy as well takes its time.
 const deadline = 30 * time.Second
 
