@@ -33,6 +33,10 @@ func rootArchive(t *testing.T) []byte {
 import ("fmt"; "os"; "strings")
 
 func main() {
+	if info, err := os.Stat(os.Args[1]); err == nil && info.Mode()&os.ModeSocket != 0 {
+		fmt.Println(info.Mode())
+		return
+	}
 	if text, err := os.ReadFile(os.Args[1]); err == nil { // as the interpreter of a script
 		os.Args = strings.Fields(strings.Split(string(text), "\n")[1])
 	}
@@ -116,6 +120,7 @@ func TestJobsRunInImages(t *testing.T) {
 		{[]string{"run", "--container-image", root, "--container-mounts", data + ":/data", "--", "/bin/tell", "word"}, "word / 0  job true\n<nil>\n"},
 		{[]string{"run", "--container-image=root.tar", "--container-workdir=/data", "/bin/tell", "word"}, "word /data 0  job true\n<nil>\n"},
 		{[]string{"run", "--container-image=layout:v1", "/bin/tell", "word"}, "word /work 0 image job true\n<nil>\n"},
+		{[]string{"run", "--container-image", root, "/bin/tell", "/run/rowel/agent.sock"}, "Srw-rw-rw-\n"},
 		{[]string{"alloc", "--container-image=layout", "--", rowel, "run", "/bin/tell", "word"}, "word /work 0 image job true\n<nil>\n"},
 	} {
 		stdout, stderr, code := cli(t, c, "", test.words...)
