@@ -19,6 +19,9 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
 	"github.com/rowelhq/rowel/core/buildinfo"
 )
 
@@ -96,13 +99,14 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Task(),
 		runcmd.ReceiveFile(),
 
-		slurmcmd.Squeue(now),
+		squeue.Command(now),
 		slurmcmd.Sinfo(),
 		slurmcmd.Sacct(now),
 		slurmcmd.Sstat(),
 		slurmcmd.Sprio(),
 		slurmcmd.Sshare(),
-		slurmcmd.Scontrol(),
+		scontrol.Command(now),
+		scancel.Command(),
 		runcmd.Broadcast(),
 		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),

@@ -42,8 +42,11 @@ func (c *Controller) status() *wire.StatusResponse {
 		SnapshotIndex: raft.SnapshotIndex,
 		Leader:        leadership.LeaderName,
 		StartedAt:     timestamppb.New(c.startedAt),
-		Members:       c.portray(raft.Servers),
-		Warnings:      raft.Warnings,
+
+		JobRetentionSeconds:  uint64(c.config.Jobs.Retention.Seconds()),
+		NodeDownAfterSeconds: uint64(c.config.Health.DownAfter.Seconds()),
+		Members:              c.portray(raft.Servers),
+		Warnings:             raft.Warnings,
 	}
 	if raft.WaitsFor != "" {
 		status.Warnings = append(status.Warnings, raft.WaitsFor)

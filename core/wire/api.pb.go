@@ -3388,32 +3388,34 @@ func (x *StatusRequest) GetStatistics() bool {
 }
 
 type StatusResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	ClusterId     string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // of the controller that answers
-	Version       string                 `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
-	Live          string                 `protobuf:"bytes,5,opt,name=live,proto3" json:"live,omitempty"`   // the word of /livez
-	Ready         string                 `protobuf:"bytes,6,opt,name=ready,proto3" json:"ready,omitempty"` // the word of /readyz
-	Role          string                 `protobuf:"bytes,7,opt,name=role,proto3" json:"role,omitempty"`   // leader, follower, candidate, shutdown
-	Term          uint64                 `protobuf:"varint,8,opt,name=term,proto3" json:"term,omitempty"`
-	LastIndex     uint64                 `protobuf:"varint,9,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
-	CommitIndex   uint64                 `protobuf:"varint,10,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,11,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Leader        string                 `protobuf:"bytes,12,opt,name=leader,proto3" json:"leader,omitempty"` // name; empty: none known
-	Members       []*MemberStatus        `protobuf:"bytes,13,rep,name=members,proto3" json:"members,omitempty"`
-	Jobs          map[string]uint32      `protobuf:"bytes,14,rep,name=jobs,proto3" json:"jobs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`   // by state, of those still kept
-	Nodes         map[string]uint32      `protobuf:"bytes,15,rep,name=nodes,proto3" json:"nodes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by state
-	Policy        *PolicyStatus          `protobuf:"bytes,16,opt,name=policy,proto3" json:"policy,omitempty"`                                                                          // of the leader; unset elsewhere
-	Warnings      []string               `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`                                                                      // a sentence each
-	SnapshotIndex uint64                 `protobuf:"varint,18,opt,name=snapshot_index,json=snapshotIndex,proto3" json:"snapshot_index,omitempty"`
-	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
-	User          string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // who asked, as this controller knows them
-	UserRole      string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
-	Statistics    *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"`     // only if requested
-	Certificates  *CertificateSummary    `protobuf:"bytes,40,opt,name=certificates,proto3" json:"certificates,omitempty"` // of agents; not set: no TLS
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Cluster              string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	ClusterId            string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Name                 string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // of the controller that answers
+	Version              string                 `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
+	Live                 string                 `protobuf:"bytes,5,opt,name=live,proto3" json:"live,omitempty"`   // the word of /livez
+	Ready                string                 `protobuf:"bytes,6,opt,name=ready,proto3" json:"ready,omitempty"` // the word of /readyz
+	Role                 string                 `protobuf:"bytes,7,opt,name=role,proto3" json:"role,omitempty"`   // leader, follower, candidate, shutdown
+	Term                 uint64                 `protobuf:"varint,8,opt,name=term,proto3" json:"term,omitempty"`
+	LastIndex            uint64                 `protobuf:"varint,9,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	CommitIndex          uint64                 `protobuf:"varint,10,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
+	AppliedIndex         uint64                 `protobuf:"varint,11,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	Leader               string                 `protobuf:"bytes,12,opt,name=leader,proto3" json:"leader,omitempty"` // name; empty: none known
+	Members              []*MemberStatus        `protobuf:"bytes,13,rep,name=members,proto3" json:"members,omitempty"`
+	Jobs                 map[string]uint32      `protobuf:"bytes,14,rep,name=jobs,proto3" json:"jobs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`   // by state, of those still kept
+	Nodes                map[string]uint32      `protobuf:"bytes,15,rep,name=nodes,proto3" json:"nodes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by state
+	Policy               *PolicyStatus          `protobuf:"bytes,16,opt,name=policy,proto3" json:"policy,omitempty"`                                                                          // of the leader; unset elsewhere
+	Warnings             []string               `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`                                                                      // a sentence each
+	SnapshotIndex        uint64                 `protobuf:"varint,18,opt,name=snapshot_index,json=snapshotIndex,proto3" json:"snapshot_index,omitempty"`
+	StartedAt            *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
+	User                 string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // who asked, as this controller knows them
+	UserRole             string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
+	Statistics           *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"`                                                      // only if requested
+	JobRetentionSeconds  uint64                 `protobuf:"varint,50,opt,name=job_retention_seconds,json=jobRetentionSeconds,proto3" json:"job_retention_seconds,omitempty"`      // its jobs.retention
+	NodeDownAfterSeconds uint64                 `protobuf:"varint,51,opt,name=node_down_after_seconds,json=nodeDownAfterSeconds,proto3" json:"node_down_after_seconds,omitempty"` // its health.down_after
+	Certificates         *CertificateSummary    `protobuf:"bytes,40,opt,name=certificates,proto3" json:"certificates,omitempty"`                                                  // of agents; not set: no TLS
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -3598,6 +3600,20 @@ func (x *StatusResponse) GetStatistics() *ControllerStatistics {
 		return x.Statistics
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetJobRetentionSeconds() uint64 {
+	if x != nil {
+		return x.JobRetentionSeconds
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetNodeDownAfterSeconds() uint64 {
+	if x != nil {
+		return x.NodeDownAfterSeconds
+	}
+	return 0
 }
 
 func (x *StatusResponse) GetCertificates() *CertificateSummary {
@@ -4345,7 +4361,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\rStatusRequest\x12\x1e\n" +
 	"\n" +
 	"statistics\x18\x01 \x01(\bR\n" +
-	"statistics\"\xc1\a\n" +
+	"statistics\"\xac\b\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -4374,7 +4390,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\tuser_role\x18\x15 \x01(\tR\buserRole\x12>\n" +
 	"\n" +
 	"statistics\x18\x1e \x01(\v2\x1e.rowel.v1.ControllerStatisticsR\n" +
-	"statistics\x12@\n" +
+	"statistics\x122\n" +
+	"\x15job_retention_seconds\x182 \x01(\x04R\x13jobRetentionSeconds\x125\n" +
+	"\x17node_down_after_seconds\x183 \x01(\x04R\x14nodeDownAfterSeconds\x12@\n" +
 	"\fcertificates\x18( \x01(\v2\x1c.rowel.v1.CertificateSummaryR\fcertificates\x1a7\n" +
 	"\tJobsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

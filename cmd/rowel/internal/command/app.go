@@ -14,11 +14,11 @@ import (
 )
 
 // Run parses and runs the words after the program name, prints any error and returns the exit code.
-func Run(app *cli.App, words []string) int { return reportError(app.ErrWriter, execute(app, words)) }
+func Run(app *cli.App, words []string) int { return reportError(app.ErrWriter, Execute(app, words)) }
 
 // RunWith is Run, but the exit code of a printed error, as opposed to that of a job, passes through translate.
 func RunWith(app *cli.App, words []string, translate func(words []string, code int) int) int {
-	err := execute(app, words)
+	err := Execute(app, words)
 	code := reportError(app.ErrWriter, err)
 	if exit, ok := errors.AsType[*ExitError](err); err == nil || ok && (exit.Err == nil || exit.Code != core.ExitUsage) {
 		return code
@@ -26,7 +26,8 @@ func RunWith(app *cli.App, words []string, translate func(words []string, code i
 	return translate(words, code)
 }
 
-func execute(app *cli.App, words []string) error {
+// Execute is Run, but returns the error instead of printing it.
+func Execute(app *cli.App, words []string) error {
 	line, err := Parse(app, words)
 	if err != nil {
 		return err

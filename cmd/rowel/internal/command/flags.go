@@ -36,6 +36,14 @@ type optionalValueFlag struct {
 // OptionalValue makes the value of a flag optional; without one it is empty.
 func OptionalValue(flag *cli.StringFlag) cli.Flag { return &optionalValueFlag{StringFlag: flag} }
 
+// NoValue is the item that an OptionalList has for each occurrence without a value.
+const NoValue = "-"
+
+type optionalListFlag struct{ *cli.StringSliceFlag }
+
+// OptionalList makes the value of a list flag optional.
+func OptionalList(flag *cli.StringSliceFlag) cli.Flag { return &optionalListFlag{flag} }
+
 // hiddenAliasFlag is a flag with an alias hidden from urfave/cli, which always treats -h as help.
 type hiddenAliasFlag struct {
 	*cli.BoolFlag

@@ -152,6 +152,9 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	if optional, ok := flag.(*optionalValueFlag); ok && !hasValue {
 		value, hasValue = optional.implied, true
 	}
+	if _, optional := flag.(*optionalListFlag); optional && !hasValue && (len(rest) == 0 || isOption(rest[0])) {
+		value, hasValue = NoValue, true
+	}
 	if !hasValue {
 		if len(rest) == 0 {
 			return nil, UsageErrorf("%s%s needs a value", l.errorPrefix(), word)

@@ -16,7 +16,6 @@ import (
 func Cancel() *cli.Command {
 	return &cli.Command{
 		Name:      "cancel",
-		Aliases:   []string{"scancel"},
 		Category:  command.CategoryJobs,
 		Usage:     "cancel jobs or job steps",
 		ArgsUsage: "[JOB[.STEP]...]",
@@ -27,15 +26,26 @@ JOB.STEP cancels or signals one step, and the job continues. JOB.batch is the ba
 			rowel cancel --signal USR1 7
 			rowel cancel -u alice -t PENDING`, "0 every job is cancelled or over",
 			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(append(append(selectionFlags(), signalFlags()...), command.JSONFlag())...),
+		Flags: remote.Flags(CancelFlags()...),
 		Action: func(c *cli.Context) error {
-			signal, scope, err := parseSignal(c)
+			x, err := ParseCancellation(c)
 			if err != nil {
 				return err
 			}
-			return cancellation{int32(signal), scope}.run(c)
+			return x.run(c)
 		},
 	}
+}
+
+// CancelFlags returns the filter, signal and output flags of cancel.
+func CancelFlags() []cli.Flag {
+	return append(append(selectionFlags(), signalFlags()...), command.JSONFlag())
+}
+
+// ParseCancellation reads the signal flags.
+func ParseCancellation(c *cli.Context) (Cancellation, error) {
+	signal, scope, err := parseSignal(c)
+	return Cancellation{int32(signal), scope}, err
 }
 
 // signalFlags returns the flags that make cancel send a signal.

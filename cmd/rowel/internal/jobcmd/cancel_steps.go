@@ -14,21 +14,21 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// cancellation is what cancel does to its targets.
-type cancellation struct {
-	signal int32 // 0: cancel them
+// Cancellation is what cancel does to its targets.
+type Cancellation struct {
+	Signal int32 // 0: cancel them
 	scope  wire.SignalScope
 }
 
-func (x cancellation) jobs(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
-	if x.signal != 0 {
-		return client.Signal(ctx, jobs, x.signal, x.scope)
+func (x Cancellation) jobs(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
+	if x.Signal != 0 {
+		return client.Signal(ctx, jobs, x.Signal, x.scope)
 	}
 	return client.Cancel(ctx, jobs)
 }
 
 // run cancels or signals the jobs and steps of the command line.
-func (x cancellation) run(c *cli.Context) error {
+func (x Cancellation) run(c *cli.Context) error {
 	refs, err := jobflag.ParseStepRefs(c.Args().Slice())
 	if err != nil {
 		return err
@@ -37,36 +37,47 @@ func (x cancellation) run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool { return ref.Step != nil }) {
-		return controlSelection(c, selected, x.jobs)
-	}
-	if c.Bool("batch") || c.Bool("full") {
+	hasStep := slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool { return ref.Step != nil })
+	if hasStep && (c.Bool("batch") || c.Bool("full")) {
 		return command.UsageErrorf("%s: --batch and --full apply to whole jobs: omit them, or the step", command.Name(c))
 	}
 	return remote.Do(c, func(client *api.Client) error {
-		done := core.Controlled{Errors: make([]error, len(refs))}
-		for i, ref := range refs {
-			selected.Refs = []core.JobRef{ref.Job}
-			one, err := x.target(c.Context, client, selected, ref.Step)
-			if err != nil {
-				return err
-			}
-			copy(done.Errors[i:i+1], one.Errors)
-			done.Changed += one.Changed
+		done, err := x.Apply(c, client, refs, selected.Filter)
+		if err != nil {
+			return err
 		}
-		return writeControlled(c, refs, done)
+		return WriteControlled(c, refs, done)
 	})
 }
 
+// Apply cancels or signals the named jobs and steps that pass the filter, or without refs all jobs that pass it.
+func (x Cancellation) Apply(
+	c *cli.Context, client *api.Client, refs []jobflag.StepRef, filter core.JobFilter,
+) (core.Controlled, error) {
+	if !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool { return ref.Step != nil }) {
+		return inBatches(c, client, core.JobSelection{Refs: jobflag.JobsOf(refs), Filter: filter}, x.jobs)
+	}
+	done := core.Controlled{Errors: make([]error, len(refs))}
+	for i, ref := range refs {
+		one, err := x.target(c.Context, client, core.JobSelection{Refs: []core.JobRef{ref.Job}, Filter: filter}, ref.Step)
+		if err != nil {
+			return done, err
+		}
+		copy(done.Errors[i:i+1], one.Errors)
+		done.Changed += one.Changed
+	}
+	return done, nil
+}
+
 // target acts on one job or step. Cancelling a batch script cancels its job, which cannot outlive it.
-func (x cancellation) target(
+func (x Cancellation) target(
 	ctx context.Context, client *api.Client, job core.JobSelection, step *core.StepID,
 ) (core.Controlled, error) {
 	if step == nil {
 		return x.jobs(ctx, client, job)
 	}
 	if *step != core.BatchStep {
-		return client.SignalStep(ctx, job, *step, x.signal)
+		return client.SignalStep(ctx, job, *step, x.Signal)
 	}
 	records, _, _ := client.Job(ctx, job.Refs[0], false) // the call below reports the error
 	if len(records) > 0 && records[0].Interactive {
@@ -77,7 +88,7 @@ func (x cancellation) target(
 	if len(job.Filter.States) == 0 {
 		return core.Controlled{}, nil
 	}
-	return cancellation{x.signal, wire.SignalScope_SIGNAL_SCOPE_SCRIPT}.jobs(ctx, client, job)
+	return Cancellation{x.Signal, wire.SignalScope_SIGNAL_SCOPE_SCRIPT}.jobs(ctx, client, job)
 }
 
 // runningOnly narrows a state filter, in which none means all, to the states with a batch script.

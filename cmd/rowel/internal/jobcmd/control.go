@@ -62,36 +62,36 @@ func selection(c *cli.Context) (core.JobSelection, error) {
 
 // filteredSelection combines references with the filter flags.
 func filteredSelection(c *cli.Context, refs []core.JobRef) (core.JobSelection, error) {
-	var err error
-	jobs := core.JobSelection{Refs: refs}
+	filter, err := ParseFilter(c, jobflag.ParseStates)
+	if err == nil && len(refs) == 0 && filter.Empty() {
+		err = command.UsageErrorf("%s: name jobs by number, or pick them with a filter such as --user, --me, --state or --partition", command.Name(c))
+	}
+	return core.JobSelection{Refs: refs, Filter: filter}, err
+}
+
+// ParseFilter reads the filter flags.
+func ParseFilter(c *cli.Context, parseStates func([]string) ([]core.JobState, error)) (filter core.JobFilter, err error) {
 	for name, list := range map[string]*[]string{
-		"user": &jobs.Filter.Users, "name": &jobs.Filter.Names, "partition": &jobs.Filter.Partitions,
-		"account": &jobs.Filter.Accounts, "qos": &jobs.Filter.QOS, "reservation": &jobs.Filter.Reservations,
+		"user": &filter.Users, "name": &filter.Names, "partition": &filter.Partitions,
+		"account": &filter.Accounts, "qos": &filter.QOS, "reservation": &filter.Reservations,
 	} {
 		if *list, err = filterValues(c, name); err != nil {
-			return core.JobSelection{}, err
+			return filter, err
 		}
 	}
 	if c.IsSet("nodelist") {
-		if jobs.Filter.Nodes, err = core.ExpandHosts(c.String("nodelist")); err != nil {
-			return core.JobSelection{}, command.UsageErrorf("%s: --nodelist: %w", command.Name(c), err)
+		if filter.Nodes, err = core.ExpandHosts(c.String("nodelist")); err != nil {
+			return filter, command.UsageErrorf("%s: --nodelist: %w", command.Name(c), err)
 		}
 	}
 	if c.Bool("me") {
-		jobs.Filter.Users = append(jobs.Filter.Users, jobflag.UserName())
+		filter.Users = append(filter.Users, jobflag.UserName())
 	}
 	states, err := filterValues(c, "state")
-	if err != nil {
-		return core.JobSelection{}, err
+	if err == nil {
+		filter.States, err = parseStates(states)
 	}
-	if jobs.Filter.States, err = jobflag.ParseStates(states); err != nil {
-		return core.JobSelection{}, err
-	}
-	if len(refs) == 0 && jobs.Filter.Empty() {
-		return core.JobSelection{},
-			command.UsageErrorf("%s: name jobs by number, or pick them with a filter such as --user, --me, --state or --partition", command.Name(c))
-	}
-	return jobs, nil
+	return filter, err
 }
 
 // filterValues returns the values of a filter flag. An empty value is an error, so that an unset shell variable does
@@ -119,25 +119,36 @@ func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelec
 // controlSelection is control for a command whose options are not filters.
 func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
 	return remote.Do(c, func(client *api.Client) error {
-		done := core.Controlled{}
-		batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
-		if len(batches) == 0 {
-			batches = [][]core.JobRef{nil}
+		done, err := inBatches(c, client, jobs, do)
+		if err != nil {
+			return err
 		}
-		for _, batch := range batches {
-			some, err := do(c.Context, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
-			if err != nil {
-				return err
-			}
-			done.Errors = append(done.Errors, some.Errors...)
-			command.WarnAll(c.App.ErrWriter, some.Notes)
-			done.Changed += some.Changed
-		}
-		return writeControlled(c, jobs.Refs, done)
+		return WriteControlled(c, jobs.Refs, done)
 	})
 }
 
-func writeControlled[R fmt.Stringer](c *cli.Context, refs []R, done core.Controlled) error {
+func inBatches(
+	c *cli.Context, client *api.Client, jobs core.JobSelection,
+	do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error),
+) (done core.Controlled, _ error) {
+	batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
+	if len(batches) == 0 {
+		batches = [][]core.JobRef{nil}
+	}
+	for _, batch := range batches {
+		some, err := do(c.Context, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
+		if err != nil {
+			return done, err
+		}
+		done.Errors = append(done.Errors, some.Errors...)
+		command.WarnAll(c.App.ErrWriter, some.Notes)
+		done.Changed += some.Changed
+	}
+	return done, nil
+}
+
+// WriteControlled prints the failures and, with --json, all results. After a failure it returns exit code 1.
+func WriteControlled[R fmt.Stringer](c *cli.Context, refs []R, done core.Controlled) error {
 	output := controlOutput{Changed: done.Changed, Results: []controlResult{}}
 	failed := false
 	for i, ref := range refs {

@@ -48,6 +48,7 @@ Admission rules and limits judge the changed job as they judge a submission.`,
 			&cli.StringFlag{Name: "begin", Aliases: []string{"b"}, Usage: "`TIME` before which it does not start; empty for none"},
 			&cli.StringFlag{Name: "deadline", Usage: "`TIME` by which it must be over; empty for none"},
 			&cli.StringFlag{Name: "dependency", Aliases: []string{"d"}, Usage: "`LIST` of jobs that it waits for; empty for none"},
+			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty for none"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, -1),
@@ -113,7 +114,7 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 	for name, field := range map[string]**string{
 		"job-name": &changes.Name, "partition": &changes.Partition, "comment": &changes.Comment,
 		"account": &changes.Account, "qos": &changes.QOS, "constraint": &changes.Constraint,
-		"nodelist": &changes.NodeList, "exclude": &changes.Exclude,
+		"nodelist": &changes.NodeList, "exclude": &changes.Exclude, "reservation": &changes.Reservation,
 	} {
 		if c.IsSet(name) {
 			text := c.String(name)

@@ -20,8 +20,10 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -43,9 +45,9 @@ func TestSlurmManualIsUpToDate(t *testing.T) {
 		"options":         offeredOptions(),
 		"refused options": refusedOptions(),
 		"commands":        slurmCommands(),
-		"squeue fields":   fieldTable(jobFields(time.Time{}, nil)),
+		"squeue fields":   fieldTable(squeue.JobFields(squeue.Style{})),
 		"sacct fields":    fieldTable(view.AccountingFields(time.Time{})),
-		"step fields":     fieldTable(stepFields(time.Time{})),
+		"step fields":     fieldTable(squeue.StepFields(time.Time{}, nil)),
 		"sstat fields":    fieldTable(sstatFields()),
 		"sinfo fields":    fieldTable(nodeFields(nil)),
 		"sprio fields":    fieldTable(priorityFields(cluster.Factors{})),
@@ -168,8 +170,8 @@ func slurmCommands() string {
 	var b strings.Builder
 	b.WriteString("| command | is | options |\n| --- | --- | --- |\n")
 	app := &cli.App{Commands: []*cli.Command{
-		runcmd.Submit(nil), runcmd.Run(nil), runcmd.Alloc(nil), runcmd.Broadcast(), runcmd.Sattach(), jobcmd.Cancel(),
-		Squeue(nil), Sinfo(), Scontrol(), Sacct(nil), Sstat(), Sprio(), Sshare(),
+		runcmd.Submit(nil), runcmd.Run(nil), runcmd.Alloc(nil), runcmd.Broadcast(), runcmd.Sattach(), scancel.Command(),
+		squeue.Command(nil), Sinfo(), scontrol.Command(nil), Sacct(nil), Sstat(), Sprio(), Sshare(),
 	}}
 	for _, name := range slurmNames {
 		cmd := app.Command(name)

@@ -1,0 +1,156 @@
+package scancel
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// request is a parsed command line.
+type request struct {
+	jobcmd.Cancellation
+	refs    []jobflag.StepRef
+	filter  core.JobFilter
+	owners  slurmjob.Owners
+	nothing bool // no job passes the filters
+}
+
+func parseRequest(c *cli.Context) (r *request, err error) {
+	r = &request{}
+	if c.IsSet("signal") { // without one, --batch and --full end the script, and so the job
+		if r.Cancellation, err = jobcmd.ParseCancellation(c); err != nil {
+			return nil, err
+		}
+	}
+	if r.refs, err = jobflag.ParseStepRefs(strings.Fields(strings.Join(c.Args().Slice(), " "))); err != nil {
+		return nil, command.UsageErrorf("scancel: Invalid job id: %w", err)
+	}
+	if list := c.String("nodelist"); strings.Contains(list, "/") {
+		content, err := os.ReadFile(list)
+		if err != nil {
+			return nil, command.AsInvalid(err)
+		}
+		if err := c.Set("nodelist", strings.Join(strings.Fields(string(content)), ",")); err != nil {
+			return nil, err
+		}
+	}
+	if r.filter, err = jobcmd.ParseFilter(c, parseStates); err != nil {
+		return nil, err
+	}
+	r.nothing = c.IsSet("state") && len(r.filter.States) == 0
+	if c.IsSet("wckey") && c.String("wckey") == "" {
+		return nil, command.UsageErrorf("scancel: --wckey needs a value")
+	}
+	if len(r.refs) == 0 && (c.NArg() > 0 || r.filter.Empty() && !r.nothing && !c.IsSet("wckey")) {
+		return nil, command.UsageErrorf("scancel: No job identification provided: give job IDs or a filter such as --me")
+	}
+	r.owners = r.filter.Users
+	r.filter.Users = r.owners.Names()
+	return r, nil
+}
+
+func parseStates(names []string) ([]core.JobState, error) {
+	states, err := slurmfmt.ParseJobStates(names)
+	if err != nil {
+		return nil, command.UsageErrorf("scancel: --state: %w", err)
+	}
+	return states, nil
+}
+
+// narrow applies the selection that the controller cannot: UIDs, --wckey and --interactive. For these and for --verbose
+// it replaces the references with those of the matching jobs.
+func (r *request) narrow(c *cli.Context, from *client.Client) error {
+	local := c.IsSet("wckey") || len(r.filter.Users) < len(r.owners)
+	if r.nothing || !local && !c.Bool("interactive") && !c.Bool("verbose") {
+		return nil
+	}
+	jobs, err := from.Jobs(c.Context, client.JobFilter{})
+	if err != nil {
+		return err
+	}
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !r.passes(c, j) })
+	if len(r.refs) == 0 {
+		r.refs = references(jobs)
+	}
+	answers := bufio.NewScanner(c.App.Reader)
+	r.refs = slices.DeleteFunc(r.refs, func(ref jobflag.StepRef) bool {
+		at := slices.IndexFunc(jobs, func(j *core.Job) bool { return slurmcli.RefersTo(ref.Job, j) })
+		if at < 0 {
+			return local || c.Bool("interactive")
+		}
+		return c.Bool("interactive") && !r.confirm(c, answers, ref, jobs[at])
+	})
+	r.nothing = len(r.refs) == 0
+	for _, ref := range r.refs {
+		if c.Bool("verbose") && r.Signal == 0 {
+			fmt.Fprintf(c.App.ErrWriter, "scancel: Terminating job %s\n", ref)
+		} else if c.Bool("verbose") {
+			fmt.Fprintf(c.App.ErrWriter, "scancel: Signal %d to job %s\n", r.Signal, ref)
+		}
+	}
+	return nil
+}
+
+// references names jobs. The ID of an array's pending elements also covers its other elements, to which the
+// controller applies the filter.
+func references(jobs []*core.Job) (refs []jobflag.StepRef) {
+	pending := map[core.JobID]bool{}
+	for _, j := range jobs {
+		pending[j.ID] = j.ArrayMaster()
+	}
+	for _, j := range jobs {
+		if j.ArrayID == 0 || j.ArrayMaster() {
+			refs = append(refs, jobflag.StepRef{Job: core.JobRef{ID: j.ID}})
+		} else if !pending[j.ArrayID] {
+			refs = append(refs, jobflag.StepRef{Job: core.JobRef{ID: j.ArrayID, Index: &j.ArrayIndex}})
+		}
+	}
+	return refs
+}
+
+func (r *request) passes(c *cli.Context, j *core.Job) bool {
+	f, s := r.filter, j.Spec
+	in := func(list []string, values ...string) bool {
+		return len(list) == 0 || slices.ContainsFunc(values, func(value string) bool { return slices.Contains(list, value) })
+	}
+	return r.owners.Own(j) && in(f.Names, s.Name) && in(f.Partitions, s.Partition) && in(f.Accounts, s.Account) &&
+		in(f.QOS, s.QOS) && in(f.Reservations, s.On().Reservation) && in(f.Nodes, view.PlacementNodes(j)...) &&
+		in(command.SplitList(c.String("wckey")), s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))
+}
+
+// confirm asks until the answer is yes or no. The end of the input means no.
+func (r *request) confirm(c *cli.Context, answers *bufio.Scanner, ref jobflag.StepRef, j *core.Job) bool {
+	action, kind := "Cancel", "job_id"
+	if r.Signal != 0 {
+		action = "Signal"
+	}
+	if ref.Step != nil {
+		kind = "step_id"
+	}
+	for {
+		fmt.Fprintf(c.App.Writer, "%s %s=%s name=%s partition=%s [y/n]? ", action, kind, ref, view.Printable(j.Spec.Name), j.Spec.Partition)
+		if !answers.Scan() {
+			return false
+		}
+		switch strings.ToLower(strings.TrimSpace(answers.Text())) {
+		case "y", "yes":
+			return true
+		case "n", "no":
+			return false
+		}
+	}
+}

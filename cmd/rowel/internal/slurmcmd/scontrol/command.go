@@ -1,0 +1,198 @@
+// Package scontrol implements Slurm's scontrol. It formats records itself and leaves changes to the native commands.
+package scontrol
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// Command returns the command "rowel scontrol".
+func Command(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:      "scontrol",
+		Category:  command.CategorySlurm,
+		Usage:     "show and change jobs, nodes and partitions as Slurm does",
+		ArgsUsage: "[show|update|hold|release|requeue|... ...]",
+		Description: command.Manual(`Runs one request of Slurm's scontrol or, without arguments, one for each line of standard input. Keywords may be
+abbreviated and in any case. docs/slurm.md lists the requests.`,
+			`rowel scontrol show job 7
+			rowel scontrol show hostnames "$SLURM_JOB_NODELIST"
+			rowel scontrol update JobId=7 TimeLimit=2:00:00
+			rowel scontrol update NodeName=n1 State=DRAIN Reason="new fan"
+			rowel scontrol update PartitionName=gpu State=DOWN`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(slices.Concat([]cli.Flag{
+			&cli.BoolFlag{Name: "oneliner", Aliases: []string{"o"}, Usage: "print each record on one line"},
+			&cli.BoolFlag{Name: "details", Aliases: []string{"d"}, Usage: "add a job's resources on each node and its derived exit code"},
+			&cli.BoolFlag{Name: "quiet", Aliases: []string{"Q"}, Usage: "omit informational messages"},
+			&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print the native command that makes a change"},
+			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions (Rowel has none)"},
+			&cli.BoolFlag{Name: "hide", Usage: "omit hidden partitions (Rowel has none)"},
+			&cli.BoolFlag{Name: "future", Aliases: []string{"F"}, Usage: "include nodes in state FUTURE (Rowel has none)"},
+			&cli.BoolFlag{Name: "sibling", Usage: "include the sibling jobs of a federation (Rowel has none)"},
+		}, slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
+		Action: func(c *cli.Context) error {
+			if err := slurmcli.FromEnvironment(c, nil); err != nil {
+				return err
+			}
+			s := &session{Context: c, now: now}
+			if c.NArg() == 0 {
+				return s.interact()
+			}
+			return s.run(c.Args().Slice())
+		},
+	}
+}
+
+// session is one invocation of scontrol.
+type session struct {
+	*cli.Context
+	now command.Clock
+}
+
+func (s *session) ctx() context.Context { return s.Context.Context }
+
+// keyword is a request, or an entity of show.
+type keyword struct {
+	names string // separated by spaces
+	run   func(s *session, args []string) error
+}
+
+// find returns the keyword with that name or, failing that, the first one that word abbreviates.
+func find(keywords []keyword, word string) *keyword {
+	word = strings.ToLower(word)
+	for _, matches := range []func(string) bool{
+		func(name string) bool { return name == word },
+		func(name string) bool { return word != "" && strings.HasPrefix(name, word) },
+	} {
+		for i := range keywords {
+			if slices.ContainsFunc(strings.Fields(keywords[i].names), matches) {
+				return &keywords[i]
+			}
+		}
+	}
+	return nil
+}
+
+// refused is a keyword that Rowel does not support.
+func refused(names, instead string) keyword {
+	return keyword{names, func(*session, []string) error {
+		return usagef("%s is not supported: %s", strings.ReplaceAll(names, " ", " or "), instead)
+	}}
+}
+
+func usagef(format string, args ...any) error {
+	return command.UsageErrorf("scontrol: "+format, args...)
+}
+
+const editSpecification = `edit the specification with "rowel export" and "rowel apply"`
+
+func requests() []keyword {
+	return []keyword{
+		{"show", show},
+		{"update", update},
+		{"ping", ping},
+		{"help", func(s *session, _ []string) error { return command.Execute(s.App, []string{"scontrol", "--help"}) }},
+		{"hold", control(onlyPending, "hold")},
+		{"uhold holdu", control(onlyPending, "hold", "--releasable")},
+		{"release", control(unfinished, "release")},
+		{"requeue", control(notPending, "requeue")},
+		{"requeuehold", control(notPending, "requeue", "--hold")},
+		{"suspend", control(onlyStarted, "suspend")},
+		{"resume", control(onlyStarted, "resume")},
+		{"top", control(onlyPending, "update", "--first")},
+		{"write", write},
+		{"wait_job", waitJob},
+		{"completing", completing},
+		{"listpids", listPIDs},
+		{"pidinfo", pidInfo},
+		{"delete", deleteNodes},
+		{"version", func(s *session, _ []string) error { return s.printf("slurm %s\n", slurmfmt.Version) }},
+		refused("create", editSpecification+"; nodes register when their agent starts"),
+		refused("reconfigure", `"rowel apply" takes effect at once; send SIGHUP to a daemon to reload its configuration`),
+		refused("reboot cancel_reboot power", `use "rowel node drain", restart the machine, and use "rowel node resume"`),
+		refused("takeover", `use "rowel member transfer"`),
+		refused("shutdown abort", "stop the service on each machine"),
+		refused("token", `use "rowel token create"`),
+		refused("notify", `send a signal with "scancel --signal"`),
+		refused("setdebug setdebugflags schedloglevel", "set the log level in config.hcl and send SIGHUP"),
+		refused("fsdampeningfactor", "set priority.half_life in the specification"),
+		refused("cluster", "select a cluster with --address"),
+		refused("errnumstr", "Rowel's errors have no numbers"),
+		refused("getaddrs", `use "scontrol show node"`),
+		refused("listjobs liststeps", `use "squeue -w localhost", with --steps for steps`),
+	}
+}
+
+func (s *session) run(words []string) error {
+	request := find(requests(), words[0])
+	if request == nil {
+		return usagef("invalid keyword: %.80q: docs/slurm.md lists the requests", words[0])
+	}
+	return request.run(s, words[1:])
+}
+
+// connect calls use with a client, after checking --clusters. The cluster's name is set for documents.
+func (s *session) connect(use func(from *client.Client, cluster string) error) error {
+	return remote.Do(s.Context, func(from *client.Client) (err error) {
+		cluster := ""
+		if slurmcli.WantsDocument(s.Context) || len(slurmcli.Clusters(s.Context)) > 0 {
+			if cluster, err = slurmcli.CheckClusters(s.Context, from); err != nil {
+				return err
+			}
+		}
+		return use(from, cluster)
+	})
+}
+
+// native runs one of Rowel's own commands on the same cluster.
+func (s *session) native(words ...string) error {
+	if len(slurmcli.Clusters(s.Context)) > 0 {
+		if err := s.connect(func(*client.Client, string) error { return nil }); err != nil {
+			return err
+		}
+	}
+	if s.Bool("verbose") {
+		fmt.Fprintln(s.App.ErrWriter, "scontrol: rowel", view.Printable(strings.Join(words, " ")))
+	}
+	for _, name := range []string{"address", "patience"} {
+		if s.IsSet(name) {
+			words = append(words, fmt.Sprintf("--%s=%v", name, s.Value(name)))
+		}
+	}
+	return command.Execute(s.App, words)
+}
+
+func (s *session) printf(format string, args ...any) error {
+	_, err := fmt.Fprintf(s.App.Writer, format, args...)
+	return err
+}
+
+// inform prints a line unless --quiet is given.
+func (s *session) inform(format string, args ...any) error {
+	if s.Bool("quiet") {
+		return nil
+	}
+	return s.printf("%s\n", view.Printable(fmt.Sprintf(format, args...)))
+}
+
+// notFound reports a missing node, partition or reservation as Slurm does: on standard output, with exit code 1.
+func (s *session) notFound(kind, name string) error {
+	if slurmcli.WantsDocument(s.Context) {
+		return slurmcli.Failf(s.Context, "%s %s not found", kind, view.Printable(name))
+	}
+	return cmp.Or(s.inform("%s %s not found", kind, name), command.ExitWith(core.ExitFailure))
+}

@@ -1,0 +1,136 @@
+package scontrol
+
+import (
+	"bytes"
+	"cmp"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// process is a process of a job on this machine.
+type process struct {
+	pid, parent   int
+	job           string
+	step          string
+	node          string
+	local, global string // ranks; "-" for the descendants of a task
+}
+
+// jobProcesses finds the processes of jobs in a proc file system, by the variables that the agent gives to scripts and
+// tasks. A process without them belongs to its parent's step. Only root can read the variables of other users.
+func jobProcesses(proc fs.FS) ([]process, error) {
+	entries, err := fs.ReadDir(proc, ".")
+	if err != nil {
+		return nil, err
+	}
+	all := map[int]process{}
+	for _, entry := range entries {
+		if pid, err := strconv.Atoi(entry.Name()); err == nil {
+			all[pid] = readProcess(proc, pid)
+		}
+	}
+	var found []process
+	for _, pid := range slices.Sorted(maps.Keys(all)) {
+		p, ancestor := all[pid], all[all[pid].parent]
+		for range len(all) { // the bound guards against reused IDs
+			if ancestor.job != "" || ancestor.parent == 0 {
+				break
+			}
+			ancestor = all[ancestor.parent]
+		}
+		if p.job == "" || p.job == ancestor.job && p.step == ancestor.step {
+			p.job, p.step, p.node, p.local, p.global = ancestor.job, ancestor.step, ancestor.node, "-", "-"
+		}
+		if p.job != "" {
+			found = append(found, p)
+		}
+	}
+	return found, nil
+}
+
+// readProcess ignores errors: the process may have ended, or belong to another user.
+func readProcess(proc fs.FS, pid int) process {
+	p := process{pid: pid}
+	stat, _ := fs.ReadFile(proc, strconv.Itoa(pid)+"/stat")
+	if fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:])); len(fields) > 1 {
+		p.parent, _ = strconv.Atoi(fields[1])
+	}
+	environ, _ := fs.ReadFile(proc, strconv.Itoa(pid)+"/environ")
+	variables := map[string]string{}
+	for variable := range strings.SplitSeq(string(environ), "\x00") {
+		name, value, _ := strings.Cut(variable, "=")
+		variables[name] = value
+	}
+	number := func(name, otherwise string) string {
+		if _, err := strconv.ParseUint(variables[name], 10, 64); err != nil {
+			return otherwise
+		}
+		return variables[name]
+	}
+	if p.node = variables["SLURMD_NODENAME"]; p.node != "" {
+		p.job, p.step = number("SLURM_JOB_ID", ""), number("SLURM_STEP_ID", core.BatchStep.String())
+		p.local, p.global = number("SLURM_LOCALID", "0"), number("SLURM_PROCID", "0")
+	}
+	return p
+}
+
+// listPIDs handles "listpids [JOB[.STEP]] [NODE]".
+func listPIDs(s *session, args []string) error {
+	args = append(args, "", "")
+	job, step, _ := strings.Cut(strings.TrimPrefix(args[0], "*"), ".")
+	processes, err := jobProcesses(os.DirFS("/proc"))
+	if err != nil {
+		return err
+	}
+	processes = slices.DeleteFunc(processes, func(p process) bool {
+		return cmp.Or(job, p.job) != p.job || cmp.Or(step, p.step) != p.step || cmp.Or(args[1], p.node) != p.node
+	})
+	const row = "%-8v %-8s %-8s %-7s %-8s\n"
+	err = s.printf(row, "PID", "JOBID", "STEPID", "LOCALID", "GLOBALID")
+	for _, p := range processes {
+		err = cmp.Or(err, s.printf(row, p.pid, p.job, p.step, p.local, p.global))
+	}
+	if len(processes) == 0 {
+		return slurmcli.Failf(s.Context, "There are no steps for job %.80s on this node.", cmp.Or(args[0], "*"))
+	}
+	return err
+}
+
+// pidInfo prints the job of a process and when its time limit expires.
+func pidInfo(s *session, args []string) error {
+	if len(args) != 1 {
+		return usagef("pidinfo takes one process ID")
+	}
+	processes, err := jobProcesses(os.DirFS("/proc"))
+	if err != nil {
+		return err
+	}
+	at := slices.IndexFunc(processes, func(p process) bool { return strconv.Itoa(p.pid) == args[0] })
+	if at < 0 {
+		return slurmcli.Failf(s.Context, "Failed to locate job for requested pid")
+	}
+	ref, err := jobflag.ParseRef(processes[at].job)
+	if err != nil {
+		return err
+	}
+	return s.connect(func(from *client.Client, _ string) error {
+		jobs, _, err := from.Job(s.ctx(), ref, false)
+		for _, j := range jobs {
+			if j.ID == ref.ID {
+				return s.printf("Slurm JobId=%d ends at %s\n", j.ID, slurmfmt.Time(view.EndTime(j), s.now()))
+			}
+		}
+		return err
+	})
+}

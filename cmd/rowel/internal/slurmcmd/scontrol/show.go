@@ -1,0 +1,145 @@
+package scontrol
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+)
+
+func entities() []keyword {
+	nothing := func(*session, []string) error { return nil }
+	return []keyword{
+		{"jobs jobid", showJobs},
+		{"nodes nodename", showNodes},
+		{"partitions partitionname", showPartitions},
+		{"reservations reservationname", showReservations},
+		{"steps stepid", showSteps},
+		{"config configuration", showConfig},
+		{"hostnames", showHostnames},
+		{"hostlist", func(s *session, args []string) error { return showHostlist(s, args, false) }},
+		{"hostlistsorted", func(s *session, args []string) error { return showHostlist(s, args, true) }},
+		{"licenses", showLicenses},
+		{"topology", showTopology},
+		{"assoc_mgr cache", showAssociations},
+		{"burstbuffer federations", nothing},
+		{"frontendname", func(s *session, _ []string) error { return s.writeRecords("nodes", nil) }},
+		refused("aliases", "an agent serves one node; use \"scontrol show node\""),
+		refused("daemons", `use "rowel status"`),
+		refused("slurmd", `use "rowel node show"`),
+		refused("bbstat dwstat", "Rowel has no burst buffers"),
+	}
+}
+
+// show handles "show ENTITY [ID...]" and "show ENTITY=ID".
+func show(s *session, args []string) error {
+	if len(args) == 0 {
+		return usagef("too few arguments for keyword:show: name an entity such as job, node, partition or config")
+	}
+	name, id, attached := strings.Cut(args[0], "=")
+	entity := find(entities(), name)
+	if entity == nil {
+		return usagef("invalid entity:%.80q for keyword:show: use job, step, node, partition, reservation, config, "+
+			"hostnames, hostlist, licenses, topology or assoc_mgr", name)
+	}
+	if args = slices.Clone(args[1:]); attached {
+		args = slices.Insert(args, 0, id)
+	}
+	return entity.run(s, args)
+}
+
+// identifiers joins arguments to one list, without keys such as JobId=.
+func identifiers(args []string) string {
+	items := make([]string, len(args))
+	for i, arg := range args {
+		items[i] = arg[strings.Index(arg, "=")+1:]
+	}
+	return strings.Trim(join(items), ",")
+}
+
+// hosts expands the arguments of hostnames and hostlist: host lists, a file of names, or else the job's nodes.
+func hosts(args []string) (names []string, _ error) {
+	list := cmp.Or(join(args), os.Getenv("SLURM_JOB_NODELIST"), os.Getenv("SLURM_NODELIST"))
+	if strings.HasPrefix(list, "/") {
+		content, err := os.ReadFile(list)
+		if err != nil {
+			return nil, command.AsInvalid(err)
+		}
+		list = string(content)
+	}
+	inSet := false
+	for _, item := range strings.FieldsFunc(list, func(r rune) bool {
+		inSet = r == '[' || inSet && r != ']'
+		return r == ',' && !inSet || unicode.IsSpace(r)
+	}) {
+		some, err := core.ExpandHosts(item) // one item at a time, because repeated names are kept
+		if err != nil {
+			return nil, usagef("%w", err)
+		}
+		names = append(names, some...)
+	}
+	if len(names) == 0 {
+		return nil, usagef("host list is empty: give one, or run this in a job")
+	}
+	return names, nil
+}
+
+func showHostnames(s *session, args []string) error {
+	names, err := hosts(args)
+	if err != nil {
+		return err
+	}
+	return s.printf("%s\n", strings.Join(names, "\n"))
+}
+
+func showHostlist(s *session, args []string, sorted bool) error {
+	names, err := hosts(args)
+	if err != nil {
+		return err
+	}
+	if sorted {
+		slices.SortFunc(names, core.CompareHosts)
+	}
+	return s.printf("%s\n", foldInOrder(names))
+}
+
+// foldInOrder folds consecutive names but keeps their order and repetitions: b2,b1,b2,a becomes b[2,1-2],a.
+func foldInOrder(names []string) string {
+	prefixOf := func(name string) string { return strings.TrimRight(name, "0123456789") }
+	follows := func(number, previous string) bool {
+		n, err := strconv.ParseUint(previous, 10, 63)
+		return err == nil && number == fmt.Sprintf("%0*d", len(previous), n+1)
+	}
+	var groups []string
+	for len(names) > 0 {
+		prefix, count := prefixOf(names[0]), 1
+		for prefix != names[0] && count < len(names) && prefixOf(names[count]) == prefix && names[count] != prefix {
+			count++
+		}
+		var ranges []string
+		for i := 0; i < count; i++ {
+			first := i
+			for i+1 < count && follows(names[i+1][len(prefix):], names[i][len(prefix):]) {
+				i++
+			}
+			text := names[first][len(prefix):]
+			if i > first {
+				text += "-" + names[i][len(prefix):]
+			}
+			ranges = append(ranges, text)
+		}
+		if count == 1 {
+			groups = append(groups, names[0])
+		} else {
+			groups = append(groups, prefix+"["+join(ranges)+"]")
+		}
+		names = names[count:]
+	}
+	return join(groups)
+}

@@ -1,0 +1,152 @@
+package scontrol
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// showAssociations implements show assoc_mgr: the users, associations and QOS of the specification. A limit is
+// printed as LIMIT(USED), with N for no limit.
+func showAssociations(s *session, args []string) error {
+	filters := map[string][]string{}
+	for _, arg := range args {
+		key, value, _ := strings.Cut(arg, "=")
+		found := find([]keyword{{names: "users"}, {names: "accounts"}, {names: "qos"}, {names: "flags"}}, key)
+		if found == nil {
+			return usagef("invalid filter %.80q for assoc_mgr: use users=, accounts=, qos= or flags=", arg)
+		}
+		filters[found.names] = append(filters[found.names], command.SplitList(value)...)
+	}
+	return s.withInventory(func(from *client.Client, v *inventory) error {
+		jobs, err := from.Jobs(s.ctx(), client.JobFilter{})
+		if err != nil {
+			return err
+		}
+		a := associations{v, jobs, filters}
+		err = s.printf("Current Association Manager state\n\n")
+		for _, section := range []struct {
+			flag, title string
+			records     func() []record
+		}{{"users", "User", a.users}, {"assoc", "Association", a.associations}, {"qos", "QOS", a.qos}} {
+			flagged := func(flag string) bool { return strings.EqualFold(flag[:1], section.flag[:1]) }
+			if len(filters["flags"]) == 0 || slices.ContainsFunc(filters["flags"], flagged) {
+				err = cmp.Or(err, s.printf("%s Records\n\n", section.title), s.writeRecords("", section.records()))
+			}
+		}
+		return err
+	})
+}
+
+type associations struct {
+	*inventory
+	jobs    []*core.Job // unfinished
+	filters map[string][]string
+}
+
+func (a associations) passes(filter, name string) bool {
+	return len(a.filters[filter]) == 0 || slices.Contains(a.filters[filter], name)
+}
+
+func (a associations) users() (records []record) {
+	for _, u := range a.spec.Users {
+		level := cmp.Or(map[core.Role]string{core.RoleAdmin: "Administrator", core.RoleOperator: "Operator"}[a.rules.RoleOf(u.Name)], "None")
+		if a.passes("users", u.Name) && len(u.Accounts) > 0 {
+			records = append(records, record{{"UserName", u.Name, "DefAccount", u.Accounts[0].Account, "DefWckey", "", "AdminLevel", level}})
+		}
+	}
+	return records
+}
+
+func (a associations) associations() (records []record) {
+	parents := map[string]string{}
+	for _, account := range a.spec.Accounts {
+		parents[account.Name] = account.Parent
+	}
+	add := func(account, user, parent string, shares uint32, limits core.Limits, counts func(*core.JobSpec) bool) {
+		if a.passes("accounts", account) && (user == "" || a.passes("users", user)) {
+			records = append(records, append(record{
+				{"ClusterName", a.cluster, "Account", account, "UserName", user, "Partition", ""},
+				{"SharesRaw", max(shares, 1), "ParentAccount", parent},
+			}, a.limits(limits, counts)...))
+		}
+	}
+	for _, account := range a.spec.Accounts {
+		add(account.Name, "", cmp.Or(account.Parent, "root"), account.Shares, account.Limits, func(job *core.JobSpec) bool {
+			name := job.Account
+			for name != "" && name != account.Name {
+				name = parents[name]
+			}
+			return name != ""
+		})
+	}
+	for _, u := range a.spec.Users {
+		for _, m := range u.Accounts {
+			add(m.Account, u.Name, "", m.Shares, m.Limits, func(job *core.JobSpec) bool { return job.User == u.Name && job.Account == m.Account })
+		}
+	}
+	return records
+}
+
+func (a associations) qos() (records []record) {
+	for _, q := range a.spec.QOS {
+		if a.passes("qos", q.Name) {
+			records = append(records, append(record{
+				{"QOS", q.Name}, {"Priority", q.Priority, "PreemptMode", strings.ToUpper(cmp.Or(q.Preempt, core.PreemptOff))},
+			}, a.limits(q.Limits, func(job *core.JobSpec) bool { return job.QOS == q.Name })...))
+		}
+	}
+	return records
+}
+
+// limits returns the lines of limits, with the usage of the jobs that count towards them.
+func (a associations) limits(limits core.Limits, counts func(*core.JobSpec) bool) record {
+	var running, submitted, cpus, memory, nodes, gpus uint64
+	for _, j := range a.jobs {
+		if !counts(j.Spec) {
+			continue
+		}
+		submitted += uint64(max(j.ArrayPending.Len(), 1))
+		if held := slurmfmt.Allocated(j); j.State.Allocated() {
+			running, cpus, memory, nodes = running+1, cpus+held.CPUs, memory+held.MemoryMiB, nodes+held.Nodes
+			gpus += uint64(held.Gres.Count("gpu"))
+		}
+	}
+	group := limits.Group
+	wall := ""
+	if limits.PerJob.Wall > 0 {
+		wall = fmt.Sprint(int64(time.Duration(limits.PerJob.Wall) / time.Minute))
+	}
+	return record{
+		{"GrpJobs", usage(group.Jobs, running), "GrpSubmitJobs", usage(group.Submitted, submitted)},
+		{"GrpTRES", fmt.Sprintf("cpu=%s,mem=%s,node=%s,gres/gpu=%s",
+			usage(group.CPUs, cpus), usage(group.MemoryMiB, memory), usage(group.Nodes, nodes), usage(group.GPUs, gpus))},
+		{"MaxJobsPU", bound(limits.PerUser.Jobs), "MaxSubmitJobsPU", bound(limits.PerUser.Submitted), "MaxWallPJ", wall},
+		{"MaxTRESPU", boundTRES(limits.PerUser)},
+		{"MaxTRESPJ", boundTRES(limits.PerJob)},
+	}
+}
+
+func bound[N uint32 | uint64](limit *N) string {
+	if limit == nil {
+		return ""
+	}
+	return fmt.Sprint(*limit)
+}
+
+func usage[N uint32 | uint64](limit *N, used uint64) string {
+	return fmt.Sprintf("%s(%d)", cmp.Or(bound(limit), "N"), used)
+}
+
+func boundTRES(b core.Bounds) string {
+	pairs := []string{"cpu=" + bound(b.CPUs), "mem=" + bound(b.MemoryMiB), "node=" + bound(b.Nodes), "gres/gpu=" + bound(b.GPUs)}
+	pairs = slices.DeleteFunc(pairs, func(pair string) bool { return strings.HasSuffix(pair, "=") })
+	return join(append(pairs, slurmfmt.List(slurmfmt.TRES{Gres: b.Gres}.Format(slurmfmt.Units{}))...))
+}

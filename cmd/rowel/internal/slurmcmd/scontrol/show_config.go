@@ -1,0 +1,179 @@
+package scontrol
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// fixedSettings are the keys of slurm.conf whose nearest equivalent is the same in every Rowel cluster. Toil derives
+// its polling interval from SchedulerTimeSlice.
+const fixedSettings = `AccountingStorageType = accounting_storage/slurmdbd
+AccountingStoreFlags = job_comment
+AcctGatherEnergyType = (null)
+AcctGatherNodeFreq = 0 sec
+AuthAltTypes = (null)
+AuthType = auth/rowel
+BurstBufferType = (null)
+CompleteWait = 0 sec
+DefMemPerNode = UNLIMITED
+DisableRootJobs = No
+FederationParameters = (null)
+FirstJobId = 1
+InactiveLimit = 0 sec
+JobAcctGatherType = jobacct_gather/linux
+JobFileAppend = 0
+KillOnBadExit = 0
+LaunchParameters = (null)
+MaxMemPerNode = UNLIMITED
+OverTimeLimit = 0 min
+PriorityFlags = (null)
+PropagateResourceLimits = NONE
+SchedulerParameters = (null)
+SchedulerTimeSlice = 1 sec
+SchedulerType = sched/backfill
+SelectType = select/cons_tres
+SelectTypeParameters = CR_CPU_MEMORY
+SuspendTime = INFINITE
+SwitchType = (null)
+TmpFS = /tmp
+TrackWCKey = Yes
+WaitTime = 0 sec`
+
+// settings returns the values of Slurm's configuration keys.
+func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
+	spec, weights := v.spec, v.spec.Priority
+	week := core.Duration(7 * 24 * time.Hour)
+	either := func(condition bool, yes, no string) string { return map[bool]string{true: yes, false: no}[condition] }
+	gres, tres := []string{}, []string{"cpu", "mem", "node", "billing"}
+	for _, item := range slurmfmt.NodesTRES(v.nodes).Gres.Items() {
+		if !slices.Contains(gres, item.Name) {
+			gres, tres = append(gres, item.Name), append(tres, "gres/"+item.Name)
+		}
+	}
+	preemptType, preemptMode := v.preemption()
+	values := map[string]any{
+		"ClusterName": v.cluster, "SLURM_VERSION": slurmfmt.Version, "ROWEL_VERSION": status.GetVersion(),
+		"BOOT_TIME":    slurmfmt.Time(status.GetStartedAt().AsTime(), v.now),
+		"MaxArraySize": core.MaxArrayElements, "MaxNodeCount": len(v.nodes), "MaxTasksPerNode": core.MaxTasksPerJob,
+		// Older controllers do not report these two: assume their defaults.
+		"MinJobAge":     fmt.Sprintf("%d sec", cmp.Or(status.GetJobRetentionSeconds(), 3600)),
+		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
+		"GresTypes":     orNull(join(gres)), "AccountingStorageTRES": join(tres), "Licenses": orNull(spec.Licenses),
+		"AccountingStorageEnforce": either(len(spec.Users) > 0, "associations,limits,qos", "none"),
+		"PrivateData":              either(spec.Rights.OthersJobs != "", "jobs", "none"),
+		"MpiDefault":               cmp.Or(spec.Slurm.MPIDefault, core.MPIPMIx),
+		"PreemptType":              preemptType, "PreemptMode": preemptMode,
+		"PriorityType": either(max(weights.Age, weights.FairShare, weights.JobSize, weights.Partition, weights.QOS) > 0,
+			"priority/multifactor", "priority/basic"),
+		"PriorityDecayHalfLife": notation.Duration(time.Duration(cmp.Or(weights.HalfLife, week))),
+		"PriorityMaxAge":        notation.Duration(time.Duration(cmp.Or(weights.MaxAge, week))),
+		"PriorityFavorSmall":    either(weights.FavorSmall, "Yes", "No"),
+		"PriorityWeightAge":     weights.Age, "PriorityWeightFairShare": weights.FairShare, "PriorityWeightQOS": weights.QOS,
+		"PriorityWeightJobSize": weights.JobSize, "PriorityWeightPartition": weights.Partition,
+	}
+	settings := map[string]string{}
+	for line := range strings.SplitSeq(fixedSettings, "\n") {
+		key, value, _ := strings.Cut(line, " = ")
+		settings[key] = value
+	}
+	for key, value := range values {
+		settings[key] = fmt.Sprint(value)
+	}
+	for i, member := range status.GetMembers() {
+		settings[fmt.Sprintf("SlurmctldHost[%d]", i)] = member.GetName()
+	}
+	return settings
+}
+
+// preemption returns PreemptType and PreemptMode. The mode is that of the first partition or QOS that has one.
+func (v *inventory) preemption() (kind, mode string) {
+	kind = "preempt/none"
+	for _, p := range v.spec.Partitions {
+		if p.Preempt != "" && p.Preempt != core.PreemptOff {
+			kind, mode = "preempt/partition_prio", cmp.Or(mode, p.Preempt)
+		}
+	}
+	for _, q := range v.spec.QOS {
+		if mode = cmp.Or(mode, q.Preempt); len(q.Preempts) > 0 {
+			kind = "preempt/qos"
+		}
+	}
+	return kind, strings.ToUpper(cmp.Or(mode, core.PreemptOff))
+}
+
+// showConfig prints Slurm's keys inside a comment, followed by the specification, so rowel apply accepts the output.
+func showConfig(s *session, args []string) error {
+	return s.withInventory(func(from *client.Client, v *inventory) error {
+		status, err := from.Status(s.ctx())
+		if err != nil {
+			return err
+		}
+		settings := v.settings(status)
+		if slurmcli.WantsDocument(s.Context) {
+			return slurmcli.WriteDocument(s.Context, v.cluster, slurmfmt.Object{"config": settings})
+		}
+		var b strings.Builder
+		byName := func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) }
+		for _, key := range slices.SortedFunc(maps.Keys(settings), byName) {
+			if len(args) == 0 || strings.EqualFold(args[0], key) {
+				fmt.Fprintf(&b, "%-23s = %s\n", key, strings.ReplaceAll(view.Printable(settings[key]), "*/", "*?"))
+			}
+		}
+		if len(args) > 0 {
+			return s.printf("%s", &b)
+		}
+		spec, _, err := from.Spec(s.ctx()) // as stored, unlike the normalized one
+		if err != nil {
+			return err
+		}
+		return s.printf("/* Configuration data as of %s\n%s*/\n\n%s", notation.Time(v.now), &b, config.FormatSpec(spec))
+	})
+}
+
+// ping reports the leader as the primary controller and the others as backups.
+func ping(s *session, _ []string) error {
+	return s.connect(func(from *client.Client, cluster string) error {
+		start := time.Now()
+		members, _, err := from.Members(s.ctx(), false)
+		if err != nil {
+			if core.KindOf(err).ExitCode() == core.ExitUnavailable && !slurmcli.WantsDocument(s.Context) {
+				fmt.Fprintln(s.App.Writer, "Slurmctld(primary) at (null) is DOWN")
+			}
+			return err
+		}
+		var pings []slurmfmt.Object
+		var lines strings.Builder
+		for i, member := range members {
+			mode, state := "primary", "UP"
+			if i > 0 {
+				mode = "backup" + map[bool]string{true: strconv.Itoa(i)}[len(members) > 2]
+			}
+			if member.GetHealth() == "unreachable" {
+				state = "DOWN"
+			}
+			fmt.Fprintf(&lines, "Slurmctld(%s) at %s is %s\n", mode, member.GetName(), state)
+			pings = append(pings, slurmfmt.Object{
+				"hostname": member.GetName(), "mode": mode, "primary": i == 0, "pinged": state, "responding": state == "UP",
+				"latency": time.Since(start).Microseconds(),
+			})
+		}
+		if slurmcli.WantsDocument(s.Context) {
+			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"pings": pings})
+		}
+		return s.printf("%s", &lines)
+	})
+}

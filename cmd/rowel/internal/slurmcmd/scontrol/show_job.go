@@ -1,0 +1,219 @@
+package scontrol
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+func showJobs(s *session, args []string) error {
+	list := identifiers(args)
+	refs, err := jobflag.ParseRefs([]string{list})
+	if err != nil {
+		return slurmcli.Failf(s.Context, "scontrol_print_job error: %s: %v", slurmjob.InvalidID, err)
+	}
+	return slurmjob.LoadError(s.Context, s.connect(func(from *client.Client, cluster string) error {
+		records, unknown, err := fetchJobs(s, from, refs)
+		if err != nil {
+			return err
+		}
+		if len(records) > 0 || !unknown {
+			err = writeJobs(s, from, slurmjob.Wrap(records, cluster), cluster)
+		}
+		if err == nil && unknown {
+			return slurmcli.Failf(s.Context, "slurm_load_jobs error: %s", slurmjob.InvalidID)
+		}
+		return err
+	}))
+}
+
+// fetchJobs returns the records that refs name, or all. unknown reports whether one of refs names no job.
+func fetchJobs(s *session, from *client.Client, refs []core.JobRef) (records []*core.Job, unknown bool, _ error) {
+	if len(refs) == 0 {
+		records, err := from.Jobs(s.ctx(), client.JobFilter{All: true})
+		slices.SortFunc(records, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
+		return records, false, err
+	}
+	for _, ref := range refs {
+		some, _, err := from.Job(s.ctx(), ref, false)
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return nil, false, err
+		}
+		records, unknown = append(records, some...), unknown || err != nil
+	}
+	return records, unknown, nil
+}
+
+func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster string) error {
+	if slurmcli.WantsDocument(s.Context) {
+		return slurmjob.WriteDocument(s.Context, from, cluster, jobs, s.now())
+	}
+	err := slurmjob.LoadExpected(s.Context, from, jobs)
+	if err == nil && s.Bool("details") {
+		err = slurmjob.LoadDerived(s.Context, from, jobs)
+	}
+	if err != nil {
+		return err
+	}
+	records := make([]record, len(jobs))
+	for i, j := range jobs {
+		records[i] = slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, s.Bool("details")), jobFiles(j))
+	}
+	return s.writeRecords("jobs", records)
+}
+
+func jobState(j *slurmjob.Job, now time.Time, details bool) record {
+	spec, on := j.Spec, j.Spec.On()
+	at := func(t time.Time) string { return slurmfmt.Time(t, now) }
+	minTime := notAvailable
+	if on.MinTime > 0 {
+		minTime = notation.Duration(on.MinTime)
+	}
+	return record{
+		{
+			"JobId", j.ID, "ArrayJobId", ifSet(j.ArrayID), "ArrayTaskId", ifSet(j.ArrayTask()),
+			"ArrayTaskThrottle", ifSet(j.Throttle()), "JobName", spec.Name,
+		},
+		{
+			"UserId", fmt.Sprintf("%s(%d)", spec.User, spec.UID),
+			"GroupId", fmt.Sprintf("%s(%d)", slurmfmt.GroupName(spec.GID), spec.GID), "MCS_label", notAvailable,
+		},
+		{
+			"Priority", j.SlurmPriority(), "Nice", spec.Nice, "Account", orNull(spec.Account), "QOS", orNull(spec.QOS),
+			"WCKey", ifSet(on.WCKey),
+		},
+		{"JobState", j.State, "Reason", j.Reason, "Dependency", orNull(j.Dependency())},
+		{
+			"Requeue", slurmjob.Bit(j.Requeueable()), "Restarts", j.Restarts(), "BatchFlag", slurmjob.Bit(!j.Interactive),
+			"Reboot", 0, "ExitCode", j.Exit(),
+		},
+		{"DerivedExitCode", when(details, j.Derived)},
+		{"RunTime", notation.Duration(j.Ran(now)), "TimeLimit", notation.TimeLimit(spec.TimeLimit), "TimeMin", minTime},
+		{"SubmitTime", at(j.SubmittedAt), "EligibleTime", at(j.Eligible())},
+		{"AccrueTime", at(j.Eligible())},
+		{"StartTime", at(j.Start()), "EndTime", at(j.End()), "Deadline", timeOr(on.End, now, notAvailable)},
+		{"PreemptTime", ifSet(timeOr(j.Preempted(), now, ""))},
+		{
+			"SuspendTime", timeOr(j.Paused().Since, now, "None"), "SecsPreSuspend", int64(j.BeforeSuspension().Seconds()),
+			"LastSchedEval", at(cmp.Or(j.StartedAt, j.SubmittedAt)), "Scheduler", "Main",
+		},
+		{"Partition", j.Partitions(), "AllocNode:Sid", orNull(spec.From().Host) + ":0"},
+		{"ReqNodeList", orNull(on.NodeList), "ExcNodeList", orNull(on.Exclude)},
+		{"NodeList", j.NodeList(), "SchedNodeList", ifSet(core.FoldHosts(j.Expected.Nodes))},
+		{"BatchHost", ifSet(j.BatchHost())},
+	}
+}
+
+func jobResources(j *slurmjob.Job, details bool) record {
+	spec, on := j.Spec, j.Spec.On()
+	total, units, star := j.TRES(), slurmfmt.Units{}, slurmjob.Star
+	nodes := fmt.Sprint(total.Nodes)
+	if j.State == core.JobPending && spec.MaxNodes > spec.Nodes {
+		nodes += fmt.Sprintf("-%d", spec.MaxNodes)
+	}
+	r := record{
+		{
+			"NumNodes", nodes, "NumCPUs", total.CPUs, "NumTasks", spec.Tasks, "CPUs/Task", spec.CPUsPerTask,
+			"ReqB:S:C:T", fmt.Sprintf("0:%d:%s:%s", on.Layout.Sockets, star(on.Layout.CoresPerSocket), star(on.Layout.ThreadsPerCore)),
+		},
+		{"TRES", total.Format(units)}, // before Slurm 23.02, which has the next two instead
+		{"ReqTRES", slurmfmt.Requested(j.Job).Format(units)},
+		{"AllocTRES", orNull(slurmfmt.Allocated(j.Job).Format(units))},
+		{
+			"Socks/Node", star(on.Layout.Sockets),
+			"NtasksPerN:B:S:C", fmt.Sprintf("%d:0:%s:*", on.TasksPerNode, star(on.Layout.TasksPerSocket)), "CoreSpec", "*",
+		},
+	}
+	if details && len(j.Placements) > 0 {
+		r = append(r, []any{"JOB_GRES", orNull(total.Gres)})
+		for _, p := range j.Placements {
+			r = append(r, []any{"  Nodes", p.Node, "CPU_IDs", "", "Mem", p.MemoryMiB, "GRES", p.Gres})
+		}
+	}
+	return append(r, record{
+		{
+			"MinCPUsNode", j.MinCPUs(), "MinMemoryNode", when(spec.MemPerCPU == 0, units.Memory(spec.MemoryMiB)),
+			"MinMemoryCPU", when(spec.MemPerCPU > 0, units.Memory(spec.MemPerCPU)), "MinTmpDiskNode", units.Memory(on.TmpMiB),
+		},
+		{"Features", orNull(on.Constraint), "Prefer", ifSet(on.Prefer), "DelayBoot", "00:00:00"},
+		{"Reservation", ifSet(on.Reservation)},
+		{
+			"OverSubscribe", j.OverSubscribe(), "Contiguous", slurmjob.Bit(on.Contiguous), "Licenses", orNull(on.Licenses),
+			"Network", null,
+		},
+	}...)
+}
+
+// jobFiles has the rest of Slurm's pairs, followed by Rowel's own.
+func jobFiles(j *slurmjob.Job) record {
+	spec, on := j.Spec, j.Spec.On()
+	file := func(pattern string) any { return when(!j.Interactive, orNull(j.File(pattern, true))) }
+	return record{
+		{"Command", orNull(spec.From().Command)},
+		{"WorkDir", spec.WorkDir},
+		{"Comment", ifSet(spec.Comment)},
+		{"StdErr", file(view.ErrorFile(spec))},
+		{"StdIn", file(j.Input())},
+		{"StdOut", file(spec.Output)},
+		{"CpusPerTres", ifSet(slurmjob.PerGPU(on.CPUsPerGPU))},
+		{"MemPerTres", ifSet(slurmjob.PerGPU(on.MemPerGPU))},
+		{"TresPerJob", ifSet(slurmjob.GresRequest(on.GresPerJob))},
+		{"TresPerNode", ifSet(slurmjob.GresRequest(spec.Gres))},
+		{"TresPerTask", ifSet(slurmjob.GresRequest(on.GresPerTask))},
+		{"MailUser", when(on.MailOn != "", cmp.Or(on.MailTo, spec.User)), "MailType", ifSet(on.MailOn)},
+		{
+			"Attempt", j.Attempt, "Policy", ifSet(j.PlacedBy().Policy), "Cycle", ifSet(j.PlacedBy().Cycle),
+			"CancelledBy", ifSet(j.CancelledBy), "PreemptedBy", ifSet(j.Paused().PreemptedBy), "RequeuedBy", ifSet(j.RequeuedBy),
+		},
+		{"PolicyHints", ifSet(join(on.Hints))},
+		{"Message", ifSet(j.Message)},
+	}
+}
+
+func showSteps(s *session, args []string) error {
+	refs, err := jobflag.ParseStepRefs([]string{identifiers(args)})
+	if err != nil {
+		return err
+	}
+	return s.connect(func(from *client.Client, cluster string) error {
+		steps, err := slurmcli.NamedSteps(s.Context, from, refs, false)
+		switch {
+		case core.KindOf(err) == core.NotFound:
+			return slurmcli.Failf(s.Context, "slurm_get_job_steps error: %s", slurmjob.InvalidID)
+		case err != nil:
+			return err
+		case slurmcli.WantsDocument(s.Context):
+			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"steps": slurmjob.StepsJSON(steps, cluster, s.now())})
+		case len(steps) == 0 && len(refs) > 0:
+			return s.notFound("Job step", refs[0].String())
+		}
+		records := make([]record, len(steps))
+		for i, r := range steps {
+			step := r.Step
+			records[i] = record{
+				{
+					"StepId", r.ID(), "UserId", r.Job.Spec.UID, "StartTime", slurmfmt.Time(step.StartedAt, s.now()),
+					"TimeLimit", notation.TimeLimit(step.TimeLimit),
+				},
+				{"State", step.State, "Partition", r.Job.Spec.Partition, "NodeList", step.Nodes},
+				{"Nodes", step.NodeCount, "CPUs", step.CPUs, "Tasks", step.Tasks, "Name", step.Name, "Network", null},
+				{"TRES", slurmjob.StepTRES(step)},
+				{"ResvPorts", null},
+				{"CPUFreqReq", "Default"},
+				{"SrunHost:Pid", null + ":0"},
+				{"TresPerStep", ifSet(slurmjob.PerGPU(step.GPUs))},
+			}
+		}
+		return s.writeRecords("job steps", records)
+	})
+}

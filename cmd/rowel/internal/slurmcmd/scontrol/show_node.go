@@ -1,0 +1,253 @@
+package scontrol
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// inventory is the specification and the nodes of a cluster.
+type inventory struct {
+	cluster string
+	spec    *core.ClusterSpec
+	rules   *cluster.Rules
+	nodes   []*core.Node
+	now     time.Time
+}
+
+func (s *session) newInventory(spec *core.ClusterSpec, nodes []*core.Node) *inventory {
+	spec.Normalize()
+	slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
+	return &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, s.now()}
+}
+
+func (s *session) withInventory(use func(*client.Client, *inventory) error) error {
+	return s.connect(func(from *client.Client, _ string) error {
+		spec, _, err := from.Spec(s.ctx())
+		if err != nil {
+			return err
+		}
+		nodes, err := from.Nodes(s.ctx(), false)
+		if err != nil {
+			return err
+		}
+		return use(from, s.newInventory(spec, nodes))
+	})
+}
+
+// partition returns the nodes of a partition of the specification.
+func (v *inventory) partition(name string) []*core.Node {
+	p, err := v.rules.Partition(name)
+	return slices.DeleteFunc(slices.Clone(v.nodes), func(n *core.Node) bool { return err != nil || !v.rules.Has(p, n) })
+}
+
+// reserved returns the nodes of a reservation.
+func (v *inventory) reserved(r core.Reservation) []*core.Node {
+	names, _ := core.ExpandHosts(r.Nodes) // the controller has validated the list
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Clone(v.nodes), func(n *core.Node) bool {
+		_, listed := slices.BinarySearch(names, n.Name)
+		return !listed && r.Nodes != core.AllNodes
+	})
+}
+
+func (v *inventory) active(r core.Reservation) bool {
+	return !v.now.Before(r.Start) && v.now.Before(r.End)
+}
+
+// node is a node with the values that Slurm derives from the configuration.
+type node struct {
+	*core.Node
+	load                 *wire.NodeLoad
+	features, partitions []string
+	weight               uint32
+	reservation          core.Reservation // an active one
+}
+
+func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
+	reservations := map[string]core.Reservation{}
+	for _, r := range v.spec.Reservations {
+		for _, n := range v.reserved(r) {
+			if v.active(r) && !reservations[n.Name].Maintenance {
+				reservations[n.Name] = r
+			}
+		}
+	}
+	nodes := make([]node, len(v.nodes))
+	for i, n := range v.nodes {
+		nodes[i] = node{n, loads[n.Name], append([]string{}, v.rules.Features(n)...), []string{}, v.rules.Weight(n.Name), reservations[n.Name]}
+		for _, listed := range v.spec.Partitions {
+			if p, err := v.rules.Partition(listed.Name); err == nil && v.rules.Has(p, n) {
+				nodes[i].partitions = append(nodes[i].partitions, p.Name)
+			}
+		}
+	}
+	return nodes
+}
+
+func showNodes(s *session, args []string) error {
+	list := identifiers(args)
+	var names []string
+	write := func(v *inventory, loads map[string]*wire.NodeLoad) error {
+		return showNamed(s, "Node", v.describeNodes(loads), func(n node) string { return n.Name }, names, func(nodes []node) error {
+			return writeList(s, v.cluster, "nodes", nodes, func(n node) record { return n.record(v.now) }, node.json)
+		})
+	}
+	if list != "" {
+		own, err := slurmcli.OwnNode(list)
+		if err != nil {
+			return err
+		}
+		if own != nil {
+			return write(s.newInventory(&core.ClusterSpec{}, []*core.Node{own}), nil)
+		}
+		if names, err = core.ExpandHosts(list); err != nil {
+			return usagef("%w", err)
+		}
+	}
+	return s.withInventory(func(from *client.Client, v *inventory) error {
+		loads, err := from.NodeLoads(s.ctx())
+		if err != nil {
+			return err
+		}
+		return write(v, loads)
+	})
+}
+
+// states returns the node's base state, followed by its flags.
+func (n node) states() []string {
+	bare := core.Node{Down: n.Down, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
+	states := []string{string(bare.State())}
+	for _, flag := range []struct {
+		name string
+		set  bool
+	}{
+		{"DRAIN", n.Drain || len(n.Objections) > 0 || n.Claim.Check != ""},
+		{"MAINTENANCE", n.reservation.Maintenance},
+		{"RESERVED", n.reservation.Name != ""},
+		{"NOT_RESPONDING", n.Down},
+	} {
+		if flag.set {
+			states = append(states, flag.name)
+		}
+	}
+	return states
+}
+
+// architecture returns the name that uname gives to the architecture at the end of Node.OS.
+func (n node) architecture() string {
+	arch := n.OS[strings.LastIndex(n.OS, " ")+1:]
+	return cmp.Or(map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[arch], arch)
+}
+
+func (n node) address() string {
+	if host, _, err := net.SplitHostPort(n.Address); err == nil {
+		return host
+	}
+	return cmp.Or(n.Address, n.Name)
+}
+
+// gresUsed lists each of the node's generic resources with its allocated count.
+func (n node) gresUsed() string {
+	var items []string
+	for _, item := range n.Capacity.Gres.Items() {
+		count := uint32(0)
+		for _, used := range n.Allocated.Gres.Items() {
+			if used.Name == item.Name && used.Type == item.Type {
+				count = used.Count
+			}
+		}
+		items = append(items, fmt.Sprintf("%s:%d", strings.TrimSuffix(item.Name+":"+item.Type, ":"), count))
+	}
+	return join(items)
+}
+
+func (n node) tres() (configured, allocated string) {
+	total := slurmfmt.NodesTRES([]*core.Node{n.Node})
+	total.Nodes = 0
+	used := slurmfmt.TRES{CPUs: uint64(n.Allocated.CPUs), MemoryMiB: n.Allocated.MemoryMiB, Gres: n.Allocated.Gres}
+	return total.Format(slurmfmt.Units{}), used.Format(slurmfmt.Units{})
+}
+
+func (n node) tmpDisk() uint64 {
+	mib, _ := strconv.ParseUint(n.Labels[core.LabelTmp], 10, 64) // 0 without the label
+	return mib
+}
+
+func (n node) record(now time.Time) record {
+	configured, allocated := n.tres()
+	reason := fmt.Sprintf("%s [%s@%s]", n.Why(), cmp.Or(n.DrainedBy, "rowel"), slurmfmt.Time(n.ChangedAt, now))
+	return record{
+		{"NodeName", n.Name, "Arch", ifSet(n.architecture()), "CoresPerSocket", n.CoresPerSocket()},
+		{
+			"CPUAlloc", n.Allocated.CPUs, "CPUEfctv", n.Capacity.CPUs, "CPUTot", n.Capacity.CPUs,
+			"CPULoad", fmt.Sprintf("%.2f", n.load.GetLoadAverage()),
+		},
+		{"AvailableFeatures", orNull(join(n.features))},
+		{"ActiveFeatures", orNull(join(n.features))},
+		{"Gres", orNull(n.Capacity.Gres)},
+		{"GresDrain", notAvailable},
+		{"GresUsed", orNull(n.gresUsed())},
+		{"NodeAddr", n.address(), "NodeHostName", n.Name, "Version", ifSet(n.Version)},
+		{"OS", ifSet(n.OS)},
+		{
+			"RealMemory", n.Capacity.MemoryMiB, "AllocMem", n.Allocated.MemoryMiB,
+			"FreeMem", cmp.Or[any](ifSet(n.load.GetFreeMemoryMib()), notAvailable), "Sockets", n.Sockets(), "Boards", 1,
+		},
+		{
+			"State", strings.Join(n.states(), "+"), "ThreadsPerCore", n.ThreadsPerCore(), "TmpDisk", n.tmpDisk(),
+			"Weight", n.weight, "Owner", notAvailable, "MCS_label", notAvailable,
+		},
+		{"Partitions", ifSet(join(n.partitions))},
+		{"BootTime", "None", "SlurmdStartTime", timeOr(n.RegisteredAt, now, "None")},
+		{"LastBusyTime", "Unknown", "ResumeAfterTime", "None"},
+		{"CfgTRES", configured},
+		{"AllocTRES", allocated},
+		{"CurrentWatts", 0, "AveWatts", 0},
+		{"Reason", when(n.Why() != "", reason)},
+		{"ReservationName", ifSet(n.reservation.Name)},
+	}
+}
+
+func (n node) json() slurmfmt.Object {
+	configured, allocated := n.tres()
+	never, changed := slurmfmt.Number(0), slurmfmt.Number(0)
+	if n.Why() != "" {
+		changed = slurmfmt.Timestamp(n.ChangedAt)
+	}
+	return slurmfmt.Object{
+		"name": n.Name, "hostname": n.Name, "address": n.address(), "port": 0, "version": n.Version,
+		"architecture": n.architecture(), "operating_system": n.OS, "state": n.states(), "partitions": n.partitions,
+		"features": n.features, "active_features": n.features, "weight": n.weight, "reservation": n.reservation.Name,
+		"boards": 1, "sockets": n.Sockets(), "cores": n.CoresPerSocket(), "threads": n.ThreadsPerCore(),
+		"cpus": n.Capacity.CPUs, "effective_cpus": n.Capacity.CPUs, "alloc_cpus": n.Allocated.CPUs,
+		"alloc_idle_cpus": n.Free().CPUs, "cpu_load": int64(math.Round(n.load.GetLoadAverage() * 100)),
+		"real_memory": n.Capacity.MemoryMiB, "alloc_memory": n.Allocated.MemoryMiB, "temporary_disk": n.tmpDisk(),
+		"free_mem": slurmfmt.NumberOr(n.load.GetFreeMemoryMib(), slurmfmt.Unset()),
+		"gres":     n.Capacity.Gres, "gres_used": n.gresUsed(), "gres_drained": notAvailable,
+		"tres": configured, "tres_used": allocated, "tres_weighted": n.Allocated.CPUs,
+		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
+		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": never, "resume_after": never,
+
+		"burstbuffer_network_address": "", "cluster_name": "", "comment": "", "extra": "", "gpu_spec": "", "instance_id": "",
+		"instance_type": "", "mcs_label": "", "owner": "", "specialized_cpus": "", "specialized_cores": 0,
+		"specialized_memory": 0, "cpu_binding": 0, "res_cores_per_gpu": 0, "next_state_after_reboot": []string{"INVALID"},
+		"external_sensors": slurmfmt.Object{}, "power": slurmfmt.Object{},
+		"energy": slurmfmt.Object{
+			"average_watts": 0, "base_consumed_energy": 0, "consumed_energy": 0, "current_watts": slurmfmt.Unset(),
+			"previous_consumed_energy": 0, "last_collected": 0,
+		},
+	}
+}

@@ -1,0 +1,87 @@
+package slurmjob
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// LoadExpected fetches the expected start of the pending jobs.
+func LoadExpected(c *cli.Context, from *client.Client, jobs []*Job) error {
+	if !slices.ContainsFunc(jobs, func(j *Job) bool { return j.State == core.JobPending && j.Held == core.NotHeld }) {
+		return nil
+	}
+	starts, err := from.Expected(c.Context)
+	byID := make(map[core.JobID]core.ExpectedStart, len(starts))
+	for _, start := range starts {
+		byID[start.Job] = start
+	}
+	for _, j := range jobs {
+		if j.State == core.JobPending {
+			j.Expected = byID[j.ID]
+		}
+	}
+	return err
+}
+
+// LoadDerived fetches the steps of finished jobs and records their highest exit code and signal. It omits running
+// jobs, for which every node would have to answer.
+func LoadDerived(c *cli.Context, from *client.Client, jobs []*Job) error {
+	var finished []*core.Job
+	for _, j := range jobs {
+		if j.State.Terminal() && !j.StartedAt.IsZero() {
+			finished = append(finished, j.Job)
+		}
+	}
+	if len(finished) == 0 {
+		return nil
+	}
+	list, err := remote.Steps(c, from, finished, client.StepFilter{})
+	for _, j := range jobs {
+		for _, r := range view.StepRecords(j.Job, list.Steps) {
+			if r.Step.ID != core.BatchStep {
+				j.Derived = Status{max(j.Derived.Code, r.Step.ExitCode), max(j.Derived.Signal, r.Step.Signal)}
+			}
+		}
+	}
+	return err
+}
+
+// Slurm's texts for errors about a job. Tools search standard error for them.
+const (
+	InvalidID       = "Invalid job id specified"
+	AlreadyFinished = "Job has already finished"
+)
+
+// LoadError precedes an error of an unreachable cluster with Slurm's text, by which tools tell an outage from a job
+// that has ended. It returns err.
+func LoadError(c *cli.Context, err error) error {
+	if err != nil && core.KindOf(err).ExitCode() == core.ExitUnavailable {
+		fmt.Fprintln(c.App.ErrWriter, "slurm_load_jobs error: Unable to contact slurm controller (connect failure)")
+	}
+	return err
+}
+
+// Owners is the value of --user: names or UIDs.
+type Owners []string
+
+// Own reports whether the job belongs to one of the users. An empty list matches every job.
+func (o Owners) Own(j *core.Job) bool {
+	return len(o) == 0 || slices.Contains(o, j.Spec.User) ||
+		j.Spec.User != "" && slices.Contains(o, view.Decimal(j.Spec.UID))
+}
+
+// Names returns the list if the controller can filter by it, and nil if it contains a UID.
+func (o Owners) Names() []string {
+	if slices.ContainsFunc(o, func(owner string) bool { return strings.Trim(owner, "0123456789") == "" }) {
+		return nil
+	}
+	return o
+}

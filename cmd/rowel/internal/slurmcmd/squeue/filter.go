@@ -1,0 +1,200 @@
+package squeue
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+func filterFlags() []cli.Flag {
+	list := func(name, usage string, aliases ...string) cli.Flag {
+		return &cli.StringSliceFlag{Name: name, Aliases: aliases, Usage: usage}
+	}
+	return []cli.Flag{
+		list("user", "`USERS` only jobs of these user names or UIDs", "u", "users"),
+		&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
+		&cli.BoolFlag{Name: "notme", Usage: "only jobs of other users"},
+		list("states", "`STATES` only jobs in these states, or all; default: unfinished jobs", "t", "state"),
+		command.OptionalList(&cli.StringSliceFlag{
+			Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`IDS` only these jobs; unknown ones in a list are skipped",
+		}),
+		list("partition", "`NAMES` only jobs of these partitions", "p", "partitions"),
+		list("account", "`NAMES` only jobs of these accounts", "A", "accounts"),
+		list("qos", "`NAMES` only jobs of these QOS", "q"),
+		list("name", "`NAMES` only jobs with these names", "n", "names"),
+		list("reservation", "`NAMES` only jobs of these reservations", "R"),
+		list("licenses", "`NAMES` only jobs that request one of these licenses", "L"),
+		&cli.StringFlag{Name: "nodelist", Aliases: []string{"w", "nodes"}, Usage: "`NODES` only jobs on one of these nodes"},
+		&cli.StringFlag{Name: "running-over", Usage: "`TIME` only jobs that have run at least this long"},
+		&cli.StringFlag{Name: "running-under", Usage: "`TIME` only started jobs that have run less than this"},
+		&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions (Rowel has none)"},
+		&cli.BoolFlag{Name: "hide", Usage: "omit hidden partitions (Rowel has none)"},
+		&cli.BoolFlag{Name: "sibling", Usage: "include the sibling jobs of a federation (Rowel has none)"},
+	}
+}
+
+// filter is the selection of jobs that the flags describe.
+type filter struct {
+	refs   map[core.JobID][]core.JobRef // nil: all jobs
+	single bool                         // an unknown job is an error
+	owners slurmjob.Owners
+	states []core.JobState
+	tests  []func(*core.Job) bool
+}
+
+// parseFilter reads the filter flags.
+func parseFilter(c *cli.Context, now time.Time) (*filter, error) {
+	f := &filter{owners: values(c, "user")}
+	if c.Bool("me") {
+		f.owners = append(f.owners, jobflag.UserName())
+	}
+	if c.Bool("notme") {
+		me := jobflag.UserName()
+		f.tests = append(f.tests, func(j *core.Job) bool { return j.Spec.User != me })
+	}
+	f.addLists(c)
+	for _, err := range []error{f.parseJobs(c), f.parseStates(c), f.parseNodes(c), f.parseRunTime(c, now)} {
+		if err != nil {
+			return nil, command.UsageErrorf("%s: %w", command.Name(c), err)
+		}
+	}
+	return f, nil
+}
+
+func values(c *cli.Context, flag string) []string {
+	return command.SplitList(strings.Join(c.StringSlice(flag), ","))
+}
+
+func (f *filter) parseJobs(c *cli.Context) error {
+	texts := slices.DeleteFunc(slices.Clone(c.StringSlice("jobs")), func(text string) bool { return text == command.NoValue })
+	if len(texts) == 0 {
+		return nil
+	}
+	refs, err := jobflag.ParseStepRefs(strings.Fields(strings.Join(texts, ",")))
+	if err != nil {
+		return fmt.Errorf("--jobs: Invalid job id: %w", err)
+	}
+	f.refs = map[core.JobID][]core.JobRef{}
+	for _, ref := range refs {
+		f.refs[ref.Job.ID] = append(f.refs[ref.Job.ID], ref.Job)
+	}
+	f.single = len(refs) == 1 && !c.Bool("only-job-state") && !c.IsSet("steps")
+	return nil
+}
+
+func (f *filter) parseStates(c *cli.Context) (err error) {
+	switch names := values(c, "states"); {
+	case len(names) > 0:
+		f.states, err = slurmfmt.ParseJobStates(names)
+	case c.Bool("start"):
+		f.states = []core.JobState{core.JobPending}
+	default:
+		f.states = []core.JobState{core.JobPending, core.JobRunning, core.JobSuspended, core.JobCompleting}
+	}
+	return err
+}
+
+// addLists adds a test for each flag that lists names.
+func (f *filter) addLists(c *cli.Context) {
+	for flag, own := range map[string]func(*core.Job) []string{
+		"account":     func(j *core.Job) []string { return []string{j.Spec.Account} },
+		"qos":         func(j *core.Job) []string { return []string{j.Spec.QOS} },
+		"name":        func(j *core.Job) []string { return []string{j.Spec.Name} },
+		"reservation": func(j *core.Job) []string { return []string{j.Spec.On().Reservation} },
+		"partition":   func(j *core.Job) []string { return strings.Split((&slurmjob.Job{Job: j}).Partitions(), ",") },
+		"licenses": func(j *core.Job) (names []string) {
+			for _, item := range j.Spec.On().Licenses.Items() {
+				names = append(names, item.Name)
+			}
+			return names
+		},
+	} {
+		if wanted := values(c, flag); len(wanted) > 0 {
+			f.tests = append(f.tests, func(j *core.Job) bool { return overlap(own(j), wanted) })
+		}
+	}
+}
+
+func overlap(a, b []string) bool {
+	return slices.ContainsFunc(a, func(item string) bool { return slices.Contains(b, item) })
+}
+
+func (f *filter) parseNodes(c *cli.Context) error {
+	nodes, err := listedNodes(c)
+	if nodes != nil {
+		f.tests = append(f.tests, func(j *core.Job) bool { return overlap(view.PlacementNodes(j), nodes) })
+	}
+	return err
+}
+
+// listedNodes expands --nodelist, in which localhost stands for this machine.
+func listedNodes(c *cli.Context) ([]string, error) {
+	if !c.IsSet("nodelist") {
+		return nil, nil
+	}
+	nodes, err := core.ExpandHosts(c.String("nodelist"))
+	if err != nil {
+		return nil, fmt.Errorf("--nodelist: %w", err)
+	}
+	if slices.Contains(nodes, "localhost") {
+		host, _ := os.Hostname() // without one, only a node named localhost matches
+		short, _, _ := strings.Cut(host, ".")
+		nodes = append(nodes, host, short)
+	}
+	return nodes, nil
+}
+
+func (f *filter) parseRunTime(c *cli.Context, now time.Time) error {
+	for flag, over := range map[string]bool{"running-over": true, "running-under": false} {
+		if !c.IsSet(flag) {
+			continue
+		}
+		bound, err := notation.ParseTimeLimit(c.String(flag))
+		if err != nil {
+			return fmt.Errorf("--%s: %w", flag, err)
+		}
+		f.tests = append(f.tests, func(j *core.Job) bool { return j.State != core.JobPending && j.Ran(now) >= bound == over })
+	}
+	return nil
+}
+
+func (f *filter) passes(j *core.Job) bool {
+	names := func(ref core.JobRef) bool { return slurmcli.RefersTo(ref, j) }
+	return slices.Contains(f.states, j.State) && f.owners.Own(j) &&
+		(f.refs == nil || slices.ContainsFunc(f.refs[j.ID], names) || slices.ContainsFunc(f.refs[j.ArrayID], names)) &&
+		!slices.ContainsFunc(f.tests, func(test func(*core.Job) bool) bool { return !test(j) })
+}
+
+// fetch returns the jobs that pass the filter, each once.
+func (f *filter) fetch(c *cli.Context, from *client.Client) ([]*core.Job, error) {
+	request := client.JobFilter{IDs: slices.Sorted(maps.Keys(f.refs)), Users: f.owners.Names(), States: f.states}
+	jobs, err := from.Jobs(c.Context, request)
+	if core.KindOf(err) == core.NotFound { // the controller fails the whole request for one unknown ID
+		if f.single {
+			return nil, slurmcli.Failf(c, "slurm_load_jobs error: %s", slurmjob.InvalidID)
+		}
+		request.IDs = nil
+		jobs, err = from.Jobs(c.Context, request)
+	}
+	seen := make(map[core.JobID]bool, len(jobs))
+	return slices.DeleteFunc(jobs, func(j *core.Job) bool {
+		repeated := seen[j.ID]
+		seen[j.ID] = true
+		return repeated || !f.passes(j)
+	}), err
+}

@@ -1,0 +1,149 @@
+package squeue
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+)
+
+func identityFields(style Style) []jobField {
+	id := field("JobArrayID JOBID i", job.DisplayID)
+	id.Compare = func(a, b job) int {
+		first := func(j job) uint32 {
+			if j.ArrayMaster() {
+				return j.ArrayPending.First()
+			}
+			return j.ArrayIndex
+		}
+		return cmp.Or(cmp.Compare(a.PayloadID(), b.PayloadID()), cmp.Compare(first(a), first(b)))
+	}
+	return []jobField{
+		id,
+		number("JobID JOBID A", func(j job) core.JobID { return j.ID }),
+		number("ArrayJobID ARRAY_JOB_ID F", job.PayloadID),
+		optional("ArrayTaskID ARRAY_TASK_ID K", notAvailable, job.ArrayTask),
+		text("Name NAME j", null, func(j job) string { return j.Spec.Name }),
+		text("UserName USER u", null, func(j job) string { return j.Spec.User }),
+		number("UserID UID U", func(j job) uint32 { return j.Spec.UID }),
+		text("GroupName GROUP g", null, func(j job) string { return slurmfmt.GroupName(j.Spec.GID) }),
+		number("GroupID GROUP G", func(j job) uint32 { return j.Spec.GID }),
+		text("Account ACCOUNT a", null, func(j job) string { return j.Spec.Account }),
+		ordered("Partition PARTITION P", strings.Clone, job.Partitions),
+		text("QOS QOS q", null, func(j job) string { return j.Spec.QOS }),
+		text("Reservation RESERVATION v", null, func(j job) string { return j.Spec.On().Reservation }),
+		text("WCKey WCKEY w", null, func(j job) string { return j.Spec.On().WCKey }),
+		text("Comment COMMENT k", null, func(j job) string { return j.Spec.Comment }),
+		text("Command COMMAND o", null, func(j job) string { return j.Spec.From().Command }),
+		text("AllocNodes ALLOC_NODES", null, func(j job) string { return j.Spec.From().Host }),
+		text("WorkDir WORK_DIR Z", null, func(j job) string { return j.Spec.WorkDir }),
+		text("STDIN STDIN", null, func(j job) string { return j.File(j.Input(), style.ExpandPatterns) }),
+		text("STDOUT STDOUT", null, func(j job) string { return j.File(j.Spec.Output, style.ExpandPatterns) }),
+		text("STDERR STDERR", null, func(j job) string { return j.File(view.ErrorFile(j.Spec), style.ExpandPatterns) }),
+		field("BatchFlag BATCH_FLAG", func(j job) string { return slurmjob.Bit(!j.Interactive) }),
+		field("Cluster CLUSTER", func(j job) string { return j.Cluster }),
+	}
+}
+
+func stateFields() []jobField {
+	fraction := func(p uint32) string { return strconv.FormatFloat(float64(p)/math.MaxUint32, 'f', 14, 64) }
+	return []jobField{
+		ordered("StateCompact ST t", strings.Clone, func(j job) string { return j.State.Code() }),
+		field("State STATE T", func(j job) string { return j.State.String() }),
+		field("Reason REASON r", func(j job) string { return j.Reason.String() }),
+		field("ReasonList NODELIST(REASON) R", func(j job) string {
+			switch j.State {
+			case core.JobPending, core.JobFailed, core.JobTimeout, core.JobOutOfMemory, core.JobDeadline:
+				return "(" + j.Reason.String() + ")"
+			}
+			return j.NodeList()
+		}),
+		field("NodeList NODELIST N", job.NodeList),
+		optional("BatchHost EXEC_HOST B", "n/a", job.BatchHost),
+		optional("SchedNodes SCHEDNODES Y", null, func(j job) string { return core.FoldHosts(j.Expected.Nodes) }),
+		optional("Dependency DEPENDENCY E", null, job.Dependency),
+		ordered("Priority PRIORITY p", fraction, job.SlurmPriority),
+		number("PriorityLong PRIORITY Q", job.SlurmPriority),
+		number("Nice NICE y", func(j job) uint32 { return j.Spec.Nice }),
+		field("Requeue REQUEUE", func(j job) string { return slurmjob.Bit(j.Requeueable()) }),
+		number("RestartCnt RESTART_COUNT", job.Restarts),
+		field("exit_code EXIT_CODE", func(j job) string { return j.Exit().String() }),
+		field("DerivedEC DERIVED_EC", func(j job) string { return j.Derived.String() }),
+	}
+}
+
+func timeFields(now time.Time) []jobField {
+	return []jobField{
+		duration("TimeLimit TIME_LIMIT l", func(j job) time.Duration { return cmp.Or(j.Spec.TimeLimit, forever) }),
+		duration("TimeLeft TIME_LEFT L", func(j job) time.Duration {
+			if j.Spec.TimeLimit == core.Unlimited {
+				return forever
+			}
+			return j.Spec.TimeLimit - j.Ran(now).Truncate(time.Second)
+		}),
+		duration("TimeUsed TIME M", func(j job) time.Duration { return j.Ran(now) }),
+		duration("MinTime TIME_MIN", func(j job) time.Duration { return j.Spec.On().MinTime }),
+		number("PendingTime PENDING_TIME", func(j job) time.Duration {
+			return max(cmp.Or(j.StartedAt, j.EndedAt, now).Sub(j.SubmittedAt), 0) / time.Second
+		}),
+		timestamp("SubmitTime SUBMIT_TIME V", now, func(j job) time.Time { return j.SubmittedAt }),
+		timestamp("EligibleTime ELIGIBLE_TIME", now, job.Eligible),
+		timestamp("AccrueTime ACCRUE_TIME", now, job.Eligible),
+		timestamp("LastSchedEval LAST_SCHED_EVAL", now, func(j job) time.Time { return cmp.Or(j.StartedAt, j.SubmittedAt) }),
+		timestamp("StartTime START_TIME S", now, job.Start),
+		timestamp("EndTime END_TIME e", now, job.End),
+		timestamp("Deadline DEADLINE", now, func(j job) time.Time { return j.Spec.On().End }),
+		timestamp("PreemptTime PREEMPT_TIME", now, job.Preempted),
+	}
+}
+
+func resourceFields(units slurmfmt.Units) []jobField {
+	on := func(j job) *core.Terms { return j.Spec.On() }
+	star, gres := slurmjob.Star, slurmjob.GresRequest
+	cpus := func(j job) uint64 { return j.TRES().CPUs }
+	orNA := func(n uint64) string { return cmp.Or(strings.TrimPrefix(strconv.FormatUint(n, 10), "0"), notAvailable) }
+	return []jobField{
+		number("NumNodes NODES D", func(j job) uint32 { return view.NodeCount(j.Job) }),
+		number("MaxNodes MAX_NODES", func(j job) uint32 { return max(j.Spec.MaxNodes, view.NodeCount(j.Job)) }),
+		number("NumCPUs CPUS C", cpus),
+		number("MaxCPUs MAX_CPUS", cpus),
+		number("MinCpus MIN_CPUS c", job.MinCPUs),
+		number("NumTasks TASKS", func(j job) uint32 { return j.Spec.Tasks }),
+		number("cpus-per-task,CPUsPerTask CPUS_PER_TASK", func(j job) uint32 { return j.Spec.CPUsPerTask }),
+		number("NTPerNode NTASKS_PER_NODE", func(j job) uint32 { return on(j).TasksPerNode }),
+		ordered("NTPerSocket NTASKS_PER_SOCKET", orNA, func(j job) uint64 { return uint64(on(j).Layout.TasksPerSocket) }),
+		ordered("MinMemory MIN_MEMORY m", units.Memory, func(j job) uint64 { return max(j.Spec.MemoryMiB, j.Spec.MemPerCPU) }),
+		ordered("MinTmpDisk MIN_TMP_DISK d", units.Memory, func(j job) uint64 { return on(j).TmpMiB }),
+		ordered("Sockets SOCKETS_PER_NODE H", star, func(j job) uint32 { return on(j).Layout.Sockets }),
+		ordered("Cores CORES_PER_SOCKET I", star, func(j job) uint32 { return on(j).Layout.CoresPerSocket }),
+		ordered("Threads THREADS_PER_CORE J", star, func(j job) uint32 { return on(j).Layout.ThreadsPerCore }),
+		field("SCT S:C:T z", func(j job) string {
+			l := on(j).Layout
+			return star(l.Sockets) + ":" + star(l.CoresPerSocket) + ":" + star(l.ThreadsPerCore)
+		}),
+		field("tres-alloc,tres TRES_ALLOC", func(j job) string { return j.TRES().Format(units) }),
+		optional("tres-per-node,gres TRES_PER_NODE b", notAvailable, func(j job) string { return gres(j.Spec.Gres) }),
+		optional("tres-per-job TRES_PER_JOB", notAvailable, func(j job) string { return gres(on(j).GresPerJob) }),
+		optional("tres-per-task TRES_PER_TASK", notAvailable, func(j job) string { return gres(on(j).GresPerTask) }),
+		optional("cpus-per-tres CPUS_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).CPUsPerGPU) }),
+		optional("mem-per-tres MEM_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).MemPerGPU) }),
+		optional("Licenses LICENSES W", null, func(j job) string { return string(on(j).Licenses) }),
+		text("Feature FEATURES f", null, func(j job) string { return on(j).Constraint }),
+		text("Prefer PREFER", null, func(j job) string { return on(j).Prefer }),
+		field("ReqNodes REQ_NODES n", func(j job) string { return on(j).NodeList }),
+		field("ExcNodes EXC_NODES x", func(j job) string { return on(j).Exclude }),
+		field("Contiguous CONTIGUOUS O", func(j job) string { return slurmjob.Bit(on(j).Contiguous) }),
+		field("OverSubscribe OVER_SUBSCRIBE h", job.OverSubscribe),
+		number("ReqSwitch REQ_SWITCH", func(j job) uint64 { return j.Hint(core.HintSwitches) }),
+		ordered("SegmentSize SEGMENT_SIZE", orNA, func(j job) uint64 { return j.Hint(core.HintSegment) }),
+		duration("Wait4Switch WAIT4SWITCH", func(j job) time.Duration {
+			return time.Duration(j.Hint(core.HintSwitchesWait)) * time.Second
+		}),
+	}
+}

@@ -1,0 +1,141 @@
+package squeue
+
+import (
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+func listJobs(c *cli.Context, now time.Time) error {
+	format, order := defaultFormat, "P,t,-p"
+	switch {
+	case c.Bool("start"):
+		format, order = startFormat, "S"
+	case c.Bool("only-job-state"):
+		format = stateFormat
+	case c.Bool("long"):
+		format = longFormat
+	}
+	fields := JobFields(Style{now, slurmfmt.Units{NoConvert: c.Bool("noconvert")}, c.Bool("expand-patterns")})
+	layout, compare, err := parseFormat(c, fields, format, order)
+	if err != nil {
+		return err
+	}
+	wanted, err := parseFilter(c, now)
+	if err != nil {
+		return err
+	}
+	return query(c, shows(c, layout, fields, "Cluster"), func(from *client.Client, cluster string) error {
+		records, err := wanted.fetch(c, from)
+		if err != nil {
+			return err
+		}
+		jobs := slurmjob.Wrap(wanted.rows(c, records), cluster)
+		if c.Bool("start") || shows(c, layout, fields, "StartTime", "EndTime", "SchedNodes") {
+			err = slurmjob.LoadExpected(c, from, jobs)
+		}
+		if err == nil && shows(c, layout, fields, "DerivedEC") {
+			err = slurmjob.LoadDerived(c, from, jobs)
+		}
+		if err != nil {
+			return err
+		}
+		slices.SortStableFunc(jobs, compare)
+		switch {
+		case !slurmcli.WantsDocument(c):
+			return writeTable(c, layout, jobs, cluster, now)
+		case c.Bool("only-job-state"):
+			return slurmcli.WriteDocument(c, cluster, slurmfmt.Object{"jobs": statesJSON(jobs)})
+		}
+		return slurmjob.WriteDocument(c, from, cluster, jobs, now)
+	})
+}
+
+func statesJSON(jobs []*slurmjob.Job) []slurmfmt.Object {
+	list := make([]slurmfmt.Object, len(jobs))
+	for i, j := range jobs {
+		list[i] = slurmfmt.Object{"job_id": j.DisplayID(), "state": []string{j.State.String()}}
+	}
+	return list
+}
+
+// rows returns one record for each line of output.
+func (f *filter) rows(c *cli.Context, records []*core.Job) []*core.Job {
+	var rows []*core.Job
+	for _, j := range records {
+		versions := []*core.Job{j}
+		if c.Bool("priority") && j.State == core.JobPending {
+			versions = f.byPartition(j)
+		}
+		for _, j := range versions {
+			if !j.ArrayMaster() {
+				rows = append(rows, j)
+				continue
+			}
+			named := f.namedElements(j)
+			single := named.Len() == 1 && j.ArrayPending.Len() > 1
+			rows = append(rows, pendingElements(j, named, single || c.Bool("array"))...)
+		}
+	}
+	return rows
+}
+
+// byPartition returns a copy of a pending job for each of its partitions that passes the filter.
+func (f *filter) byPartition(j *core.Job) (copies []*core.Job) {
+	for _, partition := range j.Spec.Partitions() {
+		record, spec, terms := *j, *j.Spec, *j.Spec.On()
+		record.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
+		if f.passes(&record) {
+			copies = append(copies, &record)
+		}
+	}
+	return copies
+}
+
+// pendingElements returns the given elements of a pending array, as one record or as one each.
+func pendingElements(array *core.Job, indexes core.IndexSet, separate bool) (records []*core.Job) {
+	if !separate {
+		record := *array
+		record.ArrayPending = indexes
+		return []*core.Job{&record}
+	}
+	for index := range indexes.All() {
+		record := *array
+		record.ArrayPending, record.ArrayIndex = core.IndexSet{}, index
+		records = append(records, &record)
+	}
+	return records
+}
+
+// namedElements returns the pending elements of an array that --jobs selects.
+func (f *filter) namedElements(array *core.Job) core.IndexSet {
+	var indexes []uint32
+	for _, ref := range f.refs[array.ArrayID] {
+		if ref.Index == nil {
+			return array.ArrayPending
+		}
+		if array.ArrayPending.Contains(*ref.Index) {
+			indexes = append(indexes, *ref.Index)
+		}
+	}
+	slices.Sort(indexes)
+	var ranges []core.IndexRange
+	for _, index := range slices.Compact(indexes) {
+		if last := len(ranges) - 1; last >= 0 && ranges[last].Last+1 == index {
+			ranges[last].Last = index
+		} else {
+			ranges = append(ranges, core.IndexRange{First: index, Last: index, Step: 1})
+		}
+	}
+	if named, err := core.NewIndexSet(ranges); err == nil && !named.Empty() {
+		return named
+	}
+	return array.ArrayPending
+}
