@@ -174,3 +174,13 @@ func NewKey() (crypto.Signer, []byte, error) {
 	}
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
+
+// NewRequest makes a private key in PEM and a certificate signing request for it in DER.
+func NewRequest() (key, request []byte, err error) {
+	signer, key, err := NewKey()
+	if err != nil {
+		return nil, nil, err
+	}
+	request, err = x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, signer)
+	return key, request, err
+}

@@ -1,8 +1,6 @@
 package authcmd
 
 import (
-	"crypto/rand"
-	"crypto/x509"
 	"os"
 	"path/filepath"
 
@@ -13,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // joinOutput is the JSON output of join.
@@ -30,16 +29,18 @@ func Join() *cli.Command {
 	return &cli.Command{
 		Name:      "join",
 		Category:  command.CategoryDaemons,
-		Usage:     "get this machine its certificate with a token",
+		Usage:     "get this machine's certificate with a join token",
 		ArgsUsage: "ADDRESSES",
-		Description: command.Manual(`Reads a token of rowel join-token from standard input, makes a key, and has a controller at one of ADDRESSES sign its
-certificate. The key stays here. Prints what belongs into the configuration.`,
+		Description: command.Manual(`Reads a join token from standard input, creates a private key, and has a controller at ADDRESSES sign a
+certificate for it. The key never leaves this machine. Prints the lines for the configuration. An agent with
+tls.join_token_file does this by itself.`,
 			`rowel join ctl-1.example.org:6817 --dir /etc/rowel/tls
 			ssh ctl-1 rowel join-token agent n129 | rowel join ctl-1.example.org:6817`,
-			command.ExitDone, "1 the token does not count, or not any more", command.ExitUsage,
+			command.ExitDone, "1 the token is invalid or does not cover the name, or the name is in use", command.ExitUsage,
 			command.ExitUnavailable, "73 a file cannot be written"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "dir", Value: "/etc/rowel/tls", Usage: "`DIR` where to keep certificate and key"},
+			&cli.StringFlag{Name: "dir", Value: "/etc/rowel/tls", Usage: "`DIR` for the certificate, the key and ca.pem"},
+			&cli.StringFlag{Name: "name", Usage: "`NAME` to enrol as (default: the token's name, or the host name for a host list)"},
 			remote.PatienceFlag(), command.JSONFlag(),
 		},
 		Before: command.Args(1, 1),
@@ -63,11 +64,7 @@ func runJoin(c *cli.Context) error {
 	if err != nil {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
-	signer, key, err := pki.NewKey()
-	if err != nil {
-		return err
-	}
-	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, signer)
+	key, request, err := pki.NewRequest()
 	if err != nil {
 		return err
 	}
@@ -77,7 +74,9 @@ func runJoin(c *cli.Context) error {
 		return command.UsageErrorf("join: %w", err)
 	}
 	defer client.Close()
-	enrolled, err := client.Enrol(c.Context, token, request)
+	host, _ := os.Hostname() // without one, the controller asks for --name
+	enrolled, err := client.EnrolAs(c.Context,
+		&wire.EnrolRequest{Secret: token, Request: request, Name: c.String("name"), DefaultName: host})
 	if err != nil {
 		return err
 	}

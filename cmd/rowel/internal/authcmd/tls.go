@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,23 +31,34 @@ func TLS(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "tls",
 		Category: command.CategoryDaemons,
-		Usage:    "make and look at the certificates by which controllers, agents and people are known",
+		Usage:    "manage the CA and the certificates of controllers, agents and users",
 		Subcommands: []*cli.Command{
 			tlsInitCommand(now), tlsIssueCommand(now), tlsRenewCommand(now), tlsInspectCommand(now),
+			tlsListCommand(), tlsRevokeCommand(), tlsRevokedCommand(),
 		},
 	}
 }
 
 func caDirFlag() cli.Flag {
-	return &cli.StringFlag{Name: "dir", Value: "tls", Usage: "`DIR` where the authority is, ca.pem and ca.key"}
+	return &cli.StringFlag{Name: "dir", Value: "tls", Usage: "`DIR` with the CA's ca.pem and ca.key"}
 }
 
 func daysFlag(days int) cli.Flag {
-	return &cli.IntFlag{Name: "days", Value: days, Usage: "`N` how long the certificate is valid"}
+	return &cli.IntFlag{Name: "days", Value: days, Usage: "`N` days until the certificate expires"}
 }
 
-// validity returns the certificate lifetime given by --days.
+func lifetimeFlag() cli.Flag {
+	return &cli.DurationFlag{Name: "for", Usage: "`TIME` until the certificate expires, such as 12h (default: --days)"}
+}
+
+// validity returns the certificate lifetime given by --days or --for.
 func validity(c *cli.Context) (time.Duration, error) {
+	if c.IsSet("for") {
+		if c.IsSet("days") || c.Duration("for") < time.Second {
+			return 0, command.UsageErrorf("%s: --for must be at least 1s, and conflicts with --days", command.Name(c))
+		}
+		return c.Duration("for"), nil
+	}
 	if days := c.Int("days"); days >= 1 && days <= 36500 {
 		return time.Duration(days) * oneDay, nil
 	}
@@ -69,13 +81,14 @@ func printFiles(c *cli.Context, files []string) error {
 func tlsInitCommand(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "init",
-		Usage:     "make an authority for a cluster",
+		Usage:     "create a CA for a cluster",
 		ArgsUsage: "CLUSTER",
-		Description: command.Manual(`Writes ca.pem, which every controller, agent and client needs, and ca.key, which signs certificates: whoever has it
-can be anybody in the cluster, so keep it off the cluster's machines. CLUSTER is the name in the configuration.`,
+		Description: command.Manual(`Writes ca.pem, which all controllers, agents and clients need, and ca.key, which signs certificates. The key
+gives full control of the cluster: copy it to controllers only, for join tokens and automatic renewal.
+CLUSTER is the cluster's name in the configuration.`,
 			`rowel tls init prod
 			rowel tls init prod --dir /root/rowel-ca`,
-			command.ExitDone, command.ExitUsage, "73 a file is there already, or cannot be written"),
+			command.ExitDone, command.ExitUsage, "73 a file exists or cannot be written"),
 		Flags:  []cli.Flag{caDirFlag(), daysFlag(3650), command.JSONFlag()},
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
@@ -99,19 +112,19 @@ can be anybody in the cluster, so keep it off the cluster's machines. CLUSTER is
 func tlsIssueCommand(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "issue",
-		Usage:     "make a certificate for a controller, agent or user",
+		Usage:     "issue certificates for controllers, agents or users",
 		ArgsUsage: "controller|agent|user NAMES",
-		Description: command.Manual(`Writes NAME.pem and NAME.key beside the authority's. NAMES are those in the configuration of the controllers or agents,
-as a host list, or a user's name. Certificates hold for this role and name alone; host names do not matter to Rowel.`,
+		Description: command.Manual(`Writes NAME.pem and NAME.key to the CA's directory for each name. NAMES is a host list of configured
+controller or agent names, or comma-separated users. A certificate is valid for one role and name.`,
 			`rowel tls issue controller 'ctl-[1-3]'
 			rowel tls issue agent 'n[001-128]'
 			rowel tls issue user ann --days 30`,
-			command.ExitDone, command.ExitUsage, "65 there is no such authority, or it has expired",
-			"73 a file is there already, or cannot be written"),
+			command.ExitDone, command.ExitUsage, "65 the CA is missing or has expired",
+			"73 a file exists or cannot be written"),
 		Flags: []cli.Flag{
-			caDirFlag(), daysFlag(365),
-			&cli.StringFlag{Name: "host", Usage: "`LIST` names and addresses by commas, for programs such as curl that compare them"},
-			&cli.StringFlag{Name: "cluster", Usage: "`NAME` of the cluster; default: the one that the authority was made for"},
+			caDirFlag(), daysFlag(365), lifetimeFlag(),
+			&cli.StringFlag{Name: "host", Usage: "`LIST` comma-separated host names and addresses, which only clients such as curl verify (default: none)"},
+			&cli.StringFlag{Name: "cluster", Usage: "`NAME` of the cluster (default: the CA's cluster)"},
 			command.JSONFlag(),
 		},
 		Before: command.Args(2, 2),
@@ -132,10 +145,16 @@ func tlsIssue(c *cli.Context, now time.Time) error {
 	if cluster == "" {
 		cluster = ca.Cluster()
 	}
-	names := []string{c.Args().Get(1)}
-	if role != pki.User {
-		if names, err = core.ExpandHosts(names[0]); err != nil {
-			return command.UsageErrorf("%s: %w", command.Name(c), err)
+	names, err := holderNames(c, role, c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	for _, name := range names { // write all or none
+		if err := (pki.Holder{Cluster: cluster, Role: role, Name: name}).Validate(); err != nil {
+			return err
+		}
+		if err := checkAbsent(filepath.Join(c.String("dir"), name)); err != nil {
+			return err
 		}
 	}
 	var written []string
@@ -161,17 +180,30 @@ func tlsIssue(c *cli.Context, now time.Time) error {
 	return printFiles(c, written)
 }
 
+// holderNames expands a host list. User names may contain characters that host names cannot.
+func holderNames(c *cli.Context, role pki.Role, list string) ([]string, error) {
+	if users := command.SplitList(list); role == pki.User && len(users) > 0 && !strings.Contains(list, "[") {
+		return slices.Compact(slices.Sorted(slices.Values(users))), nil
+	}
+	names, err := core.ExpandHosts(list)
+	if err != nil {
+		return nil, command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	return names, nil
+}
+
 func tlsRenewCommand(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "renew",
-		Usage:     "make certificates valid for longer",
+		Usage:     "renew certificate files with the CA key",
 		ArgsUsage: "FILE...",
-		Description: command.Manual(`Replaces each certificate by one that says the same, for the same key, which is not needed for it. Daemons read
-certificates again when they change, and at SIGHUP; no connection is dropped.`,
+		Description: command.Manual(`Replaces each certificate with a new one for the same name and key. The private key is not needed. Daemons
+reload changed files without dropping connections. Controllers with tls.ca_key renew their own and the agents'
+certificates automatically.`,
 			`rowel tls renew tls/ctl-1.pem tls/n*.pem`,
-			command.ExitDone, command.ExitUsage, "65 a file is no certificate, or there is no such authority",
+			command.ExitDone, command.ExitUsage, "65 a file holds no certificate, or the CA is missing",
 			"73 a file cannot be written"),
-		Flags:  []cli.Flag{caDirFlag(), daysFlag(365), command.JSONFlag()},
+		Flags:  []cli.Flag{caDirFlag(), daysFlag(365), lifetimeFlag(), command.JSONFlag()},
 		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
 			lifetime, err := validity(c)
@@ -211,15 +243,22 @@ func readCA(dir string) (*pki.Authority, error) {
 	return nil, core.Errorf(core.Invalid, "read the authority: %w. rowel tls init makes one, --dir says where it is", err)
 }
 
-// writeKeyPair writes a certificate and its key. It fails if either file exists.
-func writeKeyPair(path string, cert, key []byte) ([]string, error) {
-	files := []string{path + ".pem", path + ".key"}
-	for _, file := range files {
+// checkAbsent fails if path.pem or path.key exists.
+func checkAbsent(path string) error {
+	for _, file := range []string{path + ".pem", path + ".key"} {
 		if _, err := os.Lstat(file); !errors.Is(err, os.ErrNotExist) {
-			return nil,
-				&command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("%s is there already, and was left as it is: remove it, or give another --dir", file)}
+			return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("%s already exists: remove it, or use another --dir", file)}
 		}
 	}
+	return nil
+}
+
+// writeKeyPair writes a certificate and its key. It fails if either file exists.
+func writeKeyPair(path string, cert, key []byte) ([]string, error) {
+	if err := checkAbsent(path); err != nil {
+		return nil, err
+	}
+	files := []string{path + ".pem", path + ".key"}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}

@@ -29,12 +29,13 @@ type certificateOutput struct {
 	NotAfter    time.Time `json:"not_after"`
 	Expired     bool      `json:"expired"`
 	Fingerprint string    `json:"sha256"`
+	Serial      string    `json:"serial"` // hex
 }
 
 func tlsInspectCommand(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "inspect",
-		Usage:     "say whom certificates name and until when they are valid",
+		Usage:     "show the holder, expiry and serial number of certificate files",
 		ArgsUsage: "FILE...",
 		Description: command.Manual("Prints a line for each certificate in the files.",
 			`rowel tls inspect /etc/rowel/tls/*.pem`,
@@ -81,6 +82,7 @@ func toCertificateOutput(file string, cert *x509.Certificate, now time.Time) (ce
 	out := certificateOutput{
 		File: file, Role: "authority", Hosts: append([]string{}, cert.DNSNames...), Fingerprint: pki.Fingerprint(cert),
 		NotBefore: cert.NotBefore.UTC(), NotAfter: cert.NotAfter.UTC(), Expired: now.After(cert.NotAfter),
+		Serial: pki.Serial(cert),
 	}
 	for _, ip := range cert.IPAddresses {
 		out.Hosts = append(out.Hosts, ip.String())
@@ -102,14 +104,15 @@ func writeCertificates(c *cli.Context, output certificatesOutput) error {
 	}
 	t := view.NewTable(
 		view.Left("ROLE"), view.Left("NAME"), view.Left("CLUSTER"), view.Left("EXPIRES"), view.Left("HOSTS"),
-		view.Left("FILE"),
+		view.Left("FILE"), view.Left("SERIAL"),
 	)
 	for _, cert := range output.Certificates {
 		expires := cert.NotAfter.Format(time.DateOnly)
 		if cert.Expired {
 			expires += " (expired)"
 		}
-		t.Add(cert.Role, view.OrDash(cert.Name), view.OrDash(cert.Cluster), expires, strings.Join(cert.Hosts, ","), cert.File)
+		t.Add(cert.Role, view.OrDash(cert.Name), view.OrDash(cert.Cluster), expires, strings.Join(cert.Hosts, ","), cert.File,
+			cert.Serial)
 	}
 	return t.Write(c.App.Writer, true)
 }

@@ -2,6 +2,7 @@ package authcmd
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -33,12 +34,15 @@ type tokenOutput struct {
 	CreatedBy string     `json:"created_by"`
 	CreatedAt *time.Time `json:"created_at"`
 	ExpiresAt *time.Time `json:"expires_at"`
+	Hosts     *string    `json:"hosts"` // host list of a join token; null if it is for one name and one use
+	Reusable  bool       `json:"reusable"`
 }
 
 func toTokenOutput(t core.Token) tokenOutput {
 	return tokenOutput{
 		ID: t.ID, Role: t.Role, Name: t.Name, Most: view.OrNull(t.Most), Comment: t.Comment, CreatedBy: t.CreatedBy,
 		CreatedAt: view.TimeOrNull(t.CreatedAt), ExpiresAt: view.TimeOrNull(t.ExpiresAt),
+		Hosts: view.OrNull(t.Hosts), Reusable: t.Reusable,
 	}
 }
 
@@ -47,7 +51,7 @@ func Token() *cli.Command {
 	return &cli.Command{
 		Name:        "token",
 		Category:    command.CategoryCluster,
-		Usage:       "make, list and revoke tokens, by which people log in from other machines",
+		Usage:       "create API tokens; list and revoke API and join tokens",
 		Subcommands: []*cli.Command{tokenCreateCommand(), tokenListCommand(), tokenRevokeCommand()},
 	}
 }
@@ -55,21 +59,24 @@ func Token() *cli.Command {
 func tokenCreateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "create",
-		Usage:     "make a token",
+		Usage:     "create an API token",
 		ArgsUsage: "[USER]",
-		Description: command.Manual(`Prints a secret that is USER, or you, to the cluster until it expires: rowel login takes it. Nobody can see it again.
-Only admins make tokens of others.`,
+		Description: command.Manual(`Creates an expiring API token for USER (default: you) and prints it once. "rowel login" stores it. Tokens for
+other users require the admin role.`,
 			`rowel token create
 			rowel token create grafana --role viewer --for 8760h --comment "dashboard"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "role", Usage: "`ROLE` the most that it is good for: viewer, user, operator, admin; default: all that the user may"},
-			&cli.DurationFlag{Name: "for", Usage: "`TIME` how long; default: 720h, at most 8784h"},
-			&cli.StringFlag{Name: "comment", Usage: "`TEXT` what it is for"},
+			&cli.StringFlag{Name: "role", Usage: "`ROLE` highest role granted: viewer, user, operator or admin (default: the user's role)"},
+			&cli.DurationFlag{Name: "for", Usage: "`TIME` until the token expires, at most 8784h (default: 720h)"},
+			&cli.StringFlag{Name: "comment", Usage: "`TEXT` shown by token list (default: none)"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(0, 1),
 		Action: func(c *cli.Context) error {
+			if strings.Contains(c.Args().First(), ",") {
+				return command.UsageErrorf("%s: a token is for one user: create one for each", command.Name(c))
+			}
 			return createToken(c,
 				api.NewToken{Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for")})
 		},
@@ -81,22 +88,34 @@ func JoinToken() *cli.Command {
 	return &cli.Command{
 		Name:      "join-token",
 		Category:  command.CategoryCluster,
-		Usage:     "make a token with which a machine joins",
-		ArgsUsage: "controller|agent NAME",
-		Description: command.Manual(`Prints a secret with which rowel join gets the certificate of this one controller or agent, once and in time. It takes an
-admin, and controllers with tls.ca_key.`,
+		Usage:     "create a token with which machines get their certificates",
+		ArgsUsage: "controller|agent NAMES",
+		Description: command.Manual(`Creates a join token and prints it once. Machines pass it to "rowel join", or agents read it from
+tls.join_token_file. NAMES is one controller or a host list of agents. Each name can enrol once, or with
+--reusable at every boot. "rowel token list" and "rowel token revoke" manage join tokens too.
+Requires the admin role, and tls.ca_key on the controllers.`,
 			`rowel join-token agent n129
+			rowel join-token agent 'n[001-500]' --reusable
 			rowel join-token controller ctl-4 --for 24h`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(&cli.DurationFlag{Name: "for", Usage: "`TIME` how long it can be used; default: 1h, at most 168h"},
-			command.JSONFlag()),
+		Flags: remote.Flags(
+			&cli.BoolFlag{Name: "reusable", Usage: "let each agent enrol repeatedly, for diskless nodes (default: once)"},
+			&cli.DurationFlag{
+				Name:  "for",
+				Usage: "`TIME` until the token expires, at most 168h (default: 1h); with --reusable at most 8784h (default: 8760h)",
+			},
+			&cli.StringFlag{Name: "comment", Usage: "`TEXT` shown by token list (default: none)"},
+			command.JSONFlag(),
+		),
 		Before: command.Args(2, 2),
 		Action: func(c *cli.Context) error {
 			role := c.Args().First()
 			if role == core.TokenUser {
-				return command.UsageErrorf("join-token: people do not join but log in: rowel token create %s", c.Args().Get(1))
+				return command.UsageErrorf(`join-token: users need an API token: run "rowel token create %s"`, c.Args().Get(1))
 			}
-			return createToken(c, api.NewToken{Role: role, Name: c.Args().Get(1), Life: c.Duration("for")})
+			return createToken(c, api.NewToken{
+				Role: role, Name: c.Args().Get(1), Life: c.Duration("for"), Reusable: c.Bool("reusable"), Comment: c.String("comment"),
+			})
 		},
 	}
 }
@@ -142,7 +161,11 @@ func tokenListCommand() *cli.Command {
 			for _, token := range tokens {
 				out := toTokenOutput(token)
 				output.Tokens = append(output.Tokens, out)
-				t.Add(token.ID, token.Role+" "+token.Name, view.OrDash(out.Most), notation.Time(token.ExpiresAt),
+				holder := token.Role + " " + token.Name
+				if token.Reusable {
+					holder += " (reusable)"
+				}
+				t.Add(token.ID, holder, view.OrDash(out.Most), notation.Time(token.ExpiresAt),
 					token.CreatedBy, token.Comment)
 			}
 			if c.Bool("json") {
@@ -156,9 +179,10 @@ func tokenListCommand() *cli.Command {
 func tokenRevokeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "revoke",
-		Usage:     "make a token worth nothing",
+		Usage:     "revoke an API or join token",
 		ArgsUsage: "TOKEN",
-		Description: command.Manual("TOKEN is what rowel token list shows. It takes effect at once on every controller that is caught up.",
+		Description: command.Manual(`Revokes the token with the ID TOKEN, as "rowel token list" shows it. Certificates that a join token was
+exchanged for stay valid: see "rowel tls revoke".`,
 			"rowel token revoke k3v9qz7a2m",
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(),

@@ -28,63 +28,39 @@ type nodeShowOutput struct {
 	Checks      []checkOutput `json:"checks"` // latest health check results, in check order
 }
 
-// nodeNamesOutput is the JSON output of node drain and node resume.
-type nodeNamesOutput struct {
-	Nodes []string `json:"nodes"`
-}
-
 // Node returns the command "rowel node".
 func Node(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "node",
 		Category: command.CategoryCluster,
-		Usage:    "look at a node, take it out of service, put it back",
+		Usage:    "show, drain, resume and remove nodes",
 		Subcommands: []*cli.Command{
 			{
 				Name:      "show",
-				Usage:     "print all that is known of nodes",
-				ArgsUsage: "[NODE...]",
-				Description: command.Manual("Prints the records of nodes, as scontrol show node does, and the jobs on them: of those that are named, one with --json, or of all.",
-					"rowel node show n1", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+				Usage:     "show the details of nodes",
+				ArgsUsage: "[NODES...]",
+				Description: command.Manual(`Prints the state, jobs and certificate of the nodes in the host lists NODES (default: all). With --json,
+NODES is required and each node is one JSON document.`,
+					"rowel node show 'n[1-2]'", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 				Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
 				Action: func(c *cli.Context) error { return nodeShow(c, now()) },
 			},
-			{
-				Name:      "drain",
-				Usage:     "take nodes out of service for new jobs",
-				ArgsUsage: "NODE...",
-				Description: command.Manual("A drained node starts no new jobs; those on it run on. The reason is kept with your name and shown by rowel nodes.",
-					`rowel node drain n1 n2 --reason "replacing the fan"`,
-					command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-				Flags: remote.Flags(
-					&cli.StringFlag{Name: "reason", Aliases: []string{"r"}, Usage: "`TEXT` why; required"},
-					command.JSONFlag(),
-				),
-				Action: nodeDrain,
-			},
-			{
-				Name:      "resume",
-				Usage:     "put drained nodes back into service",
-				ArgsUsage: "NODE...",
-				Description: command.Manual("Puts nodes back into service. A node that is down comes back by itself, once its agent answers; one that a check holds unfit, once the check is content.",
-					"rowel node resume n1 n2",
-					command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-				Flags:  remote.Flags(command.JSONFlag()),
-				Before: command.Args(1, -1),
-				Action: nodeResume,
-			},
+			nodeDrainCommand(), nodeResumeCommand(), nodeRemoveCommand(),
 		},
 	}
 }
 
 func nodeShow(c *cli.Context, now time.Time) error {
 	if c.Bool("json") {
-		if err := command.WantArgs(c, 1, 1); err != nil {
+		if err := command.WantArgs(c, 1, -1); err != nil {
 			return err
 		}
 	}
+	names, err := nodeNames(c)
+	if err != nil {
+		return err
+	}
 	return remote.Do(c, func(client *api.Client) error {
-		names := c.Args().Slice()
 		if len(names) == 0 {
 			nodes, err := client.Nodes(c.Context, c.Bool("stale"))
 			if err != nil {
@@ -95,7 +71,7 @@ func nodeShow(c *cli.Context, now time.Time) error {
 			}
 		}
 		for i, name := range names {
-			if i > 0 {
+			if i > 0 && !c.Bool("json") {
 				fmt.Fprintln(c.App.Writer)
 			}
 			detail, err := client.Node(c.Context, name, c.Bool("stale"))
@@ -113,7 +89,7 @@ func nodeShow(c *cli.Context, now time.Time) error {
 func showNode(c *cli.Context, detail *api.NodeDetail, now time.Time) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, nodeShowOutput{
-			Node: toNodeOutput(detail.Node), Jobs: view.ToJobs(detail.Jobs, now),
+			Node: toNodeOutput(detail.Node, detail.Certificate), Jobs: view.ToJobs(detail.Jobs, now),
 			LoadAverage: detail.Load, HeardAt: view.TimeOrNull(detail.HeardAt),
 			ClockSkew: detail.ClockSkew.Seconds(), Lacks: append([]string{}, detail.Lacks...),
 			Checks: toChecksOutput(detail.Checks),
@@ -139,6 +115,10 @@ func writeNode(w io.Writer, detail *api.NodeDetail) error {
 	}
 	if n.Capacity.Gres != "" {
 		lines = append(lines, fmt.Sprintf("Gres=%s GresUsed=%s", n.Capacity.Gres, n.Allocated.Gres))
+	}
+	if cert := detail.Certificate; cert.State != "" {
+		lines = append(lines,
+			fmt.Sprintf("CertExpires=%s CertState=%s CertSerial=%s", notation.Time(cert.ExpiresAt), cert.State, cert.Serial))
 	}
 	for _, lack := range detail.Lacks {
 		lines = append(lines, "Lacks="+lack)
@@ -180,46 +160,4 @@ func labelsText(labels map[string]string) string {
 	}
 	slices.Sort(pairs)
 	return strings.Join(pairs, ",")
-}
-
-func nodeDrain(c *cli.Context) error {
-	reason := strings.TrimSpace(c.String("reason"))
-	if err := command.WantArgs(c, 1, -1); err != nil {
-		return err
-	}
-	if reason == "" {
-		return command.UsageErrorf("%s: --reason is missing: say why, for whoever finds the node drained", command.Name(c))
-	}
-	return changeNodes(c, func(client *api.Client, names []string) error {
-		return client.Drain(c.Context, names, reason)
-	})
-}
-
-func nodeResume(c *cli.Context) error {
-	return changeNodes(c, func(client *api.Client, names []string) error {
-		notes, err := client.Resume(c.Context, names)
-		for _, note := range notes {
-			fmt.Fprintln(c.App.ErrWriter, view.Printable(note))
-		}
-		return err
-	})
-}
-
-// changeNodes validates the node names in the arguments and applies change to them.
-func changeNodes(c *cli.Context, change func(*api.Client, []string) error) error {
-	names := c.Args().Slice()
-	for _, name := range names {
-		if err := core.ValidateNodeName(name); err != nil {
-			return command.UsageErrorf("%s: %w", command.Name(c), err)
-		}
-	}
-	return remote.Do(c, func(client *api.Client) error {
-		if err := change(client, names); err != nil {
-			return err
-		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, nodeNamesOutput{names})
-		}
-		return nil
-	})
 }

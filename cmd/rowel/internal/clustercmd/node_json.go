@@ -28,10 +28,11 @@ type nodeOutput struct {
 	Unfit        []failedCheckOutput `json:"unfit"`      // failing health checks
 	ClaimedBy    *string             `json:"claimed_by"` // health check with exclusive use of the node
 	RegisteredAt *time.Time          `json:"registered_at"`
-	ChangedAt    *time.Time          `json:"changed_at"` // last change of down or drain
+	ChangedAt    *time.Time          `json:"changed_at"`  // last change of down or drain
+	Certificate  *view.Certificate   `json:"certificate"` // of the agent; null if unknown or without TLS
 }
 
-func toNodeOutput(n *core.Node) nodeOutput {
+func toNodeOutput(n *core.Node, cert core.CertificateStatus) nodeOutput {
 	out := nodeOutput{
 		Name: n.Name, State: n.State(), Address: n.Address, Labels: n.Labels,
 		CPUs: n.Capacity.CPUs, CPUsAlloc: n.Allocated.CPUs,
@@ -41,6 +42,7 @@ func toNodeOutput(n *core.Node) nodeOutput {
 		Drain: n.Drain, DrainReason: view.OrNull(n.DrainReason), DrainedBy: view.OrNull(n.DrainedBy),
 		Unfit: toFailedChecks(n.Objections), ClaimedBy: view.OrNull(n.Claim.Check),
 		RegisteredAt: view.TimeOrNull(n.RegisteredAt), ChangedAt: view.TimeOrNull(n.ChangedAt),
+		Certificate: view.ToCertificate(cert),
 	}
 	if out.Labels == nil {
 		out.Labels = map[string]string{}

@@ -1,9 +1,12 @@
 package clustercmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -23,43 +26,89 @@ type nodesOutput struct {
 // Nodes returns the command "rowel nodes".
 func Nodes() *cli.Command {
 	return &cli.Command{
-		Name:     "nodes",
-		Category: command.CategoryCluster,
-		Usage:    "list the cluster's nodes",
-		Description: command.Manual("Lists nodes by name: state, CPUs (allocated/idle/total), memory (allocated/total), jobs, and why a node is down or drained.",
+		Name:      "nodes",
+		Category:  command.CategoryCluster,
+		Usage:     "list the cluster's nodes",
+		ArgsUsage: "[NODES...]",
+		Description: command.Manual(`Lists the nodes in the host lists NODES (default: all) with their state, CPUs (allocated/idle/total), memory
+(allocated/total), jobs, certificate expiry, and why they are down or drained.`,
 			`rowel nodes
-			rowel nodes --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags:  remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
-		Before: command.Args(0, 0),
-		Action: remote.Action(nodes),
+			rowel nodes 'n[1-2]' --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
+		Action: func(c *cli.Context) error {
+			names, err := nodeNames(c)
+			if err != nil {
+				return err
+			}
+			return remote.Do(c, func(client *api.Client) error { return nodes(c, client, names) })
+		},
 	}
 }
 
-func nodes(c *cli.Context, client *api.Client) error {
-	list, err := client.Nodes(c.Context, c.Bool("stale"))
+func nodes(c *cli.Context, client *api.Client, names []string) error {
+	list, certificates, err := client.NodesAndCertificates(c.Context, c.Bool("stale"))
+	if err == nil && names != nil {
+		list, err = selectNodes(list, names)
+	}
 	if err != nil {
 		return err
+	}
+	certs := map[string]core.CertificateStatus{}
+	for _, cert := range certificates {
+		certs[cert.Name] = cert
 	}
 	if c.Bool("json") {
 		output := nodesOutput{Nodes: []nodeOutput{}}
 		for _, n := range list {
-			output.Nodes = append(output.Nodes, toNodeOutput(n))
+			output.Nodes = append(output.Nodes, toNodeOutput(n, certs[n.Name]))
 		}
 		return view.WriteJSON(c.App.Writer, output)
 	}
-	return writeNodes(c.App.Writer, list, !c.Bool("noheader"))
+	return writeNodes(c.App.Writer, list, certs, !c.Bool("noheader"))
 }
 
-func writeNodes(w io.Writer, list []*core.Node, header bool) error {
-	t := view.NewTable(
-		view.Left("NODELIST"), view.Left("STATE"), view.Right("CPUS(A/I/T)"), view.Right("MEMORY(A/T)"),
-		view.Right("JOBS"), view.Left("REASON"),
-	)
+// selectNodes picks nodes from a list that is sorted by name.
+func selectNodes(list []*core.Node, names []string) (selected []*core.Node, _ error) {
+	for _, name := range names {
+		i, found := slices.BinarySearchFunc(list, name, func(n *core.Node, name string) int { return cmp.Compare(n.Name, name) })
+		if !found {
+			return nil, core.Errorf(core.NotFound, "node %q does not exist", name)
+		}
+		selected = append(selected, list[i])
+	}
+	return selected, nil
+}
+
+// writeNodes prints the column CERT-EXPIRES only if any certificate is known.
+func writeNodes(w io.Writer, list []*core.Node, certs map[string]core.CertificateStatus, header bool) error {
+	columns := []view.Column{
+		view.Left("NODELIST"), view.Left("STATE"), view.Right("CPUS(A/I/T)"), view.Right("MEMORY(A/T)"), view.Right("JOBS"),
+	}
+	if len(certs) > 0 {
+		columns = append(columns, view.Left("CERT-EXPIRES"))
+	}
+	t := view.NewTable(append(columns, view.Left("REASON"))...)
 	for _, n := range list {
-		t.Add(n.Name, string(n.State()),
-			fmt.Sprintf("%d/%d/%d", n.Allocated.CPUs, n.Free().CPUs, n.Capacity.CPUs),
-			notation.Memory(n.Allocated.MemoryMiB)+"/"+notation.Memory(n.Capacity.MemoryMiB),
-			strconv.FormatUint(uint64(n.Jobs), 10), n.Why())
+		row := []string{
+			n.Name, string(n.State()), fmt.Sprintf("%d/%d/%d", n.Allocated.CPUs, n.Free().CPUs, n.Capacity.CPUs),
+			notation.Memory(n.Allocated.MemoryMiB) + "/" + notation.Memory(n.Capacity.MemoryMiB),
+			strconv.FormatUint(uint64(n.Jobs), 10),
+		}
+		if len(certs) > 0 {
+			row = append(row, expiryText(certs[n.Name]))
+		}
+		t.Add(append(row, n.Why())...)
 	}
 	return t.Write(w, header)
+}
+
+func expiryText(cert core.CertificateStatus) string {
+	date := cert.ExpiresAt.Local().Format(time.DateOnly)
+	switch cert.State {
+	case "":
+		return "-"
+	case core.CertificateValid:
+		return date
+	}
+	return fmt.Sprintf("%s(%s)", date, cert.State)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"
@@ -30,6 +31,15 @@ type statusOutput struct {
 	Warnings   []string          `json:"warnings"`
 	User       *string           `json:"user"`      // authenticated caller; null if not reported
 	UserRole   *string           `json:"user_role"` // viewer, user, operator, admin
+
+	AgentCertificates *certificatesOutput `json:"agent_certificates"` // null without TLS
+}
+
+type certificatesOutput struct {
+	Count            uint32     `json:"count"`
+	NextExpiry       *time.Time `json:"next_expiry"` // null if no unrevoked certificate is known
+	NextNode         *string    `json:"next_expiry_node"`
+	AutomaticRenewal bool       `json:"automatic_renewal"` // the responding controller renews when it leads
 }
 
 type controllerOutput struct {
@@ -64,9 +74,9 @@ func Status() *cli.Command {
 	return &cli.Command{
 		Name:     "status",
 		Category: command.CategoryCluster,
-		Usage:    "say how a controller and its cluster are",
-		Description: command.Manual(`The controller that answers speaks for itself: its role, how far its log is, the members it knows, its
-policy if it is the leader, and what an operator should look at.`,
+		Usage:    "show the status of a controller and its cluster",
+		Description: command.Manual(`Shows the responding controller's role, log position and members, the counts of jobs and nodes, the next
+expiry of an agent certificate, and warnings. Only the leader reports the policy.`,
 			`rowel status
 			rowel status --address ctl-2.example.org:6817 --json`,
 			"0 the controller answered, ready or not", command.ExitUsage, command.ExitUnavailable),
@@ -108,6 +118,12 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 	for _, m := range s.GetMembers() {
 		out.Members = append(out.Members, toMemberOutput(m))
 	}
+	if certs := s.GetCertificates(); certs != nil {
+		out.AgentCertificates = &certificatesOutput{
+			Count: certs.GetAgents(), NextExpiry: view.ProtoTime(certs.GetNextExpiry().GetExpiresAt()),
+			NextNode: view.OrNull(certs.GetNextExpiry().GetName()), AutomaticRenewal: certs.GetRenewal(),
+		}
+	}
 	if p := s.GetPolicy(); p != nil {
 		out.Policy = &policyOutput{
 			Name: p.GetName(), Version: p.GetVersion(), SHA256: p.GetSha256(), Cycles: p.GetCycles(),
@@ -139,6 +155,9 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	}
 	fmt.Fprintf(&b, "Jobs        %s\n", view.StateCounts(s.Jobs, view.JobStateNames()))
 	fmt.Fprintf(&b, "Nodes       %s\n", view.StateCounts(s.Nodes, nodeStateNames()))
+	if s.AgentCertificates != nil {
+		fmt.Fprintf(&b, "Agent certs %s\n", certificatesText(s.AgentCertificates))
+	}
 	if s.User != nil {
 		fmt.Fprintf(&b, "You         %s: %s\n", *s.User, view.OrDash(s.UserRole))
 	}
@@ -157,6 +176,17 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	}
 	fmt.Fprintln(w)
 	return t.Write(w, true)
+}
+
+func certificatesText(c *certificatesOutput) string {
+	text := fmt.Sprint(c.Count)
+	if c.NextExpiry != nil {
+		text += fmt.Sprintf(", next expiry %s (%s)", notation.Time(*c.NextExpiry), view.OrDash(c.NextNode))
+	}
+	if c.AutomaticRenewal {
+		return text + "; renewed automatically"
+	}
+	return text + "; not renewed automatically (needs tls.ca_key, without tls.manual_renewal)"
 }
 
 func policyText(p *policyOutput) string {

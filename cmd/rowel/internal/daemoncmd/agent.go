@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
@@ -17,7 +18,6 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
-	"github.com/rowelhq/rowel/core/pki"
 )
 
 // Agent returns the command "rowel agent".
@@ -64,12 +64,15 @@ func runAgent(c *cli.Context) error {
 	var options []api.Option
 	socket := agentSocket(loaded, logger)
 	if loaded.TLS.Enabled() {
-		// A controller certificate is accepted too, so both daemons on a machine can share one.
-		credentials, err := pki.Open(pki.Files{CA: loaded.TLS.CA, Cert: loaded.TLS.Cert, Key: loaded.TLS.Key},
-			loaded.Cluster, loaded.Name, pki.Agent, pki.Controller)
+		keeper, err := agentcert.Open(ctx, loaded, logger.Named("tls"))
+		if ctx.Err() != nil {
+			return nil // stopped while it waited to enrol
+		}
 		if err != nil {
 			return badConfig(err)
 		}
+		go keeper.Run(ctx)
+		credentials := keeper.Credentials
 		socket.Credentials = credentials
 		options = append(options, api.WithTLS(credentials.Client()))
 		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // returns only when ctx is done

@@ -1,0 +1,189 @@
+// Package agentcert obtains an agent's certificate and keeps it valid: it enrols with a join token, renews, and
+// follows a CA rotation. The leader decides when a renewal is due. It needs no dispatch stream, so login nodes use it
+// too.
+package agentcert
+
+import (
+	"context"
+	"crypto/tls"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+const (
+	callTimeout  = 20 * time.Second
+	retryTimeout = 5 * time.Second // of one call, across controllers
+)
+
+// Keeper maintains the credentials of one agent.
+type Keeper struct {
+	// Credentials follow enrolments and renewals.
+	Credentials *pki.Credentials
+
+	config      *config.Config
+	files       pki.Files
+	controllers []string // those reached over TLS
+	log         hclog.Logger
+
+	key      *enrolmentKey // kept until an enrolment succeeds, so that a retry is recognized
+	logged   string        // the last problem
+	loggedAt time.Time
+}
+
+// Open reads the agent's credentials. If it has a join token and no valid certificate, it enrols first and retries
+// until that succeeds or ctx is done. Any other error is one of the configuration.
+func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, error) {
+	state := filepath.Join(c.Spool(), "tls")
+	k := &Keeper{config: c, log: log, files: pki.Files{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key, State: state}}
+	k.controllers = slices.DeleteFunc(slices.Clone(c.Agent.Controllers), func(address string) bool {
+		return strings.HasPrefix(address, "unix:") || strings.HasPrefix(address, "http://")
+	})
+	if c.TLS.JoinTokenFile != "" {
+		k.files = pki.EnrolledFiles(c.TLS.CA, state)
+	}
+	err := k.open()
+	if err != nil && c.TLS.JoinTokenFile != "" {
+		if err = k.enrolAtStart(ctx); err == nil {
+			err = k.open()
+		}
+	}
+	return k, err
+}
+
+func (k *Keeper) open() (err error) {
+	// A controller certificate is accepted too, so both daemons on a machine can share one.
+	k.Credentials, err = pki.Open(k.files, k.config.Cluster, k.config.Name, pki.Agent, pki.Controller)
+	return err
+}
+
+// Run reports and renews the certificate until ctx is done.
+func (k *Keeper) Run(ctx context.Context) {
+	for failures := 0; len(k.controllers) > 0 && ctx.Err() == nil; {
+		changed := k.Credentials.Changed() // a new certificate is reported at once
+		wait, err := k.checkIn(ctx)
+		if core.KindOf(err) == core.Denied && k.config.TLS.JoinTokenFile != "" {
+			k.log.Debug("certificate refused, enrolling again", "error", err)
+			if err = k.enrol(ctx); err == nil {
+				err = k.Credentials.Reread()
+			}
+			wait = time.Second
+		}
+		if err == nil {
+			failures = 0
+		} else if ctx.Err() == nil {
+			k.reportFailure(err)
+			wait = k.retryDelay(failures)
+			failures++
+		}
+		sleep(ctx, wait, changed)
+	}
+}
+
+// checkIn makes one Renew call, and returns when the next is due.
+func (k *Keeper) checkIn(ctx context.Context) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	cluster, err := k.dial(k.Credentials.Client())
+	if err != nil {
+		return 0, err
+	}
+	defer cluster.Close()
+	manual := k.config.TLS.ManualRenewal
+	answer, err := cluster.RenewCertificate(ctx, manual)
+	if err != nil {
+		return 0, err
+	}
+	next := time.Duration(answer.GetNextMilliseconds()) * time.Millisecond
+	if manual {
+		return next, nil
+	}
+	k.Credentials.SetAutomatic(answer.GetObstacle() == "")
+	if obstacle := answer.GetObstacle(); obstacle != "" && k.fresh(obstacle, 24*time.Hour) {
+		k.log.Warn(`certificate cannot be renewed automatically: use "rowel tls renew" before it expires`,
+			"expires", k.Credentials.Expiry(), "reason", obstacle)
+	}
+	if err := k.store(answer.GetAuthorities(), answer.GetCertificate()); err != nil {
+		_, _ = cluster.RenewCertificate(ctx, true) // best effort: status should show the certificate in use
+		return 0, core.Errorf(core.Internal, "%w", err)
+	}
+	return next, nil
+}
+
+// store saves the controllers' CAs and a renewed certificate, which may be empty.
+func (k *Keeper) store(authorities, cert []byte) error {
+	changed, err := k.Credentials.Learn(authorities)
+	if changed {
+		k.log.Info("trusted CAs updated from the controllers", "cas", len(k.Credentials.Trust().Roots))
+	}
+	if err != nil || len(cert) == 0 {
+		return err
+	}
+	path, err := k.Credentials.Install(cert)
+	if err == nil {
+		k.log.Info("certificate renewed", "file", path, "expires", k.Credentials.Expiry())
+	}
+	return err
+}
+
+// dial returns a new client, so that each call presents the newest certificate.
+func (k *Keeper) dial(secure *tls.Config) (*client.Client, error) {
+	order := slices.Clone(k.controllers)
+	rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	return client.New(order, client.WithTLS(secure), client.WithRetryTimeout(retryTimeout))
+}
+
+// reportFailure keeps quiet about an unreachable cluster while no renewal can be due.
+func (k *Keeper) reportFailure(err error) {
+	cert, kind := k.Credentials.Certificate(), core.KindOf(err)
+	early := time.Until(cert.ExpiresAt) > cert.ExpiresAt.Sub(cert.IssuedAt)/2
+	if early && (kind == core.Unavailable || kind == core.Unknown) || !k.fresh(err.Error(), time.Hour) {
+		k.log.Debug("certificate renewal failed, retrying", "error", err)
+		return
+	}
+	k.log.Warn("certificate renewal failed, retrying", "expires", cert.ExpiresAt, "error", err)
+}
+
+// fresh reports whether a problem should be logged: it is new, or was last logged long ago.
+func (k *Keeper) fresh(problem string, every time.Duration) bool {
+	if problem == k.logged && time.Since(k.loggedAt) < every {
+		return false
+	}
+	k.logged, k.loggedAt = problem, time.Now()
+	return true
+}
+
+// retryDelay leaves room for several attempts before the certificate expires.
+func (k *Keeper) retryDelay(failures int) time.Duration {
+	delay := backoff(failures, time.Minute)
+	if left := time.Until(k.Credentials.Expiry()); left > 0 {
+		delay = min(delay, max(left/8, time.Second/4))
+	}
+	return delay
+}
+
+// backoff doubles from a second up to limit, with jitter.
+func backoff(failures int, limit time.Duration) time.Duration {
+	delay := min(time.Second<<min(failures, 10), limit)
+	return delay/2 + rand.N(delay/2)
+}
+
+// sleep waits for the duration, for ctx, or for wake, which may be nil.
+func sleep(ctx context.Context, duration time.Duration, wake <-chan struct{}) {
+	timer := time.NewTimer(duration)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-wake:
+	case <-timer.C:
+	}
+}
