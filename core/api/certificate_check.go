@@ -21,6 +21,8 @@ func (c *connection) chain() []*x509.Certificate {
 	return nil
 }
 
+func (c *connection) wasRefused() bool { return c != nil && c.refused.Load() }
+
 // certificateHolder returns whom a connection's certificate names, no role without one. It logs refusals.
 func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 	trust := s.config.Credentials.Trust()
@@ -34,7 +36,11 @@ func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 			holder, err = pki.Holder{}, revoked
 		}
 	}
-	if cert := judged.cert; core.KindOf(err) == core.Denied && s.refusals.first(cert.Serial) {
+	if core.KindOf(err) != core.Denied {
+		return holder, err
+	}
+	conn.refused.Store(true)
+	if cert := judged.cert; s.refusals.first(cert.Serial) {
 		key := cert.Role
 		if key == core.TokenAgent || key == "" {
 			key = "node"

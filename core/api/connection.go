@@ -27,7 +27,8 @@ type connection struct {
 
 	known atomic.Bool // it has been let in
 
-	judged atomic.Pointer[verdict] // on its certificate; nil: none yet
+	refused atomic.Bool             // its certificate was denied
+	judged  atomic.Pointer[verdict] // on its certificate; nil: none yet
 }
 
 // verdict is what a certificate was worth to those who judged it.
@@ -91,6 +92,12 @@ func (c *connection) from() string {
 // no denial: its holder may have the next one already, and shows it on another connection.
 func (c *connection) certified(trust *pki.Trust) (pki.Holder, error) {
 	judged := c.judged.Load()
+	if judged != nil && judged.by != trust && c.expired() && len(judged.chain) > 0 && trust.Signed(judged.chain) {
+		kept := *judged // verifying it again would turn its expiry into a denial
+		kept.by = trust
+		judged = &kept
+		c.judged.Store(judged)
+	}
 	if judged == nil || judged.by != trust {
 		judged = &verdict{by: trust}
 		if shown := c.secure.ConnectionState().PeerCertificates; len(shown) > 0 {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"crypto/x509"
 	"net/http"
 	"sync"
 
@@ -14,14 +15,15 @@ import (
 // leaderClients keeps the client to the current leader.
 type leaderClients struct {
 	mu      sync.Mutex
-	address string    // guarded by mu
-	client  *rpc.Conn // guarded by mu
+	address string            // guarded by mu
+	client  *rpc.Conn         // guarded by mu
+	own     *x509.Certificate // guarded by mu; the one that client presents
 }
 
-func (l *leaderClients) stubs(address string, options rpc.Options) (*rpc.Conn, error) {
+func (l *leaderClients) stubs(address string, own *x509.Certificate, options rpc.Options) (*rpc.Conn, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.address != address {
+	if l.address != address || l.own != own {
 		client, err := rpc.NewConn(address, options)
 		if err != nil {
 			return nil, err
@@ -29,7 +31,7 @@ func (l *leaderClients) stubs(address string, options rpc.Options) (*rpc.Conn, e
 		if l.client != nil {
 			l.client.Close()
 		}
-		l.address, l.client = address, client
+		l.address, l.own, l.client = address, own, client
 	}
 	return l.client, nil
 }
@@ -77,9 +79,9 @@ func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 		return nil, core.Errorf(core.Unavailable, "leader %s has not announced its API address yet", leader.Name)
 	}
 	if s.config.Credentials == nil {
-		return s.leader.stubs(leader.APIAddress, rpc.Options{})
+		return s.leader.stubs(leader.APIAddress, nil, rpc.Options{})
 	}
-	return s.leader.stubs(leader.APIAddress, rpc.Options{TLS: s.config.Credentials.Client()})
+	return s.leader.stubs(leader.APIAddress, s.config.Credentials.Leaf(), rpc.Options{TLS: s.config.Credentials.Client()})
 }
 
 // onLeader answers a call here if this replica leads, otherwise passes it on.

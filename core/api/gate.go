@@ -34,7 +34,7 @@ func (s *Server) gate(next http.Handler) http.Handler {
 		ctx, request, err := s.admit(r.Context(), call, r.Header)
 		defer request.End()
 		if err != nil {
-			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() {
+			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() || conn.wasRefused() {
 				w.Header().Set("Connection", "close") // the next one may show the next certificate
 			}
 			if s.redirectNode(w, r.Header, err) {

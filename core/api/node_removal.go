@@ -12,17 +12,20 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// nodeAdminService answers rowel.v1.NodeAdminService; see core/wire/api.proto for the contract.
+type nodeAdminService struct{ *Server }
+
 // Remove deletes nodes.
-func (s nodeService) Remove(
+func (s nodeAdminService) Remove(
 	ctx context.Context, request *connect.Request[wire.RemoveNodesRequest],
 ) (*connect.Response[wire.RemoveNodesResponse], error) {
 	return onLeader(ctx, s.Server, request,
 		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
-			return l.Nodes.Remove
+			return l.NodeAdmin.Remove
 		}, s.remove)
 }
 
-func (s nodeService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
+func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
 	if len(q.GetNames()) == 0 {
 		return nil, core.Errorf(core.Invalid, "no node is named")
 	}

@@ -60,11 +60,11 @@ var rights = map[string]right{
 	wireconnect.StepServiceEndedProcedure:  {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure: {does: "signal or cancel job steps", takes: core.RoleUser, scope: owned},
 
-	wireconnect.NodeServiceListProcedure:   {does: "list nodes", takes: core.RoleViewer},
-	wireconnect.NodeServiceGetProcedure:    {does: "show a node", takes: core.RoleViewer},
-	wireconnect.NodeServiceDrainProcedure:  {does: "drain nodes", takes: core.RoleOperator},
-	wireconnect.NodeServiceResumeProcedure: {does: "resume nodes", takes: core.RoleOperator},
-	wireconnect.NodeServiceRemoveProcedure: {does: "remove nodes", takes: core.RoleAdmin},
+	wireconnect.NodeServiceListProcedure:        {does: "list nodes", takes: core.RoleViewer},
+	wireconnect.NodeServiceGetProcedure:         {does: "show a node", takes: core.RoleViewer},
+	wireconnect.NodeServiceDrainProcedure:       {does: "drain nodes", takes: core.RoleOperator},
+	wireconnect.NodeServiceResumeProcedure:      {does: "resume nodes", takes: core.RoleOperator},
+	wireconnect.NodeAdminServiceRemoveProcedure: {does: "remove nodes", takes: core.RoleAdmin},
 
 	wireconnect.CertificateServiceRenewProcedure:       {does: "renew a machine's own certificate", takes: core.RoleAdmin, agents: true},
 	wireconnect.CertificateServiceRevokeProcedure:      {does: "revoke certificates", takes: core.RoleAdmin},

@@ -4473,12 +4473,13 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\aExplain\x12\x18.rowel.v1.ExplainRequest\x1a\x19.rowel.v1.ExplainResponse\x12A\n" +
 	"\bExpected\x12\x19.rowel.v1.ExpectedRequest\x1a\x1a.rowel.v1.ExpectedResponse\x12G\n" +
 	"\n" +
-	"Priorities\x12\x1b.rowel.v1.PrioritiesRequest\x1a\x1c.rowel.v1.PrioritiesResponse2\xc8\x02\n" +
+	"Priorities\x12\x1b.rowel.v1.PrioritiesRequest\x1a\x1c.rowel.v1.PrioritiesResponse2\x81\x02\n" +
 	"\vNodeService\x12?\n" +
 	"\x04List\x12\x1a.rowel.v1.ListNodesRequest\x1a\x1b.rowel.v1.ListNodesResponse\x12:\n" +
 	"\x03Get\x12\x18.rowel.v1.GetNodeRequest\x1a\x19.rowel.v1.GetNodeResponse\x128\n" +
 	"\x05Drain\x12\x16.rowel.v1.DrainRequest\x1a\x17.rowel.v1.DrainResponse\x12;\n" +
-	"\x06Resume\x12\x17.rowel.v1.ResumeRequest\x1a\x18.rowel.v1.ResumeResponse\x12E\n" +
+	"\x06Resume\x12\x17.rowel.v1.ResumeRequest\x1a\x18.rowel.v1.ResumeResponse2Y\n" +
+	"\x10NodeAdminService\x12E\n" +
 	"\x06Remove\x12\x1c.rowel.v1.RemoveNodesRequest\x1a\x1d.rowel.v1.RemoveNodesResponse2\x8c\x01\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.rowel.v1.StatusRequest\x1a\x18.rowel.v1.StatusResponse\x12=\n" +
@@ -4694,7 +4695,7 @@ var file_core_wire_api_proto_depIdxs = []int32{
 	48,  // 101: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
 	50,  // 102: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
 	52,  // 103: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	54,  // 104: rowel.v1.NodeService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	54,  // 104: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
 	56,  // 105: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
 	60,  // 106: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
 	2,   // 107: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
@@ -4723,7 +4724,7 @@ var file_core_wire_api_proto_depIdxs = []int32{
 	49,  // 130: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
 	51,  // 131: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
 	53,  // 132: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	55,  // 133: rowel.v1.NodeService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	55,  // 133: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
 	57,  // 134: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
 	61,  // 135: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
 	107, // [107:136] is the sub-list for method output_type
@@ -4752,7 +4753,7 @@ func file_core_wire_api_proto_init() {
 			NumEnums:      0,
 			NumMessages:   68,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_core_wire_api_proto_goTypes,
 		DependencyIndexes: file_core_wire_api_proto_depIdxs,

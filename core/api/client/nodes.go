@@ -98,7 +98,7 @@ func (c *Client) Resume(ctx context.Context, names []string) (notes []string, er
 // The notes are messages for the operator.
 func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (notes []string, err error) {
 	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Nodes.Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
+		response, err := message(e.NodeAdmin.Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
 		notes = response.GetNotes()
 		return err
 	})

@@ -28,6 +28,8 @@ const (
 	JobServiceName = "rowel.v1.JobService"
 	// NodeServiceName is the fully-qualified name of the NodeService service.
 	NodeServiceName = "rowel.v1.NodeService"
+	// NodeAdminServiceName is the fully-qualified name of the NodeAdminService service.
+	NodeAdminServiceName = "rowel.v1.NodeAdminService"
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "rowel.v1.ClusterService"
 )
@@ -92,8 +94,8 @@ const (
 	NodeServiceDrainProcedure = "/rowel.v1.NodeService/Drain"
 	// NodeServiceResumeProcedure is the fully-qualified name of the NodeService's Resume RPC.
 	NodeServiceResumeProcedure = "/rowel.v1.NodeService/Resume"
-	// NodeServiceRemoveProcedure is the fully-qualified name of the NodeService's Remove RPC.
-	NodeServiceRemoveProcedure = "/rowel.v1.NodeService/Remove"
+	// NodeAdminServiceRemoveProcedure is the fully-qualified name of the NodeAdminService's Remove RPC.
+	NodeAdminServiceRemoveProcedure = "/rowel.v1.NodeAdminService/Remove"
 	// ClusterServiceStatusProcedure is the fully-qualified name of the ClusterService's Status RPC.
 	ClusterServiceStatusProcedure = "/rowel.v1.ClusterService/Status"
 	// ClusterServiceEventsProcedure is the fully-qualified name of the ClusterService's Events RPC.
@@ -748,8 +750,6 @@ type NodeServiceClient interface {
 	Get(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error)
 	Drain(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error)
-	// Remove deletes nodes, all or none.
-	Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error)
 }
 
 // NewNodeServiceClient constructs a client for the rowel.v1.NodeService service. By default, it
@@ -787,12 +787,6 @@ func NewNodeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(nodeServiceMethods.ByName("Resume")),
 			connect.WithClientOptions(opts...),
 		),
-		remove: connect.NewClient[wire.RemoveNodesRequest, wire.RemoveNodesResponse](
-			httpClient,
-			baseURL+NodeServiceRemoveProcedure,
-			connect.WithSchema(nodeServiceMethods.ByName("Remove")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
@@ -802,7 +796,6 @@ type nodeServiceClient struct {
 	get    *connect.Client[wire.GetNodeRequest, wire.GetNodeResponse]
 	drain  *connect.Client[wire.DrainRequest, wire.DrainResponse]
 	resume *connect.Client[wire.ResumeRequest, wire.ResumeResponse]
-	remove *connect.Client[wire.RemoveNodesRequest, wire.RemoveNodesResponse]
 }
 
 // List calls rowel.v1.NodeService.List.
@@ -825,19 +818,12 @@ func (c *nodeServiceClient) Resume(ctx context.Context, req *connect.Request[wir
 	return c.resume.CallUnary(ctx, req)
 }
 
-// Remove calls rowel.v1.NodeService.Remove.
-func (c *nodeServiceClient) Remove(ctx context.Context, req *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
-	return c.remove.CallUnary(ctx, req)
-}
-
 // NodeServiceHandler is an implementation of the rowel.v1.NodeService service.
 type NodeServiceHandler interface {
 	List(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error)
 	Get(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error)
 	Drain(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error)
-	// Remove deletes nodes, all or none.
-	Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error)
 }
 
 // NewNodeServiceHandler builds an HTTP handler from the service implementation. It returns the path
@@ -871,12 +857,6 @@ func NewNodeServiceHandler(svc NodeServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(nodeServiceMethods.ByName("Resume")),
 		connect.WithHandlerOptions(opts...),
 	)
-	nodeServiceRemoveHandler := connect.NewUnaryHandler(
-		NodeServiceRemoveProcedure,
-		svc.Remove,
-		connect.WithSchema(nodeServiceMethods.ByName("Remove")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/rowel.v1.NodeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case NodeServiceListProcedure:
@@ -887,8 +867,6 @@ func NewNodeServiceHandler(svc NodeServiceHandler, opts ...connect.HandlerOption
 			nodeServiceDrainHandler.ServeHTTP(w, r)
 		case NodeServiceResumeProcedure:
 			nodeServiceResumeHandler.ServeHTTP(w, r)
-		case NodeServiceRemoveProcedure:
-			nodeServiceRemoveHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -914,8 +892,76 @@ func (UnimplementedNodeServiceHandler) Resume(context.Context, *connect.Request[
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodeService.Resume is not implemented"))
 }
 
-func (UnimplementedNodeServiceHandler) Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodeService.Remove is not implemented"))
+// NodeAdminServiceClient is a client for the rowel.v1.NodeAdminService service.
+type NodeAdminServiceClient interface {
+	// Remove deletes nodes, all or none.
+	Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error)
+}
+
+// NewNodeAdminServiceClient constructs a client for the rowel.v1.NodeAdminService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewNodeAdminServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) NodeAdminServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	nodeAdminServiceMethods := wire.File_core_wire_api_proto.Services().ByName("NodeAdminService").Methods()
+	return &nodeAdminServiceClient{
+		remove: connect.NewClient[wire.RemoveNodesRequest, wire.RemoveNodesResponse](
+			httpClient,
+			baseURL+NodeAdminServiceRemoveProcedure,
+			connect.WithSchema(nodeAdminServiceMethods.ByName("Remove")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// nodeAdminServiceClient implements NodeAdminServiceClient.
+type nodeAdminServiceClient struct {
+	remove *connect.Client[wire.RemoveNodesRequest, wire.RemoveNodesResponse]
+}
+
+// Remove calls rowel.v1.NodeAdminService.Remove.
+func (c *nodeAdminServiceClient) Remove(ctx context.Context, req *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
+	return c.remove.CallUnary(ctx, req)
+}
+
+// NodeAdminServiceHandler is an implementation of the rowel.v1.NodeAdminService service.
+type NodeAdminServiceHandler interface {
+	// Remove deletes nodes, all or none.
+	Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error)
+}
+
+// NewNodeAdminServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewNodeAdminServiceHandler(svc NodeAdminServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	nodeAdminServiceMethods := wire.File_core_wire_api_proto.Services().ByName("NodeAdminService").Methods()
+	nodeAdminServiceRemoveHandler := connect.NewUnaryHandler(
+		NodeAdminServiceRemoveProcedure,
+		svc.Remove,
+		connect.WithSchema(nodeAdminServiceMethods.ByName("Remove")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.NodeAdminService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case NodeAdminServiceRemoveProcedure:
+			nodeAdminServiceRemoveHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedNodeAdminServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedNodeAdminServiceHandler struct{}
+
+func (UnimplementedNodeAdminServiceHandler) Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodeAdminService.Remove is not implemented"))
 }
 
 // ClusterServiceClient is a client for the rowel.v1.ClusterService service.

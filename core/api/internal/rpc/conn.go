@@ -14,6 +14,7 @@ type Conn struct {
 	Jobs      wireconnect.JobServiceClient
 	Steps     wireconnect.StepServiceClient
 	Nodes     wireconnect.NodeServiceClient
+	NodeAdmin wireconnect.NodeAdminServiceClient
 	Cluster   wireconnect.ClusterServiceClient
 	Agents    wireconnect.AgentServiceClient
 	Plugins   wireconnect.PluginServiceClient
@@ -47,6 +48,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 		Jobs:      wireconnect.NewJobServiceClient(e.client, e.baseURL, options),
 		Steps:     wireconnect.NewStepServiceClient(e.client, e.baseURL, options),
 		Nodes:     wireconnect.NewNodeServiceClient(e.client, e.baseURL, options),
+		NodeAdmin: wireconnect.NewNodeAdminServiceClient(e.client, e.baseURL, options),
 		Cluster:   wireconnect.NewClusterServiceClient(e.client, e.baseURL, options),
 		Agents:    wireconnect.NewAgentServiceClient(e.client, e.baseURL, options),
 		Plugins:   wireconnect.NewPluginServiceClient(e.client, e.baseURL, options),
