@@ -21,7 +21,7 @@ func queueOptions() []Option {
 		},
 		{
 			Name: "array", Short: "a", Value: "INDICES", Where: OnSubmit | InScript, Variable: "SBATCH_ARRAY_INX", Usage: "one job for each index: 0-15, 1,3,5-7, 0-15:4 or 0-99%10",
-			set: func(r *Request, v string) (err error) { r.spec.Array, err = core.ParseArray(v); return err },
+			set: func(r *Request, v string) (err error) { r.spec.Array, err = parseArray(v); return err },
 		},
 		{
 			Name: "account", Short: "A", Value: "NAME", Variable: "SBATCH_ACCOUNT", Usage: "account that pays for the job",

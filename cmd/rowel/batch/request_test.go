@@ -114,6 +114,7 @@ func TestEveryOptionReachesTheJob(t *testing.T) {
 		"--hint=nomultithread -C a|b":           `"layout":{"threads_per_core":1}`,
 		"--threads-per-core=1":                  `"layout":{"threads_per_core":1}`,
 		"--exclusive":                           `"exclusive":true`,
+		"--exclusive --exclusive=user":          `"exclusive_user":true`,
 		"--prefer=ib --mincpus=8 -O":            `"prefer":"ib" "cpus_per_node":8 "overcommit":true`,
 		"--tres-per-task=cpu=4,gres/gpu:v100=1": `"cpus_per_task":4 "gres_per_task":"gpu:v100:1"`,
 		"--tres-per-task=gres/gpu":              `"gres_per_task":"gpu:1"`,

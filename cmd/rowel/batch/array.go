@@ -1,0 +1,45 @@
+package batch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// parseArray is core.ParseArray for all that sbatch accepts: also indices in any order or repeated, and the form that
+// squeue prints, [0-9%2].
+func parseArray(text string) (*core.ArraySpec, error) {
+	spec, refusal := core.ParseArray(text)
+	if refusal == nil {
+		return spec, nil
+	}
+	list, limit, limited := strings.Cut(strings.NewReplacer("[", "", "]", "").Replace(text), "%")
+	var indices []uint32
+	for item := range strings.SplitSeq(list, ",") {
+		part, err := core.ParseArray(item)
+		if err != nil {
+			return nil, err
+		}
+		if indices = slices.AppendSeq(indices, part.Indices.All()); len(indices) > 2*core.MaxArrayElements {
+			return nil, refusal
+		}
+	}
+	slices.Sort(indices)
+	var ranges []string
+	for indices = slices.Compact(indices); len(indices) > 0; {
+		n := 1
+		for n < len(indices) && indices[n] == indices[n-1]+1 {
+			n++
+		}
+		if ranges = append(ranges, fmt.Sprint(indices[0])); n > 1 {
+			ranges[len(ranges)-1] += fmt.Sprint("-", indices[n-1])
+		}
+		indices = indices[n:]
+	}
+	if text = strings.Join(ranges, ","); limited {
+		text += "%" + limit
+	}
+	return core.ParseArray(text)
+}
