@@ -64,7 +64,7 @@ var exampleSteps = []exampleStep{
 	{command: "plugin data list"},
 	{command: "plugin data remove"},
 	{command: "plugin reset"},
-	{command: "plugin deactivate", before: `rowel plugin activate $policy; rowel plugin activate $policy --partition default`},
+	{command: "plugin deactivate", before: `rowel plugin activate $policy; rowel plugin activate $policy --partition main`},
 	{command: "plugin rollback"},
 	{command: "plugin remove", before: `rowel plugin deactivate ${policy%@*}`},
 

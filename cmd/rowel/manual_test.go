@@ -28,9 +28,9 @@ func commandsManual(t *testing.T) string {
 	var list, help strings.Builder
 	list.WriteString(`# Commands
 
-What ` + "`rowel COMMAND --help`" + ` prints, for every command. What they have in common, exit codes and JSON are in [cli.md](cli.md).
+The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](cli.md) covers addresses, exit codes and JSON.
 
-| command | does |
+| command | purpose |
 | --- | --- |
 `)
 	var add func(path []*cli.Command)

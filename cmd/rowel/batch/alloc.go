@@ -31,7 +31,7 @@ func allocOptions() []Option {
 		},
 		{
 			Name: "kill-command", Short: "K", Value: "SIGNAL", Bare: "TERM", Where: OnAlloc,
-			Usage: "signal for the command if the job ends first; default: HUP, or TERM with this option alone",
+			Usage: "signal for the command if the job ends first (default: HUP; without a value: TERM)",
 			set: func(r *Request, v string) error {
 				if r.Alloc.KillSignal = signalNumber(v); r.Alloc.KillSignal == 0 {
 					return fmt.Errorf("%.80q is not a signal: give a name or number, such as TERM", v)

@@ -35,11 +35,11 @@ func bindingOptions() []Option {
 			set:   func(r *Request, v string) error { return setCount(&r.binding.threads, v, core.MaxThreadsPerCore) },
 		},
 		{
-			Name: "ntasks-per-core", Value: "N", Usage: "most tasks on each core; 1 allocates whole cores",
+			Name: "ntasks-per-core", Value: "N", Usage: "maximum tasks per core; 1 allocates whole cores",
 			set: func(r *Request, v string) error { return setCount(&r.binding.tasksPerCore, v, core.MaxTasksPerJob) },
 		},
 		{
-			Name: "ntasks-per-socket", Value: "N", Usage: "most tasks on each socket, as far as the free CPUs allow",
+			Name: "ntasks-per-socket", Value: "N", Usage: "maximum tasks per socket, as far as the free CPUs allow",
 			set: func(r *Request, v string) error {
 				return setCount(&r.terms.Layout.TasksPerSocket, v, core.MaxTasksPerJob)
 			},
@@ -58,7 +58,7 @@ func bindingOptions() []Option {
 		},
 		{
 			Name: "gpus-per-socket", Value: "[TYPE:]N", Variable: "SBATCH_GPUS_PER_SOCKET",
-			Usage: "GPUs for each socket of --sockets-per-node",
+			Usage: "GPUs per socket of --sockets-per-node",
 			set:   func(r *Request, v string) error { return setGres(&r.binding.gpusPerSocket, "gpu:", v) },
 		},
 		{

@@ -15,35 +15,41 @@ import (
 func nodeOptions() []Option {
 	return []Option{
 		{
-			Name: "constraint", Short: "C", Value: "FEATURES", Variable: "SBATCH_CONSTRAINT", Usage: "features that nodes must have: a&b, a|b, [a|b], a*2&b*4",
-			set: func(r *Request, v string) error { return setText(&r.terms.Constraint, v) },
+			Name: "constraint", Short: "C", Value: "FEATURES", Variable: "SBATCH_CONSTRAINT",
+			Usage: "required node features: a&b, a|b, [a|b], a*2&b*4",
+			set:   func(r *Request, v string) error { return setText(&r.terms.Constraint, v) },
 		},
 		{
-			Name: "prefer", Value: "FEATURES", Variable: "SBATCH_PREFER", Usage: "features of the nodes that the job gets unless it starts sooner on others",
-			set: func(r *Request, v string) error { return setText(&r.terms.Prefer, v) },
+			Name: "prefer", Value: "FEATURES", Variable: "SBATCH_PREFER",
+			Usage: "preferred node features; ignored if the job can start sooner without them",
+			set:   func(r *Request, v string) error { return setText(&r.terms.Prefer, v) },
 		},
 		{
-			Name: "nodelist", Short: "w", Value: "NODES", Usage: "nodes that must be among the job's, as n[1-4,7] or a file with a / in its name",
-			set: func(r *Request, v string) error { return setHosts(&r.terms.NodeList, v, strings.Contains(v, "/")) },
+			Name: "nodelist", Short: "w", Value: "NODES",
+			Usage: "nodes that the allocation must include: n[1-4,7], or a file path containing a /",
+			set:   func(r *Request, v string) error { return setHosts(&r.terms.NodeList, v, strings.Contains(v, "/")) },
 		},
 		{
-			Name: "nodefile", Short: "F", Value: "FILE", Usage: "file that lists them, instead of --nodelist",
-			set: func(r *Request, v string) error { return setHosts(&r.terms.NodeList, v, true) },
+			Name: "nodefile", Short: "F", Value: "FILE",
+			Usage: "file of nodes that the allocation must include, instead of --nodelist",
+			set:   func(r *Request, v string) error { return setHosts(&r.terms.NodeList, v, true) },
 		},
 		{
-			Name: "exclude", Short: "x", Value: "NODES", Usage: "nodes that must not be among them",
+			Name: "exclude", Short: "x", Value: "NODES", Usage: "nodes that the allocation must not include",
 			set: func(r *Request, v string) error { return setHosts(&r.terms.Exclude, v, strings.Contains(v, "/")) },
 		},
 		{
-			Name: "tmp", Value: "SIZE", Usage: "size that the file system of /tmp has on each node: K, M, G or T, M if none",
-			set: func(r *Request, v string) (err error) { r.terms.TmpMiB, err = notation.ParseMemory(v); return err },
+			Name: "tmp", Value: "SIZE",
+			Usage: "minimum size of each node's /tmp file system; unit K, M (default), G or T",
+			set:   func(r *Request, v string) (err error) { r.terms.TmpMiB, err = notation.ParseMemory(v); return err },
 		},
 		{
-			Name: "contiguous", Usage: "nodes whose names follow one another, as n[5-8]",
+			Name: "contiguous", Usage: "require consecutively named nodes, such as n[5-8]",
 			set: func(r *Request, _ string) error { r.terms.Contiguous = true; return nil },
 		},
 		{
-			Name: "partition", Short: "p", Value: "NAMES", Variable: "SBATCH_PARTITION", Usage: "partition to run in, or several by commas: the one where the job starts first",
+			Name: "partition", Short: "p", Value: "NAMES", Variable: "SBATCH_PARTITION",
+			Usage: "partition, or a comma-separated list to use the first available (default: the cluster's)",
 			set: func(r *Request, v string) error {
 				r.spec.Partition, r.terms.Partitions = core.SplitPartitions(v)
 				return setText(&v, r.spec.Partition)
@@ -60,31 +66,36 @@ func nodeOptions() []Option {
 func timeOptions() []Option {
 	return []Option{
 		{
-			Name: "time", Short: "t", Value: "LIMIT", Variable: "SBATCH_TIMELIMIT", Usage: "time limit: minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S or UNLIMITED",
-			set: func(r *Request, v string) error { return setLimit(&r.spec.TimeLimit, v) },
+			Name: "time", Short: "t", Value: "LIMIT", Variable: "SBATCH_TIMELIMIT",
+			Usage: "time limit: minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S or UNLIMITED (default: the partition's)",
+			set:   func(r *Request, v string) error { return setLimit(&r.spec.TimeLimit, v) },
 		},
 		{
-			Name: "time-min", Value: "LIMIT", Usage: "time limit that will do as well, if the job starts sooner with it",
-			set: func(r *Request, v string) error { return setLimit(&r.terms.MinTime, v) },
+			Name: "time-min", Value: "LIMIT",
+			Usage: "shortest acceptable time limit, used if it lets the job start sooner",
+			set:   func(r *Request, v string) error { return setLimit(&r.terms.MinTime, v) },
 		},
 		{
-			Name: "begin", Short: "b", Value: "TIME", Usage: "do not start earlier: 18:00, tomorrow, now+1hour, 2026-12-31T18:00",
-			set: func(r *Request, v string) error { return r.setPoint(&r.terms.Begin, v) },
+			Name: "begin", Short: "b", Value: "TIME",
+			Usage: "earliest start time: 18:00, tomorrow, now+1hour, 2026-12-31T18:00 (default: now)",
+			set:   func(r *Request, v string) error { return r.setPoint(&r.terms.Begin, v) },
 		},
 		{
-			Name: "deadline", Value: "TIME", Usage: "remove the job if it cannot be over by then",
+			Name: "deadline", Value: "TIME", Usage: "remove the job if it cannot finish by this time",
 			set: func(r *Request, v string) error { return r.setPoint(&r.terms.End, v) },
 		},
 		{
-			Name: "dependency", Short: "d", Value: "LIST", Usage: "start after others: afterok:7:8, afterany:7, after:7+10, singleton",
+			Name: "dependency", Short: "d", Value: "LIST",
+			Usage: "wait for other jobs: afterok:7:8, afterany:7, after:7+10, singleton",
 			set: func(r *Request, v string) (err error) {
 				r.terms.Dependencies, r.terms.AnyOf, err = ParseDependencies(v)
 				return err
 			},
 		},
 		{
-			Name: "kill-on-invalid-dep", Value: "yes|no", Usage: "cancel the job once its dependencies can never be met",
-			set: func(r *Request, v string) error { return setChoice(&r.terms.EndIfInvalid, v, "no", "yes") },
+			Name: "kill-on-invalid-dep", Value: "yes|no",
+			Usage: "cancel the job if its dependencies can never be satisfied (default: no)",
+			set:   func(r *Request, v string) error { return setChoice(&r.terms.EndIfInvalid, v, "no", "yes") },
 		},
 	}
 }

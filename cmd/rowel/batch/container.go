@@ -19,7 +19,8 @@ func containerOptions() []Option {
 	}
 	return []Option{
 		{
-			Name: "container-image", Value: "PATH[:TAG]", Usage: "run in this image: a directory with a root, a tar archive, or an OCI layout",
+			Name: "container-image", Value: "PATH[:TAG]",
+			Usage: "run in this container image: a root directory, a tar archive or an OCI layout",
 			set: func(r *Request, v string) error {
 				if strings.Contains(v, "://") || strings.Contains(v, "#") {
 					return fmt.Errorf("%.80q is no path: fetch images beforehand, such as with skopeo copy docker://... oci:DIR", v)
@@ -29,10 +30,22 @@ func containerOptions() []Option {
 				return err
 			},
 		},
-		{Name: "container-mounts", Value: "SRC[:DST[:ro]],...", Usage: "what the container has of its node besides /dev, /proc, /sys and a /tmp of its own", set: text(container.Mounts)},
-		{Name: "container-workdir", Value: "DIR", Usage: "where the program starts in the container; default: what the image says", set: text(container.Workdir)},
-		{Name: "container-env", Value: "NAME,...", Usage: "variables that the image does not overrule", set: text(container.Keep)},
+		{
+			Name: "container-mounts", Value: "SRC[:DST[:ro]],...",
+			Usage: "paths to mount in the container, besides /dev, /proc, /sys and the job's /tmp",
+			set:   text(container.Mounts),
+		},
+		{
+			Name: "container-workdir", Value: "DIR",
+			Usage: "working directory in the container (default: the image's)",
+			set:   text(container.Workdir),
+		},
+		{
+			Name: "container-env", Value: "NAME,...",
+			Usage: "job variables that override those of the image",
+			set:   text(container.Keep),
+		},
 		{Name: "container-mount-home", Usage: "mount your home directory in the container", set: flag(container.Home)},
-		{Name: "container-remap-root", Usage: "be root in the container, and yourself outside", set: flag(container.Root)},
+		{Name: "container-remap-root", Usage: "appear as root inside the container", set: flag(container.Root)},
 	}
 }

@@ -20,7 +20,7 @@ func hintOptions() []Option {
 		},
 		{
 			Name: "switches", Value: "COUNT[@TIME]", Variable: "SBATCH_SWITCHES", set: (*Request).setSwitches,
-			Usage: "most leaf switches to span, and how long to wait for that; requires a topology policy",
+			Usage: "maximum leaf switches to span, and how long to wait for that; requires a topology policy",
 		},
 		{
 			Name: "segment", Value: "NODES", Variable: "SBATCH_SEGMENT", set: (*Request).setSegment,

@@ -12,12 +12,14 @@ import (
 func ownerOptions() []Option {
 	return []Option{
 		{
-			Name: "uid", Value: "USER", Where: OnSubmit | InScript, Usage: "run the job as another user, by name or number; for root, through a controller's socket",
-			set: func(r *Request, v string) error { r.ForOther = true; return setText(&r.owner, v) },
+			Name: "uid", Value: "USER", Where: OnSubmit | InScript,
+			Usage: "run the job as this user name or UID; requires root on a controller's socket",
+			set:   func(r *Request, v string) error { r.ForOther = true; return setText(&r.owner, v) },
 		},
 		{
-			Name: "gid", Value: "GROUP", Where: OnSubmit | InScript, Usage: "run the job as another group; likewise",
-			set: func(r *Request, v string) error { r.ForOther = true; return setText(&r.group, v) },
+			Name: "gid", Value: "GROUP", Where: OnSubmit | InScript,
+			Usage: "run the job with this group name or GID; requires root on a controller's socket",
+			set:   func(r *Request, v string) error { r.ForOther = true; return setText(&r.group, v) },
 		},
 	}
 }

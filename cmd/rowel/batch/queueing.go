@@ -12,56 +12,64 @@ import (
 func queueOptions() []Option {
 	return []Option{
 		{
-			Name: "job-name", Short: "J", Value: "NAME", Variable: "SBATCH_JOB_NAME", Usage: "name of the job",
-			set: func(r *Request, v string) error { return setText(&r.spec.Name, v) },
+			Name: "job-name", Short: "J", Value: "NAME", Variable: "SBATCH_JOB_NAME",
+			Usage: "job name (default: the name of the script or command)",
+			set:   func(r *Request, v string) error { return setText(&r.spec.Name, v) },
 		},
 		{
-			Name: "comment", Value: "TEXT", Usage: "a remark to keep with the job",
+			Name: "comment", Value: "TEXT", Usage: "comment to store with the job",
 			set: func(r *Request, v string) error { return setText(&r.spec.Comment, v) },
 		},
 		{
-			Name: "array", Short: "a", Value: "INDICES", Where: OnSubmit | InScript, Variable: "SBATCH_ARRAY_INX", Usage: "one job for each index: 0-15, 1,3,5-7, 0-15:4 or 0-99%10",
-			set: func(r *Request, v string) (err error) { r.spec.Array, err = parseArray(v); return err },
+			Name: "array", Short: "a", Value: "INDICES", Where: OnSubmit | InScript, Variable: "SBATCH_ARRAY_INX",
+			Usage: "submit a job array: 0-15, 1,3,5-7, 0-15:4 (step) or 0-99%10 (at most 10 at once)",
+			set:   func(r *Request, v string) (err error) { r.spec.Array, err = parseArray(v); return err },
 		},
 		{
-			Name: "account", Short: "A", Value: "NAME", Variable: "SBATCH_ACCOUNT", Usage: "account that pays for the job",
-			set: func(r *Request, v string) error { return setText(&r.spec.Account, v) },
+			Name: "account", Short: "A", Value: "NAME", Variable: "SBATCH_ACCOUNT",
+			Usage: "account to charge (default: your first account)",
+			set:   func(r *Request, v string) error { return setText(&r.spec.Account, v) },
 		},
 		{
-			Name: "wckey", Value: "KEY", Variable: "SBATCH_WCKEY", Usage: "a label to account by, which sacct shows",
-			set: func(r *Request, v string) error { return setText(&r.terms.WCKey, v) },
+			Name: "wckey", Value: "KEY", Variable: "SBATCH_WCKEY",
+			Usage: "workload characterization key, an accounting label shown by sacct",
+			set:   func(r *Request, v string) error { return setText(&r.terms.WCKey, v) },
 		},
 		{
-			Name: "qos", Short: "q", Value: "NAME", Variable: "SBATCH_QOS", Usage: "quality of service",
-			set: func(r *Request, v string) error { return setText(&r.spec.QOS, v) },
+			Name: "qos", Short: "q", Value: "NAME", Variable: "SBATCH_QOS",
+			Usage: "quality of service (default: the account's)",
+			set:   func(r *Request, v string) error { return setText(&r.spec.QOS, v) },
 		},
 		{
 			Name: "licenses", Short: "L", Value: "LIST", Usage: "licenses that the job holds while it runs, such as ansys:2,matlab",
 			set: func(r *Request, v string) error { return setGres(&r.terms.Licenses, "", v) },
 		},
 		{
-			Name: "nice", Value: "N", Bare: "100", Usage: "lower the priority by N, 100 if not given",
+			Name: "nice", Value: "N", Bare: "100", Usage: "lower the priority by N (default: 0; without a value: 100)",
 			set: func(r *Request, v string) error { return r.setNice(v) },
 		},
 		{
-			Name: "priority", Value: "N", Usage: "priority from 1, instead of what the cluster's rules give; for operators",
+			Name: "priority", Value: "N", Usage: "fixed priority, from 1, instead of the computed one; operators only",
 			set: func(r *Request, v string) error { return setCount(&r.terms.Priority, v, math.MaxUint32) },
 		},
 		{
-			Name: "hold", Short: "H", Usage: "do not start the job before it is released",
+			Name: "hold", Short: "H", Usage: "submit the job held, until it is released",
 			set: func(r *Request, _ string) error { r.spec.Hold = true; return nil },
 		},
 		{
-			Name: "no-kill", Short: "k", Value: "off", Bare: "on", Variable: "SBATCH_NO_KILL", Usage: "go on when nodes of the job fail, but for the first",
-			set: func(r *Request, v string) error { return setChoice(&r.terms.NoKill, v, "off", "on") },
+			Name: "no-kill", Short: "k", Value: "off", Bare: "on", Variable: "SBATCH_NO_KILL",
+			Usage: "keep the job running if a node other than its first fails (default: off)",
+			set:   func(r *Request, v string) error { return setChoice(&r.terms.NoKill, v, "off", "on") },
 		},
 		{
-			Name: "requeue", Where: OnSubmit | InScript, Variable: "SBATCH_REQUEUE", Usage: "queue the job again when its node fails",
-			set: func(r *Request, _ string) error { r.spec.Requeue, r.spec.NoRequeue = true, false; return nil },
+			Name: "requeue", Where: OnSubmit | InScript, Variable: "SBATCH_REQUEUE",
+			Usage: "requeue the job if a node fails",
+			set:   func(r *Request, _ string) error { r.spec.Requeue, r.spec.NoRequeue = true, false; return nil },
 		},
 		{
-			Name: "no-requeue", Where: OnSubmit | InScript, Variable: "SBATCH_NO_REQUEUE", Usage: "never queue the job again, not even with requeue",
-			set: func(r *Request, _ string) error { r.spec.Requeue, r.spec.NoRequeue = false, true; return nil },
+			Name: "no-requeue", Where: OnSubmit | InScript, Variable: "SBATCH_NO_REQUEUE",
+			Usage: "never requeue the job, even on request",
+			set:   func(r *Request, _ string) error { r.spec.Requeue, r.spec.NoRequeue = false, true; return nil },
 		},
 	}
 }

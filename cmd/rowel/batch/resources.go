@@ -14,37 +14,41 @@ import (
 func resourceOptions() []Option {
 	return []Option{
 		{
-			Name: "nodes", Short: "N", Value: "MIN[-MAX]", Usage: "number of nodes; default: as few as hold the tasks",
-			set: func(r *Request, v string) error { return r.setNodes(v) },
+			Name: "nodes", Short: "N", Value: "MIN[-MAX]",
+			Usage: "number of nodes (default: the fewest that hold the tasks)",
+			set:   func(r *Request, v string) error { return r.setNodes(v) },
 		},
 		{
-			Name: "ntasks", Short: "n", Value: "N", Usage: "number of tasks; default: one on each node",
+			Name: "ntasks", Short: "n", Value: "N", Usage: "number of tasks (default: one per node)",
 			set: func(r *Request, v string) error { return setCount(&r.tasks, v, core.MaxTasksPerJob) },
 		},
 		{
 			Name: "ntasks-per-node", Alias: "tasks-per-node", Value: "N",
-			Usage: "tasks on each node; with --ntasks at most so many",
+			Usage: "tasks per node; a maximum if --ntasks is given",
 			set:   func(r *Request, v string) error { return setCount(&r.tasksPerNode, v, core.MaxTasksPerJob) },
 		},
 		{
-			Name: "cpus-per-task", Short: "c", Value: "N", Usage: "CPUs for each task",
+			Name: "cpus-per-task", Short: "c", Value: "N", Usage: "CPUs per task (default: 1)",
 			set: func(r *Request, v string) error { return setCount(&r.spec.CPUsPerTask, v, core.MaxCPUsPerTask) },
 		},
 		{
-			Name: "mincpus", Value: "N", Usage: "CPUs on each node at least",
+			Name: "mincpus", Value: "N", Usage: "minimum CPUs per node",
 			set: func(r *Request, v string) error { return setCount(&r.terms.CPUsPerNode, v, core.MaxCPUsPerTask) },
 		},
 		{
-			Name: "overcommit", Short: "O", Variable: "SBATCH_OVERCOMMIT", Usage: "let the tasks of a node share the CPUs of one",
-			set: func(r *Request, _ string) error { r.terms.Overcommit = true; return nil },
+			Name: "overcommit", Short: "O", Variable: "SBATCH_OVERCOMMIT",
+			Usage: "let all tasks on a node share the CPUs of one task",
+			set:   func(r *Request, _ string) error { r.terms.Overcommit = true; return nil },
 		},
 		{
-			Name: "mem", Value: "SIZE", Variable: "SBATCH_MEM_PER_NODE", Usage: "memory on each node: K, M, G or T, M if none; 0: not limited",
-			set: func(r *Request, v string) error { return r.setMemory(&r.spec.MemoryMiB, v) },
+			Name: "mem", Value: "SIZE", Variable: "SBATCH_MEM_PER_NODE",
+			Usage: "memory per node; unit K, M (default), G or T; 0 sets no limit",
+			set:   func(r *Request, v string) error { return r.setMemory(&r.spec.MemoryMiB, v) },
 		},
 		{
-			Name: "mem-per-cpu", Value: "SIZE", Variable: "SBATCH_MEM_PER_CPU", Usage: "memory for each CPU, instead of --mem",
-			set: func(r *Request, v string) error { return r.setMemory(&r.spec.MemPerCPU, v) },
+			Name: "mem-per-cpu", Value: "SIZE", Variable: "SBATCH_MEM_PER_CPU",
+			Usage: "memory per CPU, instead of --mem (default: the partition's)",
+			set:   func(r *Request, v string) error { return r.setMemory(&r.spec.MemPerCPU, v) },
 		},
 		{
 			Name: "exclusive", Value: "user", Bare: "true", Variable: "SBATCH_EXCLUSIVE",
@@ -52,52 +56,59 @@ func resourceOptions() []Option {
 			set:   func(r *Request, v string) error { return r.setExclusive(v) },
 		},
 		{
-			Name: "oversubscribe", Short: "s", Usage: "let others run on the job's nodes: undoes --exclusive",
+			Name: "oversubscribe", Short: "s", Usage: "allow other jobs on the job's nodes; undoes --exclusive",
 			set: func(r *Request, _ string) error { return r.setExclusive("false") },
 		},
 		{
-			Name: "gres", Value: "LIST", Variable: "SBATCH_GRES", Usage: "generic resources on each node, such as gpu:2 or gpu:a100:2,nic:1",
-			set: func(r *Request, v string) error { return setGres(&r.spec.Gres, "", v) },
+			Name: "gres", Value: "LIST", Variable: "SBATCH_GRES",
+			Usage: "generic resources per node, such as gpu:2 or gpu:a100:2,nic:1",
+			set:   func(r *Request, v string) error { return setGres(&r.spec.Gres, "", v) },
 		},
 		{
-			Name: "gpus", Short: "G", Value: "[TYPE:]N", Variable: "SBATCH_GPUS", Usage: "GPUs of the whole job",
+			Name: "gpus", Short: "G", Value: "[TYPE:]N", Variable: "SBATCH_GPUS", Usage: "total GPUs of the job",
 			set: func(r *Request, v string) error { return setGres(&r.gpus, "gpu:", v) },
 		},
 		{
-			Name: "gpus-per-node", Value: "[TYPE:]N", Variable: "SBATCH_GPUS_PER_NODE", Usage: "GPUs on each node",
+			Name: "gpus-per-node", Value: "[TYPE:]N", Variable: "SBATCH_GPUS_PER_NODE", Usage: "GPUs per node",
 			set: func(r *Request, v string) error { return setGres(&r.gpusPerNode, "gpu:", v) },
 		},
 		{
-			Name: "gpus-per-task", Value: "[TYPE:]N", Variable: "SBATCH_GPUS_PER_TASK", Usage: "GPUs for each task",
+			Name: "gpus-per-task", Value: "[TYPE:]N", Variable: "SBATCH_GPUS_PER_TASK", Usage: "GPUs per task",
 			set: func(r *Request, v string) error { return setGres(&r.gpusPerTask, "gpu:", v) },
 		},
 		{
-			Name: "tres-per-task", Value: "LIST", Variable: "SBATCH_TRES_PER_TASK", Usage: "CPUs and GPUs for each task, as cpu=4,gres/gpu=1",
-			set: func(r *Request, v string) error { return r.setPerTask(v) },
+			Name: "tres-per-task", Value: "LIST", Variable: "SBATCH_TRES_PER_TASK",
+			Usage: "CPUs and GPUs per task, such as cpu=4,gres/gpu=1",
+			set:   func(r *Request, v string) error { return r.setPerTask(v) },
 		},
 		{
-			Name: "ntasks-per-gpu", Value: "N", Usage: "tasks for each GPU, instead of --ntasks",
+			Name: "ntasks-per-gpu", Value: "N", Usage: "tasks per GPU, instead of --ntasks",
 			set: func(r *Request, v string) error { return setCount(&r.tasksPerGPU, v, core.MaxTasksPerJob) },
 		},
 		{
-			Name: "cpus-per-gpu", Value: "N", Variable: "SBATCH_CPUS_PER_GPU", Usage: "CPUs for each GPU, instead of --cpus-per-task",
-			set: func(r *Request, v string) error { return setCount(&r.terms.CPUsPerGPU, v, core.MaxCPUsPerTask) },
+			Name: "cpus-per-gpu", Value: "N", Variable: "SBATCH_CPUS_PER_GPU",
+			Usage: "CPUs per GPU, instead of --cpus-per-task",
+			set:   func(r *Request, v string) error { return setCount(&r.terms.CPUsPerGPU, v, core.MaxCPUsPerTask) },
 		},
 		{
-			Name: "mem-per-gpu", Value: "SIZE", Variable: "SBATCH_MEM_PER_GPU", Usage: "memory for each GPU, instead of --mem",
-			set: func(r *Request, v string) error { return r.setMemory(&r.terms.MemPerGPU, v) },
+			Name: "mem-per-gpu", Value: "SIZE", Variable: "SBATCH_MEM_PER_GPU",
+			Usage: "memory per GPU, instead of --mem",
+			set:   func(r *Request, v string) error { return r.setMemory(&r.terms.MemPerGPU, v) },
 		},
 		{
-			Name: "spread-job", Variable: "SBATCH_SPREAD_JOB", Usage: "run on as many nodes as have room when the job starts, not on the fewest",
-			set: func(r *Request, _ string) error { r.terms.Spread = true; return nil },
+			Name: "spread-job", Variable: "SBATCH_SPREAD_JOB",
+			Usage: "spread the tasks over as many nodes as are available at the start",
+			set:   func(r *Request, _ string) error { r.terms.Spread = true; return nil },
 		},
 		{
-			Name: "wait-all-nodes", Value: "0|1", Variable: "SBATCH_WAIT_ALL_NODES", Usage: "start when all nodes are ready, as jobs always do",
-			set: func(_ *Request, v string) error { var all bool; return setChoice(&all, v, "0", "1") },
+			Name: "wait-all-nodes", Value: "0|1", Variable: "SBATCH_WAIT_ALL_NODES",
+			Usage: "accepted for compatibility: a job always starts after all its nodes are ready",
+			set:   func(_ *Request, v string) error { var all bool; return setChoice(&all, v, "0", "1") },
 		},
 		{
-			Name: "use-min-nodes", Variable: "SBATCH_USE_MIN_NODES", Usage: "take the fewest nodes that --nodes allows, in strict mode too",
-			set: nothing,
+			Name: "use-min-nodes", Variable: "SBATCH_USE_MIN_NODES",
+			Usage: "use the fewest nodes that --nodes allows, even in strict mode",
+			set:   nothing,
 		},
 	}
 }

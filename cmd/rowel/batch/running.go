@@ -12,36 +12,43 @@ import (
 func runOptions() []Option {
 	return []Option{
 		{
-			Name: "chdir", Short: "D", Value: "DIR", Usage: "working directory of the job; default: where you stand",
-			set: func(r *Request, v string) error { return setText(&r.chdir, v) },
+			Name: "chdir", Short: "D", Value: "DIR",
+			Usage: "working directory of the job (default: the current directory)",
+			set:   func(r *Request, v string) error { return setText(&r.chdir, v) },
 		},
 		{
-			Name: "output", Short: "o", Value: "PATTERN", Variable: "SBATCH_OUTPUT", Usage: "file for standard output; symbols such as %j, %A, %a and %x are filled in",
-			set: func(r *Request, v string) error { return setText(&r.spec.Output, v) },
+			Name: "output", Short: "o", Value: "PATTERN", Variable: "SBATCH_OUTPUT",
+			Usage: "file for standard output, with %j, %A, %a, %x and others (batch default: slurm-%j.out)",
+			set:   func(r *Request, v string) error { return setText(&r.spec.Output, v) },
 		},
 		{
-			Name: "error", Short: "e", Value: "PATTERN", Variable: "SBATCH_ERROR", Usage: "file for standard error; where --output goes if not given",
-			set: func(r *Request, v string) error { return setText(&r.spec.Error, v) },
+			Name: "error", Short: "e", Value: "PATTERN", Variable: "SBATCH_ERROR",
+			Usage: "file for standard error (default: the same as standard output)",
+			set:   func(r *Request, v string) error { return setText(&r.spec.Error, v) },
 		},
 		{
-			Name: "input", Short: "i", Value: "PATTERN", Variable: "SBATCH_INPUT", Usage: "file for standard input, with what --output fills in; of run also all, none, or the number of the task that reads yours; default: nothing, of run all",
-			set: func(r *Request, v string) error { return setText(&r.terms.Input, v) },
+			Name: "input", Short: "i", Value: "PATTERN", Variable: "SBATCH_INPUT",
+			Usage: "file for standard input (default: none); srun also takes all (its default), none or a task rank",
+			set:   func(r *Request, v string) error { return setText(&r.terms.Input, v) },
 		},
 		{
-			Name: "open-mode", Value: "append|truncate", Variable: "SBATCH_OPEN_MODE", Usage: "whether output files are appended to or written anew",
-			set: func(r *Request, v string) error { return setChoice(&r.terms.Append, v, "truncate", "append") },
+			Name: "open-mode", Value: "append|truncate", Variable: "SBATCH_OPEN_MODE",
+			Usage: "append to or truncate existing output files (default: truncate)",
+			set:   func(r *Request, v string) error { return setChoice(&r.terms.Append, v, "truncate", "append") },
 		},
 		{
-			Name: "export", Value: "LIST", Variable: "SBATCH_EXPORT", Usage: "variables to pass on: ALL, NONE, or names and NAME=value by commas",
-			set: func(r *Request, v string) error { r.export = v; _, err := splitExport(v); return err },
+			Name: "export", Value: "LIST", Variable: "SBATCH_EXPORT",
+			Usage: "variables to export: ALL (default), NONE, or comma-separated NAME and NAME=value",
+			set:   func(r *Request, v string) error { r.export = v; _, err := splitExport(v); return err },
 		},
 		{
-			Name: "export-file", Value: "FILE", Usage: "file or descriptor with the job's variables, each NAME=value and a NUL; instead of --export",
-			set: func(r *Request, v string) error { return setText(&r.exportFile, v) },
+			Name: "export-file", Value: "FILE",
+			Usage: "file or descriptor with NUL-terminated NAME=value variables, instead of --export",
+			set:   func(r *Request, v string) error { return setText(&r.exportFile, v) },
 		},
 		{
 			Name: "get-user-env", Value: "SECONDS", Bare: "0", Where: OnSubmit | InScript, Variable: "SBATCH_GET_USER_ENV",
-			Usage: "add the variables of your login shell on the node to those of --export; default timeout: 120 seconds",
+			Usage: "add the variables of your login shell on the node to those of --export (default timeout: 120)",
 			set:   func(r *Request, v string) error { return r.setLoginTimeout(v) },
 		},
 		{
@@ -49,11 +56,13 @@ func runOptions() []Option {
 			set: func(r *Request, _ string) error { r.ignorePBS = true; return nil },
 		},
 		{
-			Name: "propagate", Value: "LIMITS", Bare: "ALL", Variable: "SBATCH_PROPAGATE", Usage: "soft limits that the job gets from your shell: ALL, NONE, or some of " + strings.Join(shellLimits, ", "),
+			Name: "propagate", Value: "LIMITS", Bare: "ALL", Variable: "SBATCH_PROPAGATE",
+			Usage: "ulimits to copy from your shell: ALL, NONE, or any of " + strings.Join(shellLimits, ", ") +
+				" (default: the first four)",
 			set: func(r *Request, v string) error { return r.setPropagate(v) },
 		},
 		{
-			Name: "wrap", Value: "COMMAND", Where: OnSubmit, Usage: "run a line of shell instead of a script",
+			Name: "wrap", Value: "COMMAND", Where: OnSubmit, Usage: "run this shell command instead of a script",
 			set: func(_ *Request, v string) error { var line string; return setText(&line, v) }, // the command makes a script of it
 		},
 	}
@@ -123,52 +132,59 @@ func (r *Request) passedOn(limits []string) map[string]string {
 func newsOptions() []Option {
 	return []Option{
 		{
-			Name: "signal", Value: "[B:]SIGNAL[@SECONDS]", Variable: "SBATCH_SIGNAL", Usage: "signal before the time limit, 60 seconds if not given; B: to the script alone",
-			set: func(r *Request, v string) error { return r.setSignal(v) },
+			Name: "signal", Value: "[B:]SIGNAL[@SECONDS]", Variable: "SBATCH_SIGNAL",
+			Usage: "send a signal SECONDS (default: 60) before the time limit; B: sends it only to the script",
+			set:   func(r *Request, v string) error { return r.setSignal(v) },
 		},
 		{
-			Name: "mail-type", Value: "EVENTS", Usage: "send mail at BEGIN, END, FAIL, REQUEUE, INVALID_DEPEND or ALL of these, TIME_LIMIT, TIME_LIMIT_90, _80, _50; ARRAY_TASKS: of each element",
+			Name: "mail-type", Value: "EVENTS",
+			Usage: "send mail on BEGIN, END, FAIL, REQUEUE, INVALID_DEPEND, ALL of these, " +
+				"TIME_LIMIT, TIME_LIMIT_90, _80 or _50; ARRAY_TASKS: per element",
 			set: func(r *Request, v string) error { return r.setMailType(v) },
 		},
 		{
-			Name: "mail-user", Value: "ADDRESS", Usage: "where mail goes; default: you",
+			Name: "mail-user", Value: "ADDRESS", Usage: "recipient of --mail-type notifications (default: you)",
 			set: func(r *Request, v string) error { return setText(&r.terms.MailTo, v) },
 		},
 		{
-			Name: "clusters", Short: "M", Value: "LIST", Variable: "SBATCH_CLUSTERS", Usage: "fail unless this cluster is in the comma-separated list, or that is all",
-			set: func(r *Request, v string) error { return setText(&r.Clusters, v) },
+			Name: "clusters", Short: "M", Value: "LIST", Variable: "SBATCH_CLUSTERS",
+			Usage: "fail unless the comma-separated list names this cluster or is all",
+			set:   func(r *Request, v string) error { return setText(&r.Clusters, v) },
 		},
 		{
-			Name: "parsable", Where: OnSubmit | InScript, Usage: "print the job's number alone",
+			Name: "parsable", Where: OnSubmit | InScript, Usage: "print only the job ID",
 			set: func(r *Request, _ string) error { r.Parsable = true; return nil },
 		},
 		{
-			Name: "test-only", Where: OnSubmit | InScript, Usage: "say when the job would start, and do not queue it",
-			set: func(r *Request, _ string) error { r.TestOnly = true; return nil },
+			Name: "test-only", Where: OnSubmit | InScript,
+			Usage: "print the expected start time without submitting the job",
+			set:   func(r *Request, _ string) error { r.TestOnly = true; return nil },
 		},
 		{
-			Name: "label", Short: "l", Where: OnRun, Usage: "begin each line of output with the rank of its task",
+			Name: "label", Short: "l", Where: OnRun, Usage: "prefix each output line with its task's rank",
 			set: func(r *Request, _ string) error { r.Label = true; return nil },
 		},
 		{
-			Name: "pty", Where: OnRun, Usage: "run one task in a terminal, which is yours",
+			Name: "pty", Where: OnRun, Usage: "run one task in a pseudo-terminal connected to yours",
 			set: func(r *Request, _ string) error { r.Terminal, r.tasks = true, 1; return nil },
 		},
 		{
-			Name: "jobid", Value: "JOB", Where: OnRun, Usage: "start the step in this running job of yours",
-			set: func(_ *Request, v string) error { var job string; return setText(&job, v) }, // the command looks at it
+			Name: "jobid", Value: "JOB", Where: OnRun,
+			Usage: "start the step in this running job of yours (default: the current job)",
+			set:   func(_ *Request, v string) error { var job string; return setText(&job, v) }, // the command looks at it
 		},
 		{
-			Name: "verbose", Short: "v", Usage: "make srun print where the tasks of its step run",
+			Name: "verbose", Short: "v", Usage: "make srun print the placement of its tasks",
 			set: func(r *Request, _ string) error { r.steps.verbose = true; return nil },
 		},
 		{
-			Name: "quiet", Short: "Q", Usage: "print nothing but errors",
+			Name: "quiet", Short: "Q", Usage: "print only errors",
 			set: func(r *Request, _ string) error { r.Quiet = true; return nil },
 		},
 		{
-			Name: "wait", Short: "W", Where: OnSubmit | InScript, Variable: "SBATCH_WAIT", Usage: "wait until the job is over and exit as it did",
-			set: func(r *Request, _ string) error { r.Wait = true; return nil },
+			Name: "wait", Short: "W", Where: OnSubmit | InScript, Variable: "SBATCH_WAIT",
+			Usage: "wait for the job to finish and return its exit code",
+			set:   func(r *Request, _ string) error { r.Wait = true; return nil },
 		},
 	}
 }

@@ -45,7 +45,7 @@ func stepOptions() []Option {
 		},
 		{
 			Name: "mpi", Value: "TYPE", Where: OnRun, set: (*Request).setMPI,
-			Usage: "how MPI ranks find each other: auto, pmix, pmi2 or none; list prints the types; default: the site's",
+			Usage: "MPI start-up protocol: auto, pmix, pmi2 or none; list prints the types (default: the site's)",
 		},
 		{
 			Name: "exact", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.exact }),
@@ -69,7 +69,7 @@ func stepOptions() []Option {
 		},
 		{
 			Name: "immediate", Short: "I", Value: "SECONDS", Bare: "1", Where: OnRun | OnAlloc,
-			Usage: "give up if the resources are not available within this time (1 if not given)",
+			Usage: "give up if the resources are not available within this time (without a value: 1)",
 			set: func(r *Request, v string) error {
 				err := setSeconds(&r.steps.immediate, v)
 				r.steps.immediate = max(r.steps.immediate, time.Second)
@@ -93,7 +93,7 @@ func stepOptions() []Option {
 		},
 		{
 			Name: "wait", Short: "W", Value: "SECONDS", Where: OnRun,
-			Usage: "kill the remaining tasks this long after the first one exits; default: 0, never",
+			Usage: "kill the remaining tasks this long after the first one exits (default: 0, never)",
 			set:   func(r *Request, v string) error { return setSeconds(&r.steps.wait, v) },
 		},
 		{

@@ -43,12 +43,15 @@ elsewhere --yes is needed. All of it changes at once, or nothing. If somebody el
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
 			rowel apply spec.hcl --yes`,
-			"0 done, or nothing to change",
-			"1 refused: it has changed meanwhile, or jobs need what the file leaves out", command.ExitUsage,
-			"65 the file cannot be read, or is wrong: each problem is printed with its line", command.ExitUnavailable),
+			"0 applied, or nothing to change",
+			"1 refused: the specification changed meanwhile, or jobs use something that FILE omits", command.ExitUsage,
+			"65 FILE is unreadable or invalid; each error is printed with its line", command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"},
-			&cli.BoolFlag{Name: "dry-run", Aliases: []string{"n"}, Usage: "only check, and print what would change"},
+			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "apply without asking for confirmation"},
+			&cli.BoolFlag{
+				Name: "dry-run", Aliases: []string{"n"},
+				Usage: "validate the file and print the changes without applying them",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -162,7 +165,8 @@ func Export() *cli.Command {
 		Name:     "export",
 		Category: command.CategoryCluster,
 		Usage:    "print the cluster's specification",
-		Description: command.Manual("Prints what rowel apply takes: partitions, QOS, accounts, users, limits, reservations and active plugins, as they are now.",
+		Description: command.Manual(`Prints the current partitions, QOS, accounts, users, limits, reservations and
+active plugins, in the format that rowel apply reads.`,
 			`rowel export > spec.hcl
 			rowel export --json | jq .partitions`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),

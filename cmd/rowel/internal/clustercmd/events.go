@@ -32,15 +32,17 @@ func Events(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "events",
 		Category: command.CategoryCluster,
-		Usage:    "tell what happens to jobs and nodes",
-		Description: command.Manual(`Prints each change of state of jobs, nodes and controllers, oldest first, as far as the controllers still have it:
-jobs that are over stay for jobs.retention, an hour. With --follow it goes on with what happens, through changes of leader.
---json prints an object a line.`,
+		Usage:    "show state changes of jobs, nodes and controllers",
+		Description: command.Manual(`Prints state changes, oldest first. Events of finished jobs are kept for
+jobs.retention (default: 1h). --follow continues across failovers. --json prints one object per line.`,
 			`rowel events -S now-10minutes
 			rowel events -f --json | jq 'select(.state == "FAILED")'`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on with what happens"},
-			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only what happened later; default: all, with --follow nothing before now"},
+			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new events"},
+			&cli.StringFlag{
+				Name: "starttime", Aliases: []string{"S"},
+				Usage: "`TIME` only events after this time (default: all; with --follow, now)",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),

@@ -35,13 +35,16 @@ func Limits() *cli.Command {
 	return &cli.Command{
 		Name:     "limits",
 		Category: command.CategoryCluster,
-		Usage:    "list what jobs take of each limit",
-		Description: command.Manual(`Lists the limits on what jobs take together: of QOS, accounts, users and licenses, with what is taken now. Those
-for each user of a QOS or account appear for users who have jobs there. Limits of one job are in rowel export.`,
+		Usage:    "show limits and their current usage",
+		Description: command.Manual(`Lists the aggregate limits of QOS, accounts, users and licenses, with their current
+usage. A per-user limit appears only for users with jobs under it. For per-job limits, see rowel export.`,
 			`rowel limits
 			rowel limits --user ann`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only limits of these users"},
+			&cli.StringSliceFlag{
+				Name: "user", Aliases: []string{"u"},
+				Usage: "`NAMES` only limits of these users, comma-separated",
+			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),

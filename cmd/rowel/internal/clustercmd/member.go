@@ -31,26 +31,26 @@ func Member() *cli.Command {
 	return &cli.Command{
 		Name:     "member",
 		Category: command.CategoryCluster,
-		Usage:    "list the controllers, take them in, promote, demote and remove them",
+		Usage:    "list, add, promote, demote and remove controllers",
 		Subcommands: []*cli.Command{
 			memberListCommand(),
 			memberAddCommand(),
 			memberChangeCommand(memberChange{
-				name: "promote", usage: "give a controller a vote", done: "Promoted",
-				paragraph: `A controller that was added gets a vote by itself once it is caught up and stable; this does it at once, and
-is the only way for one that was demoted. It must answer and lack at most 250 entries of the log.`,
+				name: "promote", usage: "make a controller a voter", done: "Promoted",
+				paragraph: `Promotes a non-voter without waiting for automatic promotion, or a demoted standby.
+It must be reachable and lag by at most 250 log entries.`,
 				call: (*api.Client).PromoteMember,
 			}),
 			memberChangeCommand(memberChange{
-				name: "demote", usage: "take a controller's vote", done: "Demoted",
-				paragraph: `The controller stays a member and holds what the others hold, and gets no vote again until it is promoted.
-The leader hands leadership over first. Refused if too few of the other voters answer.`,
+				name: "demote", usage: "make a controller a non-voting standby", done: "Demoted",
+				paragraph: `The controller keeps replicating, but has no vote until you promote it. A leader first
+transfers leadership. Refused if the remaining voters would have no quorum.`,
 				call: (*api.Client).DemoteMember,
 			}),
 			memberChangeCommand(memberChange{
-				name: "remove", usage: "take a controller out of the cluster", done: "Removed",
-				paragraph: `The controller is told, if it can be reached, and takes no part any more; its data stays where it is. The
-leader hands leadership over first. Refused if too few of the other voters answer.`,
+				name: "remove", usage: "remove a controller from the cluster", done: "Removed",
+				paragraph: `The controller stops serving and keeps its data. A leader first transfers leadership.
+Refused if the remaining voters would have no quorum.`,
 				call: (*api.Client).RemoveMember,
 			}),
 			memberTransferCommand(),
@@ -61,11 +61,11 @@ leader hands leadership over first. Refused if too few of the other voters answe
 func memberAddCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "add",
-		Usage:     "take in the controller that waits at a Raft address",
+		Usage:     "add a controller by its Raft address",
 		ArgsUsage: "HOST:PORT",
-		Description: command.Manual(`Makes a running controller with an empty data directory, or one that was removed from this cluster, a
-member without a vote; it gets one once it is caught up and has answered for raft.stabilization_time. A controller whose
-raft.peers name a member needs no command: it joins by itself.`,
+		Description: command.Manual(`Adds a running controller as a non-voter. It must have an empty data directory, or
+have been removed from this cluster. It becomes a voter once it has caught up and has been reachable for
+raft.stabilization_time. A controller that lists a member in raft.peers joins without this command.`,
 			"rowel member add ctl-4.example.org:6821",
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
@@ -101,7 +101,7 @@ func memberChangeCommand(m memberChange) *cli.Command {
 		Name:      m.name,
 		Usage:     m.usage,
 		ArgsUsage: "SERVER",
-		Description: command.Manual(m.paragraph+" SERVER is a name, an ID or a Raft address, as rowel member list shows them.",
+		Description: command.Manual(m.paragraph+"\nSERVER is a name, server ID or Raft address from rowel member list.",
 			"rowel member "+m.name+" ctl-3", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
@@ -118,10 +118,10 @@ func memberChangeCommand(m memberChange) *cli.Command {
 func memberTransferCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "transfer",
-		Usage:     "hand leadership to another controller",
+		Usage:     "transfer leadership to another controller",
 		ArgsUsage: "[SERVER]",
-		Description: command.Manual(`Hands leadership to a voter, to the one that holds most of the log if none is named, and ends when it leads.
-Requests that come meanwhile wait a moment and are answered. SERVER is a name, an ID or a Raft address.`,
+		Description: command.Manual(`Transfers leadership to the voter SERVER (default: the most up-to-date one), and
+returns when it leads. Requests wait during the transfer. SERVER is a name, server ID or Raft address.`,
 			`rowel member transfer
 			rowel member transfer ctl-2`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),

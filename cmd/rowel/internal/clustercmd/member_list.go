@@ -55,10 +55,11 @@ func toMemberOutput(m *wire.MemberStatus) memberOutput {
 func memberListCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "list",
-		Usage: "list the controllers of the cluster and how each does",
-		Description: command.Manual(`Lists the controllers with their role, when each last answered the leader, the last entry that it is known
-to have on disk (MATCH), and how many it lacks (LAG). A voter counts for the quorum; a non-voter gets a vote once it is
-caught up and stable; a standby was demoted and stays without. Without a leader, --stale shows what one controller knows.`,
+		Usage: "list controllers with their role, health and replication lag",
+		Description: command.Manual(`CONTACT is the time since a controller last replied to the leader, MATCH the last
+log entry known to be on its disk, and LAG the number of entries that it lacks. A voter counts for the quorum. A
+non-voter is promoted automatically once it has caught up and is stable; a standby was demoted and is not.
+Without a leader, use --stale.`,
 			`rowel member list
 			rowel member list --stale --address ctl-2.example.org:6817`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),

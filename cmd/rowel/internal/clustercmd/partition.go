@@ -37,24 +37,26 @@ func Partition() *cli.Command {
 	return &cli.Command{
 		Name:     "partition",
 		Category: command.CategoryCluster,
-		Usage:    "look at partitions, close and open them",
+		Usage:    "show partitions and change their state",
 		Subcommands: []*cli.Command{{
 			Name:      "show",
-			Usage:     "print all that is known of partitions",
+			Usage:     "show the details of partitions",
 			ArgsUsage: "[PARTITION...]",
-			Description: command.Manual("Prints partitions, or those that are named, in the form of scontrol: their rules and their nodes.",
+			Description: command.Manual(`Prints the settings and nodes of the named partitions (default: all), in
+scontrol's format.`,
 				"rowel partition show gpu",
 				command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(command.JSONFlag()),
 			Action: remote.Action(showPartitions),
 		}, {
 			Name:      "state",
-			Usage:     "let partitions take and start jobs, or not",
+			Usage:     "set whether partitions accept and start jobs",
 			ArgsUsage: "up|down|drain|inactive PARTITION...",
-			Description: command.Manual(`Changes the state of partitions in the cluster's specification, and nothing else of it: up takes jobs and starts them, down
-takes them and starts none, drain starts those it has, inactive does neither. Jobs that run go on.`,
+			Description: command.Manual(`Sets the state of partitions in the cluster's specification. up accepts and
+starts jobs, down only accepts them, drain only starts queued ones, and inactive does neither. Running jobs
+continue.`,
 				"rowel partition state drain gpu",
-				command.ExitDone, "1 refused: somebody else has changed the specification meanwhile",
+				command.ExitDone, "1 refused: the specification changed meanwhile",
 				command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(),
 			Before: command.Args(2, -1),

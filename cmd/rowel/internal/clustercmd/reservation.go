@@ -27,12 +27,13 @@ func Reservation(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "reservation",
 		Category: command.CategoryCluster,
-		Usage:    "look at reservations",
+		Usage:    "show reservations",
 		Subcommands: []*cli.Command{{
 			Name:      "show",
-			Usage:     "print reservations",
+			Usage:     "show the details of reservations",
 			ArgsUsage: "[RESERVATION...]",
-			Description: command.Manual("Prints reservations, or those that are named, in the form of scontrol. The cluster's specification makes them: rowel apply.",
+			Description: command.Manual(`Prints the named reservations (default: all) in scontrol's format. To define
+reservations, use rowel apply.`,
 				"rowel reservation show course",
 				command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(command.JSONFlag()),

@@ -34,13 +34,16 @@ func Shares() *cli.Command {
 	return &cli.Command{
 		Name:     "shares",
 		Category: command.CategoryCluster,
-		Usage:    "list who has which share, and has used what",
-		Description: command.Manual(`Lists accounts and their users with their shares, what they have used and the factor that fair share gives the users' jobs.
-What was used is billed as the specification says, in hours, of which half counts after each half-life.`,
+		Usage:    "show fair-share usage and factors",
+		Description: command.Manual(`Lists accounts and their users with shares, usage and fair-share factor. Usage is
+in hours, weighted by the specification's billing block, and decays with its half_life.`,
 			`rowel shares
 			rowel shares --user ann`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only these users"},
+			&cli.StringSliceFlag{
+				Name: "user", Aliases: []string{"u"},
+				Usage: "`NAMES` only these users, comma-separated",
+			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),

@@ -27,14 +27,20 @@ func Top(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "top",
 		Category: command.CategoryCluster,
-		Usage:    "show the cluster as it is, again and again",
-		Description: command.Manual(`Shows controllers, nodes, partitions, the largest running jobs and what the others wait for, until it is interrupted.
-Without a terminal it prints that once, or --count times.`,
+		Usage:    "show a live view of the cluster",
+		Description: command.Manual(`Shows controllers, nodes, partitions, the largest running jobs and the reasons of
+pending jobs, until interrupted.`,
 			`rowel top
 			rowel top --every 10s --count 6 > minute.txt`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.DurationFlag{Name: "every", Aliases: []string{"d"}, Value: 2 * time.Second, Usage: "`TIME` between two looks"},
-			&cli.UintFlag{Name: "count", Aliases: []string{"n"}, Usage: "`N` looks; default: no end on a terminal, else 1"},
+			&cli.DurationFlag{
+				Name: "every", Aliases: []string{"d"}, Value: 2 * time.Second,
+				Usage: "`TIME` refresh interval (default: 2s)",
+			},
+			&cli.UintFlag{
+				Name: "count", Aliases: []string{"n"},
+				Usage: "`N` exit after N refreshes (default: unlimited on a terminal, otherwise 1)",
+			},
 		),
 		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error { return top(c, now) },

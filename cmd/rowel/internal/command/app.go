@@ -46,7 +46,7 @@ type Clock func() time.Time
 func NewApp(version string, flags []cli.Flag, commands []*cli.Command) *cli.App {
 	app := &cli.App{
 		Name:           "rowel",
-		Usage:          "run batch jobs on a cluster whose decisions are plugins",
+		Usage:          "a highly available batch scheduler with WebAssembly plugins",
 		Version:        version,
 		HideHelp:       true,
 		HideVersion:    true,

@@ -57,9 +57,10 @@ func Completion() *cli.Command {
 	scripts := map[string]string{"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion}
 	return &cli.Command{
 		Name:      "completion",
-		Usage:     "print a script that completes rowel's commands and options in a shell",
+		Usage:     "print a shell completion script",
 		ArgsUsage: "bash|zsh|fish",
-		Description: Manual("Evaluate the script in the shell's start-up file, or save it where the shell looks for completions.",
+		Description: Manual(`Evaluate the script in the shell's startup file, or save it in the shell's completion
+directory.`,
 			`eval "$(rowel completion bash)"
 			eval "$(rowel completion zsh)"
 			rowel completion fish | source`, ExitDone, ExitUsage),

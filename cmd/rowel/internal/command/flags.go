@@ -8,12 +8,12 @@ import (
 
 // JSONFlag returns the --json flag.
 func JSONFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "json", Usage: "print JSON instead, in the form that docs/cli.md fixes"}
+	return &cli.BoolFlag{Name: "json", Usage: "print JSON, as documented in docs/cli.md"}
 }
 
 // NoHeaderFlag returns the --noheader flag, with -h and any further aliases.
 func NoHeaderFlag(aliases ...string) cli.Flag {
-	return &hiddenAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: aliases, Usage: "print no header"}, "h"}
+	return &hiddenAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: aliases, Usage: "omit the header"}, "h"}
 }
 
 // SplitList splits a comma-separated list, trims the items and drops empty ones.

@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Manual builds a command's long help from a paragraph, examples and exit statuses such as "64 bad command line".
+// Manual builds a command's long help from a paragraph, examples and exit statuses such as "64 usage error".
 func Manual(paragraph, example string, exits ...string) string {
 	var b strings.Builder
 	b.WriteString(strings.TrimSpace(paragraph))
@@ -26,10 +26,10 @@ func Manual(paragraph, example string, exits ...string) string {
 
 // Common exit statuses, as arguments of Manual.
 const (
-	ExitDone         = "0 done"
-	ExitRefused      = "1 refused: there is no such thing, or its state forbids it"
-	ExitUsage        = "64 bad command line"
-	ExitUnavailable  = "69 no controller answered, or none can serve now"
+	ExitDone         = "0 success"
+	ExitRefused      = "1 refused: not found, wrong state or permission denied"
+	ExitUsage        = "64 usage error"
+	ExitUnavailable  = "69 no controller is reachable or ready"
 	ExitCannotCreate = "73 the file cannot be written"
 )
 
@@ -37,9 +37,10 @@ const (
 func Help() *cli.Command {
 	return &cli.Command{
 		Name:      "help",
-		Usage:     "explain a command",
+		Usage:     "show help for a command",
 		ArgsUsage: "[COMMAND...]",
-		Description: Manual("Prints what a command is for, its options, an example and its exit codes; without a name, the list of commands.",
+		Description: Manual(`Prints a command's description, examples, exit codes and options. Without COMMAND, lists
+all commands.`,
 			"rowel help submit", ExitDone, ExitUsage),
 		Action: func(c *cli.Context) error {
 			line, err := Parse(c.App, append(c.Args().Slice(), "--help"))
@@ -72,8 +73,8 @@ func writeProgramHelp(b *strings.Builder, app *cli.App) {
 		{CategoryJobs, "JOBS"},
 		{CategoryCluster, "CLUSTER"},
 		{CategoryDaemons, "DAEMONS"},
-		{CategorySlurm, "AS SLURM HAS THEM"},
-		{"", "MORE"},
+		{CategorySlurm, "SLURM COMMANDS"},
+		{"", "OTHER"},
 	}
 	for _, t := range titles {
 		var commands []*cli.Command
@@ -88,9 +89,9 @@ func writeProgramHelp(b *strings.Builder, app *cli.App) {
 			writeCommandList(b, commands)
 		}
 	}
-	b.WriteString("\nOPTIONS FOR MOST COMMANDS\n")
+	b.WriteString("\nCOMMON OPTIONS\n")
 	writeFlags(b, app.Flags)
-	b.WriteString("\nType \"rowel COMMAND --help\" for more about one.\n")
+	b.WriteString("\nType \"rowel COMMAND --help\" for a command's options and examples.\n")
 }
 
 // Command categories, which are the sections of the program's help.

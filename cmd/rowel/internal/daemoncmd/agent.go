@@ -33,9 +33,9 @@ is stopped: the next agent on the same spool directory adopts them.
 A node belongs to the first cluster that it registers with and is refused by any other. To move it, stop the agent and
 run this command once with --reset.`,
 			`rowel agent --config /etc/rowel/config.hcl`,
-			"0 it was asked to stop, or the node was reset", "1 --reset found running jobs",
-			command.ExitUsage, "69 something that it needs is not there",
-			"73 the spool directory or the socket cannot be created or is in use", "78 the configuration is wrong"),
+			"0 stopped by a signal, or the node was reset", "1 --reset found running jobs",
+			command.ExitUsage, "69 a required resource is unavailable",
+			"73 the spool directory or the socket cannot be created or is in use", "78 invalid configuration"),
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},

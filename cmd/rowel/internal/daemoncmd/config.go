@@ -32,18 +32,21 @@ func Config() *cli.Command {
 	return &cli.Command{
 		Name:     "config",
 		Category: command.CategoryDaemons,
-		Usage:    "work with configuration files",
+		Usage:    "validate configuration files",
 		Subcommands: []*cli.Command{{
 			Name:      "check",
-			Usage:     "check a configuration file",
+			Usage:     "validate a configuration file",
 			ArgsUsage: "FILE",
-			Description: command.Manual(`Reads the file as the daemons do and prints every problem with its line and column. With --role it also
-checks what only that daemon needs. Nothing is started.`,
+			Description: command.Manual(`Parses the file as the daemons do, and prints every error with its line and
+column. Starts nothing.`,
 				`rowel config check /etc/rowel/config.hcl
 				rowel config check --role controller config.hcl`,
-				"0 the file is good", command.ExitUsage, "78 it is not, or cannot be read"),
+				"0 the file is valid", command.ExitUsage, "78 the file is invalid or unreadable"),
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "role", Usage: "`controller|agent` check for this daemon too"},
+				&cli.StringFlag{
+					Name:  "role",
+					Usage: "`controller|agent` also check the requirements of this daemon (default: common checks only)",
+				},
 				command.JSONFlag(),
 			},
 			Before: command.Args(1, 1),

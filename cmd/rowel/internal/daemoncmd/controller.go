@@ -21,15 +21,16 @@ func Controller() *cli.Command {
 	return &cli.Command{
 		Name:     "controller",
 		Category: command.CategoryDaemons,
-		Usage:    "run one replica of the controller",
-		Description: command.Manual(`Keeps the cluster's state, schedules jobs while it leads, and serves the API. Stays in the
-foreground and logs to standard error. SIGTERM makes it unready, hands leadership over and stops it; so does its
-removal from the cluster, unless raft.on_removed says otherwise.`,
+		Usage:    "run a controller",
+		Description: command.Manual(`Replicates the cluster's state, serves the API, and schedules jobs while it is the
+leader. Stays in the foreground and logs to standard error. On SIGTERM it becomes unready, transfers leadership
+and exits. It also exits when it is removed from the cluster, unless raft.on_removed is "wait".`,
 			`rowel controller --config /etc/rowel/config.hcl`,
-			"0 it was asked to stop, or is no longer a member of its cluster", command.ExitUsage,
-			"69 a port is taken, or something else it needs is not there",
-			"70 its core died: restart it", "73 the data directory cannot be made or is locked",
-			"78 the configuration is wrong"),
+			"0 stopped by a signal, or removed from the cluster", command.ExitUsage,
+			"69 a port is in use, or a required resource is unavailable",
+			"70 the Raft core failed: restart the controller",
+			"73 the data directory cannot be created, or is locked or corrupt",
+			"78 invalid configuration"),
 		Flags:  []cli.Flag{configFlag()},
 		Before: command.Args(0, 0),
 		Action: runController,

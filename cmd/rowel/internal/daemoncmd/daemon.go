@@ -14,7 +14,7 @@ import (
 func configFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "config", Aliases: []string{"f"},
-		Usage: "`FILE` the configuration; config.hcl.example has every key",
+		Usage: "`FILE` configuration file; see config.hcl.example (default: built-in settings)",
 	}
 }
 

@@ -35,21 +35,24 @@ func Dev() *cli.Command {
 	return &cli.Command{
 		Name:      "dev",
 		Category:  command.CategoryDaemons,
-		Usage:     "run a whole cluster in this process",
+		Usage:     "run a local development cluster in one process",
 		ArgsUsage: "[-- COMMAND [arguments]]",
-		Description: command.Manual(`Runs a controller and an agent on the loopback interface, with data in a temporary directory.
-With a command it runs that as a job, shows its output and what decided about it, and exits as it did.
-Without one it stays up until it is interrupted.`,
+		Description: command.Manual(`Runs a controller and an agent on the loopback interface. With a command, runs it
+as a job, shows its output and scheduling decision, and returns its exit code. Without one, runs until
+interrupted.`,
 			`rowel dev
 			rowel dev --port 0 -- examples/hello.sh`,
-			"N the command's own exit code; 128+signal if a signal ended it",
-			"0 without a command: it was interrupted", command.ExitUsage,
-			"69 a port is taken", "70 the core died", "73 the data directory cannot be made or is locked",
-			"78 the configuration is wrong"),
+			"N the command's exit code; 128+signal if a signal killed it",
+			"0 interrupted, without a command", command.ExitUsage,
+			"69 a port is in use", "70 the Raft core failed", "73 the data directory cannot be created or is locked",
+			"78 invalid configuration"),
 		Flags: []cli.Flag{
 			configFlag(),
-			&cli.StringFlag{Name: "data", Usage: "`DIR` keep the data here; default: a temporary directory, removed at the end"},
-			&cli.IntFlag{Name: "port", Value: defaultDevPort, Usage: "`N` the API's port; Raft N+4, metrics N+5, probes N+6; 0: free ports"},
+			&cli.StringFlag{Name: "data", Usage: "`DIR` data directory (default: a temporary one, removed on exit)"},
+			&cli.IntFlag{
+				Name: "port", Value: defaultDevPort,
+				Usage: "`N` API port; Raft uses N+4, metrics N+5, probes N+6; 0 picks free ports (default: 6817)",
+			},
 		},
 		Action: runDev,
 	}

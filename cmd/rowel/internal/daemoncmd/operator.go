@@ -20,16 +20,17 @@ const operatorProgram = "rowel-operator"
 func Operator() *cli.Command {
 	return &cli.Command{
 		Name:      "operator",
-		Usage:     "run a cluster's jobs as pods of Kubernetes",
+		Usage:     "run the Kubernetes operator, which runs jobs as pods",
 		ArgsUsage: "[ARGUMENT...]",
-		Description: `Becomes the program rowel-operator, from the directory of rowel or from PATH, with the same arguments:
-"rowel operator --help" prints them. docs/kubernetes.md has the whole picture.
+		Description: `Executes rowel-operator, from rowel's directory or PATH, with the same arguments.
+"rowel operator --help" lists them. See docs/kubernetes.md.
 
 EXAMPLE
   rowel operator --address rowel-client:6817 --ca ca.pem --cert rowel-operator.pem --key rowel-operator.key
 
 EXIT STATUS
-  that of rowel-operator   69 it is not installed`,
+  N    the exit code of rowel-operator
+  69   rowel-operator is not installed`,
 		Action: func(c *cli.Context) error {
 			program, err := findOperator()
 			if err != nil {

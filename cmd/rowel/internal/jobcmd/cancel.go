@@ -19,13 +19,16 @@ func Cancel() *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "cancel jobs or job steps",
 		ArgsUsage: "[JOB[.STEP]...]",
-		Description: command.Manual(`Ends jobs: pending ones at once, running ones with SIGTERM and, after a while, SIGKILL. `+selectionHelp+` One that is over already is no error. With
---signal it sends running jobs that signal and nothing else: to what the batch script runs, and not to the script itself.
-JOB.STEP cancels or signals one step, and the job continues. JOB.batch is the batch script; cancelling it cancels the job.`,
+		Description: command.Manual(`Cancels pending jobs at once. Running jobs get SIGTERM, and SIGKILL after
+agent.kill_wait. A finished job is not an error. --signal only sends a signal, by default to the job's steps and
+not to its batch script.
+JOB.STEP cancels or signals one step, and the job continues. JOB.batch is the batch script; cancelling it
+cancels the job.
+`+selectionHelp,
 			`rowel cancel 7 8_3 9.0
 			rowel cancel --signal USR1 7
-			rowel cancel -u alice -t PENDING`, "0 every job is cancelled or over",
-			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
+			rowel cancel -u alice -t PENDING`, "0 every job is cancelled or finished",
+			"1 at least one job could not be cancelled; the others were", command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(CancelFlags()...),
 		Action: func(c *cli.Context) error {
 			x, err := ParseCancellation(c)
@@ -51,9 +54,15 @@ func ParseCancellation(c *cli.Context) (Cancellation, error) {
 // signalFlags returns the flags that make cancel send a signal.
 func signalFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "signal", Aliases: []string{"s"}, Usage: "`SIGNAL` by name or number: send it to running jobs, which go on if it lets them"},
-		&cli.BoolFlag{Name: "batch", Aliases: []string{"b"}, Usage: "with --signal: to the batch script alone, not to what it runs"},
-		&cli.BoolFlag{Name: "full", Aliases: []string{"f"}, Usage: "with --signal: to the batch script too"},
+		&cli.StringFlag{
+			Name: "signal", Aliases: []string{"s"},
+			Usage: "`SIGNAL` send this signal, by name or number, instead of cancelling",
+		},
+		&cli.BoolFlag{Name: "batch", Aliases: []string{"b"}, Usage: "send --signal only to the batch script"},
+		&cli.BoolFlag{
+			Name: "full", Aliases: []string{"f"},
+			Usage: "send --signal to the batch script as well as the steps",
+		},
 	}
 }
 

@@ -28,26 +28,38 @@ type controlResult struct {
 }
 
 // selectionHelp is the help text on job selection.
-const selectionHelp = `Jobs are named by number (7), element (7_3) or elements (7_[1-3]), or
-picked by user, state, partition, account and the like; both together mean the named ones that pass. What is picked is decided when it is done, as one change.`
+const selectionHelp = `Select jobs by ID (7, 7_3, 7_[1-3]), by comma-separated filters, or by both to narrow the IDs.
+The selection and the change are one atomic operation.`
 
 // Exit codes of the commands that act on jobs.
 const (
-	exitEachDone = "0 done for every job"
-	exitSomeDone = "1 refused for at least one job; done for the others"
+	exitEachDone = "0 success for every job"
+	exitSomeDone = "1 refused for at least one job; the others were changed"
 )
 
 func selectionFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` jobs of these users"},
-		&cli.BoolFlag{Name: "me", Usage: "your own jobs"},
-		&cli.StringSliceFlag{Name: "state", Aliases: []string{"t", "states"}, Usage: "`STATES` jobs in these states"},
-		&cli.StringSliceFlag{Name: "name", Aliases: []string{"n", "jobname"}, Usage: "`NAMES` jobs with these names"},
-		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` jobs of these partitions"},
-		&cli.StringSliceFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAMES` jobs of these accounts"},
-		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` jobs of these QOS"},
-		&cli.StringSliceFlag{Name: "reservation", Aliases: []string{"R"}, Usage: "`NAMES` jobs of these reservations"},
-		&cli.StringFlag{Name: "nodelist", Aliases: []string{"w"}, Usage: "`NODES` jobs that run on one of these"},
+		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+		&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
+		&cli.StringSliceFlag{
+			Name: "state", Aliases: []string{"t", "states"},
+			Usage: "`STATES` only jobs in these states",
+		},
+		&cli.StringSliceFlag{
+			Name: "name", Aliases: []string{"n", "jobname"},
+			Usage: "`NAMES` only jobs with these names",
+		},
+		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` only jobs in these partitions"},
+		&cli.StringSliceFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAMES` only jobs of these accounts"},
+		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS"},
+		&cli.StringSliceFlag{
+			Name: "reservation", Aliases: []string{"R"},
+			Usage: "`NAMES` only jobs in these reservations",
+		},
+		&cli.StringFlag{
+			Name: "nodelist", Aliases: []string{"w"},
+			Usage: "`NODES` only jobs running on any of these nodes",
+		},
 	}
 }
 

@@ -22,10 +22,10 @@ func Explain(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "explain",
 		Category:  command.CategoryJobs,
-		Usage:     "say why a job waits",
+		Usage:     "explain why a job is pending",
 		ArgsUsage: "JOB",
-		Description: command.Manual(`Says what a pending job asks for, which rule keeps how many nodes from it, what is ahead of it and, if the policy
-has said so, when it is expected to start. The rules are those that decide.`,
+		Description: command.Manual(`Shows a pending job's request, how many nodes each scheduling rule excludes, the
+jobs ahead of it, and its expected start if the policy has estimated one.`,
 			`rowel explain 7`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),

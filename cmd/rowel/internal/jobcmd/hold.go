@@ -18,12 +18,14 @@ func Hold() *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "keep pending jobs from starting",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Keeps jobs in the queue until they are released. What an operator holds only an operator releases, unless --releasable
-is given. `+selectionHelp,
+		Description: command.Manual(`Keeps jobs pending until they are released. Only an operator can release an
+operator's hold, unless it was set with --releasable.
+`+selectionHelp,
 			`rowel hold 7 12_3
 			rowel hold --user alice --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(),
-			&cli.BoolFlag{Name: "releasable", Usage: "let the owners release the jobs (scontrol uhold)"}, command.JSONFlag())...),
+			&cli.BoolFlag{Name: "releasable", Usage: "let the owners release the jobs, like scontrol uhold"},
+			command.JSONFlag())...),
 		Action: func(c *cli.Context) error {
 			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
 				return client.Hold(ctx, jobs, c.Bool("releasable"))
@@ -37,9 +39,10 @@ func Release() *cli.Command {
 	return &cli.Command{
 		Name:      "release",
 		Category:  command.CategoryJobs,
-		Usage:     "let held jobs start",
+		Usage:     "release held jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Undoes holds. A job that is not held is no error. `+selectionHelp,
+		Description: command.Manual(`Lets held jobs be scheduled again. A job that is not held is not an error.
+`+selectionHelp,
 			`rowel release 7
 			rowel release --me`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),
@@ -58,12 +61,13 @@ func Requeue() *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "requeue running or finished jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Makes jobs pending again under the same ID. A running job is first ended as by cancel. A finished job must
-be given by ID. Jobs submitted with --no-requeue are refused. `+selectionHelp,
+		Description: command.Manual(`Makes jobs pending again under the same ID. A running job is first terminated, as
+by cancel. A finished job must be given by ID. Jobs submitted with --no-requeue are refused.
+`+selectionHelp,
 			`rowel requeue 7
 			rowel requeue --hold --name sweep`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(),
-			&cli.BoolFlag{Name: "hold", Usage: "hold the jobs at the same time (scontrol requeuehold)"}, command.JSONFlag())...),
+			&cli.BoolFlag{Name: "hold", Usage: "also hold the jobs, like scontrol requeuehold"}, command.JSONFlag())...),
 		Action: func(c *cli.Context) error {
 			return control(c, func(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
 				return client.Requeue(ctx, jobs, c.Bool("hold"))

@@ -34,12 +34,13 @@ func Job(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "job",
 		Category: command.CategoryJobs,
-		Usage:    "look at one job",
+		Usage:    "show a job's details or script",
 		Subcommands: []*cli.Command{jobScriptCommand(), {
 			Name:      "show",
-			Usage:     "print all that is known of a job",
+			Usage:     "show the details of a job",
 			ArgsUsage: "[JOB]",
-			Description: command.Manual("Prints a job's record, as scontrol show job does; for an array, each of its records; without a job, all that are not over.",
+			Description: command.Manual(`Prints a job's record like scontrol show job, or all records of an array.
+Without a job, prints all unfinished jobs.`,
 				`rowel job show 7
 				rowel job show 12_3 --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),

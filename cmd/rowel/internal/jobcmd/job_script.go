@@ -19,9 +19,10 @@ func jobScriptCommand() *cli.Command {
 		Name:      "script",
 		Usage:     "print a job's batch script",
 		ArgsUsage: "JOB [FILE]",
-		Description: command.Manual("Prints the script of a job that is not over, as it was submitted, or writes it into a file that does not exist yet.",
+		Description: command.Manual(`Prints the script of an unfinished job as it was submitted, or writes it to a new
+file.`,
 			"rowel job script 7",
-			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 the file exists, or cannot be written",
+			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 the file exists or cannot be written",
 			command.ExitUnavailable),
 		Flags:  remote.Flags(),
 		Before: command.Args(1, 2),

@@ -34,15 +34,19 @@ func Priority() *cli.Command {
 	return &cli.Command{
 		Name:      "priority",
 		Category:  command.CategoryJobs,
-		Usage:     "show what the priority of waiting jobs is made of",
+		Usage:     "show the priority factors of pending jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Lists jobs that wait, the first of the queue first, with what each factor adds to their priority. The weights are in
-the cluster's specification; without any, jobs differ by --nice alone. An operator's own priority stands under BASE.`,
+		Description: command.Manual(`Lists pending jobs in queue order, with each factor's contribution to their
+priority. The weights are in the cluster's specification; without weights, only --nice matters. A priority set
+by an operator appears under BASE.`,
 			`rowel priority
 			rowel priority --user ann --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
-			&cli.StringSliceFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` only jobs of these partitions"},
+			&cli.StringSliceFlag{
+				Name: "partition", Aliases: []string{"p"},
+				Usage: "`NAMES` only jobs in these partitions",
+			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
 		Action: priority,

@@ -22,18 +22,30 @@ func Queue(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "queue",
 		Category: command.CategoryJobs,
-		Usage:    "list jobs that wait or run",
-		Description: command.Manual("Lists jobs, running ones first, then pending ones by priority. A pending job shows why it waits.",
+		Usage:    "list pending and running jobs",
+		Description: command.Manual(`Lists running jobs, then pending jobs by priority, with their pending reasons.`,
 			`rowel queue --me
 			rowel queue -t PD,R --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
 			&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
-			&cli.StringSliceFlag{Name: "states", Aliases: []string{"t", "state"}, Usage: "`STATES` only jobs in these states, names or codes, or all"},
-			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these jobs"},
-			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "also jobs that are over and still kept"},
-			&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "also account, QOS, priority and time limit"},
-			&cli.BoolFlag{Name: "start", Usage: "when and where jobs that wait are expected to start, as far as the policy has said"},
+			&cli.StringSliceFlag{
+				Name: "states", Aliases: []string{"t", "state"},
+				Usage: "`STATES` only jobs in these states, by name or code, or all",
+			},
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs"},
+			&cli.BoolFlag{
+				Name: "all", Aliases: []string{"a"},
+				Usage: "include jobs that finished within jobs.retention",
+			},
+			&cli.BoolFlag{
+				Name: "long", Aliases: []string{"l"},
+				Usage: "also show account, QOS, priority and time limit",
+			},
+			&cli.BoolFlag{
+				Name:  "start",
+				Usage: "show the expected start time and nodes of pending jobs, where the policy has estimated them",
+			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),

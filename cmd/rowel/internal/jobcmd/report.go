@@ -49,20 +49,30 @@ func Report(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "report",
 		Category: command.CategoryJobs,
-		Usage:    "sum up what jobs took",
-		Description: command.Manual(`Says how much of the cluster jobs had in a span of time, by user, account and partition, how long they waited, and
-which waited longest. Utilisation is of the CPUs that there are now. Who does not see others' jobs gets the sums of their own.`,
+		Usage:    "report usage by user, account and partition",
+		Description: command.Manual(`Summarizes the usage and wait times of a period, and lists the jobs that waited
+longest. Utilisation is relative to the cluster's current CPUs. Users who cannot see others' jobs get only their
+own totals.`,
 			`rowel report -S now-30days
 			rowel report -S 2026-01-01 -E 2026-02-01 -A physics --plot january.svg`,
 			command.ExitDone, command.ExitUsage, command.ExitUnavailable, "73 the plot cannot be written"),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` where the span begins; default: a week ago"},
-			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` where it ends; default: now"},
+			&cli.StringFlag{
+				Name: "starttime", Aliases: []string{"S"},
+				Usage: "`TIME` start of the period (default: a week ago)",
+			},
+			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` end of the period (default: now)"},
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
 			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
-			&cli.StringSliceFlag{Name: "partition", Aliases: []string{"r"}, Usage: "`NAMES` only jobs of these partitions"},
-			&cli.StringFlag{Name: "plot", Usage: "`FILE` draw CPUs in use and jobs that wait as SVG"},
-			&cli.BoolFlag{Name: "archive", Usage: "from the PostgreSQL database, which may keep jobs longer"},
+			&cli.StringSliceFlag{
+				Name: "partition", Aliases: []string{"r"},
+				Usage: "`NAMES` only jobs in these partitions",
+			},
+			&cli.StringFlag{Name: "plot", Usage: "`FILE` write an SVG plot of allocated CPUs and pending jobs"},
+			&cli.BoolFlag{
+				Name:  "archive",
+				Usage: "read from the PostgreSQL archive instead of the controller's history",
+			},
 			remote.StaleFlag(), command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),

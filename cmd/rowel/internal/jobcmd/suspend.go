@@ -16,10 +16,11 @@ func Suspend() *cli.Command {
 	return &cli.Command{
 		Name:      "suspend",
 		Category:  command.CategoryJobs,
-		Usage:     "stop running jobs until they are resumed",
+		Usage:     "suspend running jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Stops the processes of running jobs with SIGSTOP. They keep their memory and GPUs, and others get their CPUs; their
-time limit stands still. Only operators may. `+selectionHelp,
+		Description: command.Manual(`Stops the processes of running jobs with SIGSTOP and pauses their time limits. The
+jobs release their CPUs, but keep their memory and GPUs. Requires the operator role.
+`+selectionHelp,
 			`rowel suspend 7
 			rowel suspend --partition spare`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),
@@ -36,9 +37,11 @@ func Resume() *cli.Command {
 	return &cli.Command{
 		Name:      "resume",
 		Category:  command.CategoryJobs,
-		Usage:     "let suspended jobs run on",
+		Usage:     "resume suspended jobs",
 		ArgsUsage: "[JOB...]",
-		Description: command.Manual(`Lets suspended jobs run on: at once, or as soon as others have left their CPUs. Only operators may. `+selectionHelp,
+		Description: command.Manual(`Continues suspended jobs as soon as their CPUs are free. Requires the operator
+role.
+`+selectionHelp,
 			`rowel resume 7
 			rowel resume --state SUSPENDED`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(selectionFlags(), command.JSONFlag())...),

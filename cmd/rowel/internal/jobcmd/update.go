@@ -23,32 +23,57 @@ func Update(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "update",
 		Category:  command.CategoryJobs,
-		Usage:     "change what jobs ask for",
+		Usage:     "change the options of pending or running jobs",
 		ArgsUsage: "JOB...",
-		Description: command.Manual(`Changes pending jobs; of running ones only the name, the comment and the time limit. Only operators extend a running
-job or raise a priority. --nice sets the priority anew. Jobs are named by number (7), element (7_3) or elements (7_[1-3]).
-Admission rules and limits judge the changed job as they judge a submission.`,
+		Description: command.Manual(`Changes pending jobs. For a running job, only the name, comment and time limit can
+change. Extending a running job or raising a priority requires the operator role. Admission rules and limits
+apply as they do to a submission.
+JOB is a job ID (7) or array elements (7_3, 7_[1-3]). Omitted options keep their values.`,
 			`rowel update 7 --time=2:00:00 --partition=long
 			rowel update 7 --time=+30
 			rowel update 12 --array-limit=20`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "time", Aliases: []string{"t"}, Usage: "`LIMIT` time limit, as submit takes it; +LIMIT and -LIMIT add and subtract"},
-			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` name"},
+			&cli.StringFlag{
+				Name: "time", Aliases: []string{"t"},
+				Usage: "`LIMIT` time limit, in the format of submit; +LIMIT adds and -LIMIT subtracts",
+			},
+			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` job name"},
 			&cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` partition, or a comma-separated list"},
-			&cli.StringFlag{Name: "comment", Usage: "`TEXT` remark; empty for none"},
-			&cli.StringFlag{Name: "nice", Usage: "`N` lower the priority by N from the usual"},
-			&cli.StringFlag{Name: "priority", Usage: "`N` place in the queue, higher first"},
-			&cli.BoolFlag{Name: "first", Usage: "give them a priority before all that wait of the same owner, partition, account and QOS; for operators"},
-			&cli.StringFlag{Name: "array-limit", Usage: "`N` elements of an array that run at once; 0 for all"},
-			&cli.StringFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAME` account that pays"},
+			&cli.StringFlag{Name: "comment", Usage: "`TEXT` comment; empty clears it"},
+			&cli.StringFlag{Name: "nice", Usage: "`N` lower the computed priority by N; also undoes --priority"},
+			&cli.StringFlag{Name: "priority", Usage: "`N` fixed priority; higher starts first"},
+			&cli.BoolFlag{
+				Name:  "first",
+				Usage: "move ahead of the owner's pending jobs with the same partition, account and QOS; operators only",
+			},
+			&cli.StringFlag{
+				Name:  "array-limit",
+				Usage: "`N` maximum number of array elements running at once; 0 is unlimited",
+			},
+			&cli.StringFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAME` account to charge"},
 			&cli.StringFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAME` quality of service"},
-			&cli.StringFlag{Name: "constraint", Aliases: []string{"C"}, Usage: "`FEATURES` that nodes must have; empty for any"},
-			&cli.StringFlag{Name: "nodelist", Aliases: []string{"w"}, Usage: "`NODES` that must be among the job's; empty for any"},
-			&cli.StringFlag{Name: "exclude", Aliases: []string{"x"}, Usage: "`NODES` that must not be; empty for none"},
-			&cli.StringFlag{Name: "begin", Aliases: []string{"b"}, Usage: "`TIME` before which it does not start; empty for none"},
-			&cli.StringFlag{Name: "deadline", Usage: "`TIME` by which it must be over; empty for none"},
-			&cli.StringFlag{Name: "dependency", Aliases: []string{"d"}, Usage: "`LIST` of jobs that it waits for; empty for none"},
-			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty for none"},
+			&cli.StringFlag{
+				Name: "constraint", Aliases: []string{"C"},
+				Usage: "`FEATURES` required node features; empty clears them",
+			},
+			&cli.StringFlag{
+				Name: "nodelist", Aliases: []string{"w"},
+				Usage: "`NODES` nodes that the allocation must include; empty clears them",
+			},
+			&cli.StringFlag{
+				Name: "exclude", Aliases: []string{"x"},
+				Usage: "`NODES` nodes that the allocation must not include; empty clears them",
+			},
+			&cli.StringFlag{
+				Name: "begin", Aliases: []string{"b"},
+				Usage: "`TIME` earliest start time; empty clears it",
+			},
+			&cli.StringFlag{Name: "deadline", Usage: "`TIME` latest end time; empty clears it"},
+			&cli.StringFlag{
+				Name: "dependency", Aliases: []string{"d"},
+				Usage: "`LIST` dependencies, such as afterok:7; empty clears them",
+			},
+			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty clears it"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, -1),

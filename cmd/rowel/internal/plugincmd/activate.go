@@ -24,34 +24,60 @@ type pluginActivateOutput struct {
 func pluginActivateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "activate",
-		Usage:     "put an installed plugin to work",
+		Usage:     "activate an installed plugin",
 		ArgsUsage: "NAME@VERSION",
-		Description: command.Manual(`The leader loads the plugin, gives it its configuration and tries it on the jobs and nodes of the moment. If it
-fails, it is refused and what was at work goes on; if not, it decides from the next cycle on, on every controller that
-comes to lead. What was at work before comes back with rowel plugin rollback. A check is asked on every node within
-seconds.
+		Description: command.Manual(`The leader loads and configures the plugin, and tests it on the current jobs and
+nodes. If the test fails, nothing changes. Otherwise a policy takes effect in the next cycle, and a health check
+runs on every node within seconds. The activation survives failovers; rowel plugin rollback undoes it.
 A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
 			`rowel plugin activate strict@1.0.0
 			rowel plugin activate disk@0.1.0 --interval 30s --fail-after 2
-			rowel plugin activate backfill@1.1.0 --config backfill.json --partition default`,
+			rowel plugin activate backfill@1.1.0 --config backfill.json --partition main`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage,
-			"65 there is no such configuration file, or the plugin does not take it", command.ExitUnavailable),
+			"65 the configuration file is missing, or the plugin rejects it", command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "config", Usage: "`FILE` the plugin's configuration, in JSON"},
+			&cli.StringFlag{Name: "config", Usage: "`FILE` JSON configuration of the plugin (default: {})"},
 			fileFlag(),
 			&cli.StringFlag{
 				Name: "partition", Aliases: []string{"p"},
-				Usage: "`NAME` limit a policy to this partition, or a health check to these (comma-separated); default: the whole cluster",
+				Usage: "`NAME` partition of a policy, or comma-separated partitions of a health check (default: all)",
 			},
-			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE` limit a health check to nodes with this label or feature; may be repeated"},
-			&cli.StringSliceFlag{Name: "grant", Usage: "`GRANT` let a health check read a path (read:PATH) or the output of an agent's command (command:NAME); may be repeated"},
-			&cli.IntFlag{Name: "position", Usage: "`N` of an admission rule or a check: its place in the list, from 1; default: where it is, or last"},
-			&cli.DurationFlag{Name: "interval", Usage: "`DURATION` of a check: between two answers; default: 1m, with --when idle 24h"},
-			&cli.UintFlag{Name: "fail-after", Usage: "`N` of a check: times unfit in a row until the node takes no jobs; default: 3"},
-			&cli.UintFlag{Name: "recover-after", Usage: "`N` of a check: times fit in a row until it takes them again; default: 3"},
-			&cli.StringFlag{Name: "when", Usage: "`idle`: the check has each node to itself while it is asked"},
-			&cli.UintFlag{Name: "max-unavailable", Usage: "`N` with --when idle: nodes that it has at once; default: 1"},
-			&cli.StringFlag{Name: "on", Usage: "`leader`: the check is asked there, and sees what agents measure; default: on every node"},
+			&cli.StringSliceFlag{
+				Name:  "label",
+				Usage: "`KEY=VALUE` limit a health check to nodes with this label or feature; repeatable",
+			},
+			&cli.StringSliceFlag{
+				Name:  "grant",
+				Usage: "`GRANT` let a health check read a path (read:PATH) or a command (command:NAME); repeatable",
+			},
+			&cli.IntFlag{
+				Name:  "position",
+				Usage: "`N` position of an admission rule or health check, from 1 (default: unchanged, or last)",
+			},
+			&cli.DurationFlag{
+				Name:  "interval",
+				Usage: "`DURATION` time between runs of a health check (default: 1m, or 24h with --when idle)",
+			},
+			&cli.UintFlag{
+				Name:  "fail-after",
+				Usage: "`N` consecutive unhealthy results that take a node out of service (default: 3)",
+			},
+			&cli.UintFlag{
+				Name:  "recover-after",
+				Usage: "`N` consecutive healthy results that return a node to service (default: 3)",
+			},
+			&cli.StringFlag{
+				Name:  "when",
+				Usage: "`idle` run the health check with exclusive use of an idle node (default: at any time)",
+			},
+			&cli.UintFlag{
+				Name:  "max-unavailable",
+				Usage: "`N` nodes that a health check with --when idle may occupy at once (default: 1)",
+			},
+			&cli.StringFlag{
+				Name:  "on",
+				Usage: "`leader` run the health check on the leader, with agents' measurements (default: on each node)",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -131,12 +157,13 @@ type pluginDeactivateOutput struct {
 func pluginDeactivateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "deactivate",
-		Usage:     "take a plugin out of work",
+		Usage:     "deactivate a plugin",
 		ArgsUsage: "NAME",
-		Description: command.Manual(`A policy leaves its place to the next one: that of the cluster behind a partition's, then plugins.policy of the
-configuration, then the embedded one. The plugin stays installed; rowel plugin rollback puts it back.`,
+		Description: command.Manual(`The plugin stays installed, and rowel plugin rollback reactivates it. A deactivated
+policy is replaced by the first of: the cluster's policy, plugins.policy in the configuration, the embedded
+policy.`,
 			`rowel plugin deactivate strict
-			rowel plugin deactivate strict --partition default`,
+			rowel plugin deactivate strict --partition main`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
 		Before: command.Args(1, 1),
@@ -154,7 +181,7 @@ configuration, then the embedded one. The plugin stays installed; rowel plugin r
 func partitionOfPolicyFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "partition", Aliases: []string{"p"},
-		Usage: "`NAME` of a policy: in this partition instead of the whole cluster",
+		Usage: "`NAME` deactivate this partition's policy (default: the cluster's)",
 	}
 }
 
@@ -166,10 +193,10 @@ type pluginRollbackOutput struct {
 func pluginRollbackCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "rollback",
-		Usage:     "bring back what was at work before a plugin",
+		Usage:     "undo a plugin's last activation or deactivation",
 		ArgsUsage: "NAME",
-		Description: command.Manual(`Undoes the last activation or deactivation in the place of the plugin, with the configuration and grants of then;
-the eight last steps can be undone. What comes back is tried first, as with rowel plugin activate.`,
+		Description: command.Manual(`Restores the previous plugin of that slot, with its configuration and grants. Up to
+eight changes can be undone. The restored plugin is tested first, as by rowel plugin activate.`,
 			"rowel plugin rollback strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
 		Before: command.Args(1, 1),
@@ -200,9 +227,10 @@ type pluginResetOutput struct {
 func pluginResetCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "reset",
-		Usage:     "ask a plugin again that has failed too often",
+		Usage:     "reset a plugin's circuit breaker",
 		ArgsUsage: "NAME",
-		Description: command.Manual("Closes the circuit of a plugin on every controller, also of the embedded policy, and tries again at once what did not start.",
+		Description: command.Manual(`Closes the circuit breaker of a plugin, or of the embedded policy, on every
+controller. A plugin that failed to start is retried at once.`,
 			"rowel plugin reset strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),

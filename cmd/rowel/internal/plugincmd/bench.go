@@ -36,11 +36,11 @@ type benchResultOutput struct {
 func pluginBenchCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "bench",
-		Usage:     "measure a policy beside the embedded one",
+		Usage:     "benchmark a policy against the embedded one",
 		ArgsUsage: "FILE.wasm|NAME",
-		Description: command.Manual(`Runs cycles of the policy and of the embedded one, in turn, on the same made-up clusters: full, busy to 70 % and
-idle. Prints what a cycle took, its fuel in millions of units, how many jobs it started and on how many CPUs. What one
-cycle starts says nothing of how long jobs wait in the end.
+		Description: command.Manual(`Runs both policies in turn on the same synthetic clusters: full, 70 % allocated and
+idle. Prints each cycle's time, its fuel in millions of units, and the jobs and CPUs that it started. To compare
+wait times, use rowel simulate.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			"rowel plugin bench patience.wasm --nodes 5000 --jobs 10000",
 			command.ExitDone, command.ExitUsage, exitViolation, exitNoModule),

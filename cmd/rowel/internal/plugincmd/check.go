@@ -52,7 +52,7 @@ type pluginProblemOutput struct {
 	Trace    string `json:"trace,omitempty"`
 }
 
-const exitViolation = "65 the file is no plugin, or breaks a rule"
+const exitViolation = "65 the file is not a plugin, or the plugin misbehaves"
 
 func pluginCheckCommand() *cli.Command {
 	return &cli.Command{
@@ -65,7 +65,7 @@ beside idle nodes without a reason. It needs no cluster.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin check patience.wasm
 			rowel plugin check patience.wasm --nodes 5000 --jobs 10000 --config patience.json`,
-			"0 it breaks no rule", command.ExitUsage, exitViolation, exitNoModule),
+			"0 no problems found", command.ExitUsage, exitViolation, exitNoModule),
 		Flags:  append(append(ownInputFlags(), trialFlags()...), command.JSONFlag()),
 		Action: pluginCheck,
 	}
@@ -74,15 +74,24 @@ NAME is a shipped plugin: see rowel plugin install --help.`,
 // trialFlags returns the flags of the commands that run a plugin locally.
 func trialFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.IntFlag{Name: "nodes", Value: 1000, Usage: "`N` nodes of the made-up cluster"},
-		&cli.IntFlag{Name: "jobs", Value: 1000, Usage: "`N` jobs that wait there"},
-		&cli.StringFlag{Name: "config", Usage: "`FILE.json` the plugin's configuration; default: {}"},
-		&cli.BoolFlag{Name: "grant", Usage: "give it what it asks for"},
+		&cli.IntFlag{Name: "nodes", Value: 1000, Usage: "`N` nodes in the synthetic cluster (default: 1000)"},
+		&cli.IntFlag{Name: "jobs", Value: 1000, Usage: "`N` pending jobs in the synthetic cluster (default: 1000)"},
+		&cli.StringFlag{Name: "config", Usage: "`FILE.json` configuration of the plugin (default: {})"},
+		&cli.BoolFlag{Name: "grant", Usage: "give the plugin all the grants that it requests"},
 		fileFlag(),
 		feedFlag(),
-		&cli.StringFlag{Name: "memory", Value: "256MiB", Usage: "`SIZE` as plugins.memory of a controller"},
-		&cli.Int64Flag{Name: "fuel", Value: 20_000, Usage: "`N` millions of units, as plugins.fuel"},
-		&cli.DurationFlag{Name: "deadline", Value: 5 * time.Second, Usage: "`TIME` as plugins.deadline"},
+		&cli.StringFlag{
+			Name: "memory", Value: "256MiB",
+			Usage: "`SIZE` memory limit, like plugins.memory (default: 256MiB)",
+		},
+		&cli.Int64Flag{
+			Name: "fuel", Value: 20_000,
+			Usage: "`N` fuel limit per call in millions of units, like plugins.fuel (default: 20000)",
+		},
+		&cli.DurationFlag{
+			Name: "deadline", Value: 5 * time.Second,
+			Usage: "`TIME` timeout per call, like plugins.deadline (default: 5s)",
+		},
 	}
 }
 

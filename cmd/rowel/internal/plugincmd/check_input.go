@@ -27,8 +27,14 @@ const maxOwnInput = 16 << 20
 
 func ownInputFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "submission", Usage: "`FILE` batch script or JSON request for an admission rule; default: synthetic jobs"},
-		&cli.StringFlag{Name: "facts", Usage: "`FILE.json` node facts or whole request for a health check; default: synthetic nodes"},
+		&cli.StringFlag{
+			Name:  "submission",
+			Usage: "`FILE` batch script or JSON request for an admission rule (default: synthetic jobs)",
+		},
+		&cli.StringFlag{
+			Name:  "facts",
+			Usage: "`FILE.json` node facts or whole request for a health check (default: synthetic nodes)",
+		},
 	}
 }
 

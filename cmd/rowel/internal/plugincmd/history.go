@@ -38,14 +38,14 @@ type pluginEventOutput struct {
 func pluginHistoryCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "history",
-		Usage:     "tell who did what to plugins, newest first",
+		Usage:     "list plugin changes, newest first",
 		ArgsUsage: "[NAME]",
-		Description: command.Manual("Lists installations, activations and removals, of one plugin if it is named. The cluster remembers the last "+
-			strconv.Itoa(core.MaxPluginEvents)+".",
+		Description: command.Manual("Lists installations, activations and removals of all plugins, or of the named one.\n"+
+			"The cluster keeps the last "+strconv.Itoa(core.MaxPluginEvents)+".",
 			`rowel plugin history
 			rowel plugin history strict --limit 5`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.IntFlag{Name: "limit", Value: 100, Usage: "`N` how many at most"},
+			&cli.IntFlag{Name: "limit", Value: 100, Usage: "`N` maximum number of events (default: 100)"},
 			command.NoHeaderFlag(), command.JSONFlag(),
 		),
 		Before: command.Args(0, 1),

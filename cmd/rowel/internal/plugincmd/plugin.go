@@ -16,14 +16,14 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-const exitModule = "65 the file is no plugin that this cluster takes"
+const exitModule = "65 the file is not a valid plugin for this cluster"
 
 // Plugin returns the command "rowel plugin".
 func Plugin() *cli.Command {
 	return &cli.Command{
 		Name:     "plugin",
 		Category: command.CategoryCluster,
-		Usage:    "write plugins, install them, put them to work, undo that",
+		Usage:    "develop, install, activate and roll back plugins",
 		Subcommands: []*cli.Command{
 			pluginNewCommand(),
 			pluginUpdateSDKCommand(), pluginBuildCommand(),
@@ -57,19 +57,22 @@ type pluginInstallOutput struct {
 func pluginInstallCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "install",
-		Usage:     "put a plugin's file into the cluster",
+		Usage:     "upload a plugin to the cluster",
 		ArgsUsage: "FILE.wasm|NAME",
-		Description: command.Manual(`The leader looks at the file in the host that will run it, refuses what is no plugin, and replicates the
-bytes to every controller. An installed plugin does nothing until it is activated. Installing the same bytes again changes nothing; other
-bytes need another version.
+		Description: command.Manual(`The leader validates the module and replicates it to every controller. The plugin
+has no effect until it is activated. Installing the same file again changes nothing; a different file needs a
+new version.
 NAME is a shipped plugin. If it is not prebuilt, the Go on PATH builds it once. The names are:
 `+shippedList()+".",
 			`rowel plugin install strict.wasm
 			rowel plugin install strict.wasm --sha256 "$(cut -d' ' -f1 strict.wasm.sha256)"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, exitModule, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless this is its SHA-256"},
-			&cli.StringFlag{Name: "signature", Usage: "`FILE` that minisign made of it; default: FILE.wasm.minisig if there is one"},
+			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless it has this SHA-256"},
+			&cli.StringFlag{
+				Name:  "signature",
+				Usage: "`FILE` minisign signature of the plugin (default: FILE.wasm.minisig, if it exists)",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -136,9 +139,10 @@ type pluginRemoveOutput struct {
 func pluginRemoveCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "remove",
-		Usage:     "forget an installed plugin",
+		Usage:     "uninstall a plugin version",
 		ArgsUsage: "NAME@VERSION",
-		Description: command.Manual("Removes one version of a plugin from every controller, and from what can be rolled back to. One that is active is not removed.",
+		Description: command.Manual(`Removes one version of a plugin from every controller and from the rollback
+history. An active version cannot be removed.`,
 			"rowel plugin remove strict@1.0.0",
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),

@@ -32,16 +32,22 @@ type pluginRecordOutput struct {
 func pluginRecordCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "record",
-		Usage:     "record what policies are asked and answer",
+		Usage:     "record policy calls for replay",
 		ArgsUsage: "FILE",
-		Description: command.Manual(`Writes every call of a policy to FILE as it happens: the picture, the plan, fuel and time. Runs until Ctrl-C, until
---duration is over or FILE has the --size, through changes of leader. Scheduling does not wait for it. rowel plugin replay
-repeats what was recorded. FILE tells the names of users and what their jobs ask for.`,
+		Description: command.Manual(`Writes the input, plan, fuel and time of every policy call to FILE, for rowel
+plugin replay. Recording never delays scheduling, continues across failovers, and stops at Ctrl-C, --duration or
+--size. FILE contains user names and job requests.`,
 			`rowel plugin record cycles.bin --duration 10m`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
-			&cli.DurationFlag{Name: "duration", Usage: "`TIME` to record for, such as 10m; default: until Ctrl-C"},
-			&cli.StringFlag{Name: "size", Value: "256MiB", Usage: "`SIZE` that ends the recording"},
+			&cli.DurationFlag{
+				Name:  "duration",
+				Usage: "`TIME` stop after this time, such as 10m (default: until Ctrl-C)",
+			},
+			&cli.StringFlag{
+				Name: "size", Value: "256MiB",
+				Usage: "`SIZE` stop when the file reaches this size (default: 256MiB)",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),

@@ -69,19 +69,22 @@ type jobDifferenceOutput struct {
 func pluginReplayCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "replay",
-		Usage:     "ask a policy again what was recorded",
+		Usage:     "replay recorded calls against a policy",
 		ArgsUsage: "FILE.wasm|NAME RECORDING",
-		Description: command.Manual(`Gives the pictures of a recording to a policy, in the real host, and compares what it answers with what was answered then. If the
-recording has calls of the very same file, only those are repeated, and plans and fuel have to be equal to the bit. With
-another version, or another policy, it tells what would have been decided otherwise. Faults are shown with their stack traces.
-No cluster is needed.
+		Description: command.Manual(`Calls a policy with the inputs of a recording, and compares its plans with the
+recorded ones. If the recording has calls of the same module, only those are replayed, and plans and fuel must
+be identical. For any other module, the command lists the decisions that differ. Faults are shown with stack
+traces. It needs no cluster.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin replay strict.wasm cycles.bin
 			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
-			"0 everything is equal", "1 something differs", command.ExitUsage,
-			"65 a file is not what it should be, or the policy does not take its configuration", exitNoModule),
+			"0 no differences", "1 the results differ", command.ExitUsage,
+			"65 an input file is invalid, or the policy rejects its configuration", exitNoModule),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "config", Usage: "`FILE.json` the policy's configuration; default: as recorded"},
+			&cli.StringFlag{
+				Name:  "config",
+				Usage: "`FILE.json` configuration of the policy (default: the recorded one)",
+			},
 			command.JSONFlag(),
 		},
 		Before: command.Args(2, 2),

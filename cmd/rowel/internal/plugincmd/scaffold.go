@@ -21,18 +21,18 @@ type pluginNewOutput struct {
 func pluginNewCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "new",
-		Usage:     "write the module of a new plugin",
+		Usage:     "create the source code of a new plugin",
 		ArgsUsage: "policy|check|admission NAME",
-		Description: command.Manual(`Writes a small plugin in Go or Rust with its configuration's schema and a test, to a new directory. It builds and its test
-passes with the toolchain alone: the SDK is copied to the directory rowel-sdk, and nothing is fetched. With
---sdk the module builds on a checkout of Rowel instead.`,
+		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
+test. The SDK is copied into rowel-sdk, so the plugin builds offline.`,
 			`rowel plugin new policy patience
 			cd patience && go test . && rowel plugin build`,
-			command.ExitDone, "1 the directory is not empty", command.ExitUsage, "65 there is no such kind, name, language or checkout"),
+			command.ExitDone, "1 the directory is not empty", command.ExitUsage,
+			"65 invalid kind, name, language or --sdk directory"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "lang", Usage: "`LANGUAGE` go or rust; default: go"},
-			&cli.StringFlag{Name: "dir", Usage: "`DIR` to write to, instead of NAME"},
-			&cli.StringFlag{Name: "sdk", Usage: "`DIR` a checkout of Rowel to build on"},
+			&cli.StringFlag{Name: "lang", Usage: "`LANGUAGE` go or rust (default: go)"},
+			&cli.StringFlag{Name: "dir", Usage: "`DIR` directory to create (default: NAME)"},
+			&cli.StringFlag{Name: "sdk", Usage: "`DIR` use the SDK in this Rowel checkout (default: copy the SDK)"},
 			command.JSONFlag(),
 		},
 		Before: command.Args(2, 2),
@@ -69,16 +69,19 @@ type pluginBuildOutput struct {
 func pluginBuildCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "build",
-		Usage:     "build a plugin's module to its file",
+		Usage:     "compile a plugin to WebAssembly",
 		ArgsUsage: "[DIR|NAME]",
-		Description: command.Manual(`Builds the Go module in DIR, by default here, to WebAssembly with the Go toolchain on PATH or in /usr/local/go:
-without file paths in it, so that equal sources give equal bytes. A Rust crate is built with cargo.
+		Description: command.Manual(`Builds the Go module or Rust crate in DIR (default: the current directory), with
+the Go on PATH or in /usr/local/go, or with cargo. Go builds are reproducible.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin build
 			rowel plugin build patience -o /tmp/patience.wasm`,
-			command.ExitDone, command.ExitUsage, "65 the module does not build", "69 there is no toolchain"),
+			command.ExitDone, command.ExitUsage, "65 the build failed", "69 no toolchain found"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FILE` to write, instead of the directory's name and .wasm"},
+			&cli.StringFlag{
+				Name: "output", Aliases: []string{"o"},
+				Usage: "`FILE` output file (default: the directory's name plus .wasm)",
+			},
 			command.JSONFlag(),
 		},
 		Before: command.Args(0, 1),

@@ -46,19 +46,19 @@ type shadowSideOutput struct {
 func pluginShadowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "shadow",
-		Usage:     "try a policy beside the one that decides",
+		Usage:     "compare a policy with the active one on live input",
 		ArgsUsage: "NAME@VERSION|report|stop",
-		Description: command.Manual(`Has the leader ask an installed policy what it would do with the same jobs and nodes. Nothing of it is applied, and the policy that
-decides does not wait: cycles that come while the other is busy are skipped. It goes on under the next leader, until it is stopped;
-"report" says how the two compare since the leader came or the trial began.
+		Description: command.Manual(`The leader also calls this policy with the live jobs and nodes, but never applies
+its plans. The active policy does not wait for it: cycles are skipped while it is busy. Shadowing continues
+across failovers until "stop". "report" compares the two policies since shadowing began or the leader changed.
 A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
 			`rowel plugin shadow strict@2.0.0 --config strict.json
 			rowel plugin shadow report
 			rowel plugin shadow stop`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage,
-			"65 there is no such configuration file, or the policy does not take it", command.ExitUnavailable),
+			"65 the configuration file is missing, or the policy rejects it", command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "config", Usage: "`FILE` the policy's configuration, in JSON"},
+			&cli.StringFlag{Name: "config", Usage: "`FILE` JSON configuration of the policy (default: {})"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),

@@ -132,10 +132,10 @@ func toActivationOutput(a *core.Activation) activationOutput {
 func pluginListCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "list",
-		Usage: "list the plugins that are installed, and how they do",
-		Description: command.Manual(`Lists every version of every installed plugin by name, with the place where it is active and how it does there:
-active; open: it has failed too often and is not asked; starting; failed: it does not start, and what worked before goes on; standby:
-another one decides.`,
+		Usage: "list installed plugins and their status",
+		Description: command.Manual(`Lists every installed plugin version, where it is active, and its status: active;
+starting; open (its circuit breaker has tripped); failed (it cannot start, so its predecessor continues);
+standby (another plugin is in use).`,
 			`rowel plugin list
 			rowel plugin list --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.NoHeaderFlag(), command.JSONFlag()),
@@ -205,9 +205,10 @@ func shortDigest(sha256 string) string { return sha256[:min(len(sha256), 12)] }
 func pluginShowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "show",
-		Usage:     "print all that is known of a plugin",
+		Usage:     "show the details of a plugin",
 		ArgsUsage: "NAME[@VERSION]",
-		Description: command.Manual("Prints how the installed versions of a plugin describe themselves, where they are active and with which configuration.",
+		Description: command.Manual(`Prints the manifest of each installed version, where it is active, and its
+configuration.`,
 			"rowel plugin show strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),

@@ -19,14 +19,15 @@ import (
 func pluginTestCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "test",
-		Usage:     "run a plugin's tests on its compiled file",
+		Usage:     "run a plugin's tests against its compiled module",
 		ArgsUsage: "[DIR]",
-		Description: command.Manual(`Builds the Go module in DIR, by default here, loads the file in the host that a controller has, and runs the
-module's tests. Whatever they ask through package sdktest, the compiled plugin answers. go test runs the same tests natively.
+		Description: command.Manual(`Builds the Go module in DIR (default: the current directory), loads it as a
+controller would, and runs its tests with every sdktest call going to the compiled plugin. go test runs the same
+tests natively.
 For a Rust crate, the same applies to rowel::testing and cargo test.`,
 			`rowel plugin test
 			rowel plugin test patience`,
-			"0 they pass", command.ExitUsage, "65 the module does not build, or a test fails", "69 there is no toolchain"),
+			"0 the tests passed", command.ExitUsage, "65 the build or a test failed", "69 no toolchain found"),
 		Before: command.Args(0, 1),
 		Action: pluginTest,
 	}

@@ -19,17 +19,17 @@ import (
 func raftInspectCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "inspect",
-		Usage:     "print what the data directory of a stopped controller holds",
+		Usage:     "show the Raft state in a stopped controller's data directory",
 		ArgsUsage: "DIR",
-		Description: command.Manual(`Prints whose data it is, the Raft term and vote, the newest list of members, the snapshots and the last entries of
-the log. DIR is the controller's data_dir. Nothing is written, and a controller cannot start there meanwhile. Entries
-at the end of the log need not be committed.`,
+		Description: command.Manual(`Prints the server's identity, Raft term and vote, latest membership, snapshots and
+last log entries, which may be uncommitted. DIR is the controller's data_dir. The command is read-only, and
+locks out a controller while it runs.`,
 			`rowel raft inspect /var/lib/rowel
 			rowel raft inspect /var/lib/rowel --from 4711 --entries 20 --json`,
 			exitIntact, command.ExitUsage, exitCorrupt, exitLocked),
 		Flags: []cli.Flag{
-			&cli.Uint64Flag{Name: "entries", Value: 5, Usage: "`N` how many entries of the log to show at most"},
-			&cli.Uint64Flag{Name: "from", Usage: "`INDEX` the first entry to show; without it, the last ones"},
+			&cli.Uint64Flag{Name: "entries", Value: 5, Usage: "`N` maximum number of log entries to show (default: 5)"},
+			&cli.Uint64Flag{Name: "from", Usage: "`INDEX` first log entry to show (default: show the last entries)"},
 			command.JSONFlag(),
 		},
 		Action: raftInspect,

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	exitIntact  = "0 done, and nothing that was read is damaged"
-	exitCorrupt = "65 something is damaged"
-	exitLocked  = "73 a controller runs there, or no controller's data is there"
+	exitIntact  = "0 no corruption found in the data that was read"
+	exitCorrupt = "65 the data is corrupt"
+	exitLocked  = "73 the directory is in use by a controller, or has no controller data"
 )
 
 // Raft returns the command "rowel raft".
@@ -25,7 +25,7 @@ func Raft(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "raft",
 		Category: command.CategoryDaemons,
-		Usage:    "look at the data directory of a stopped controller, or recover from it",
+		Usage:    "inspect, verify or recover a stopped controller's data directory",
 		Subcommands: []*cli.Command{
 			raftInspectCommand(),
 			raftVerifyCommand(),

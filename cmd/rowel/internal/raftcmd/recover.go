@@ -19,19 +19,22 @@ import (
 func raftRecoverCommand(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "recover",
-		Usage:     "let one controller go on alone when most others are lost for good",
+		Usage:     "recover from a permanently lost quorum",
 		ArgsUsage: "DIR",
-		Description: command.Manual(`Makes the stopped controller the only member of a new cluster that holds all that its data directory holds. Entries
-that only the lost controllers had are lost, even if they were acknowledged. The others join with empty directories; one that
-comes back with its old directory is refused. Refused while any other member answers on its Raft port. The old directory
-is kept beside the new one. DIR is the controller's data_dir. Read docs/recovery.md first.`,
+		Description: command.Manual(`Makes the stopped controller the only member of a new cluster, with the state in
+DIR, its data_dir. Writes that only the lost controllers stored are lost, even if they were acknowledged. The
+old data is kept beside the new. Other controllers can rejoin only with empty directories.
+Refused while another member answers on its Raft port. Read docs/recovery.md first.`,
 			`rowel raft recover /var/lib/rowel --dry-run
 			rowel raft recover /var/lib/rowel --accept-data-loss`,
-			"0 done, or it could be done (--dry-run)", "1 refused, and why", command.ExitUsage,
-			"65 what is needed for it cannot be read", exitLocked),
+			"0 recovered; with --dry-run, recovery is possible", "1 refused; the message gives the reason",
+			command.ExitUsage, "65 the data needed for recovery is unreadable", exitLocked),
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "dry-run", Usage: "tell what would be done, and change nothing"},
-			&cli.BoolFlag{Name: "accept-data-loss", Usage: "do it"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be kept and lost, and change nothing"},
+			&cli.BoolFlag{
+				Name:  "accept-data-loss",
+				Usage: "run the recovery; jobs stored only on the lost controllers are lost permanently",
+			},
 			command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) error { return raftRecover(c, now()) },

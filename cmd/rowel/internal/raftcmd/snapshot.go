@@ -21,14 +21,14 @@ import (
 	"github.com/rowelhq/rowel/core/controller"
 )
 
-const exitBadSnapshot = "65 the file is no snapshot, or is damaged"
+const exitBadSnapshot = "65 the file is corrupt or is not a snapshot"
 
 // Snapshot returns the command "rowel snapshot".
 func Snapshot() *cli.Command {
 	return &cli.Command{
 		Name:     "snapshot",
 		Category: command.CategoryCluster,
-		Usage:    "save the cluster's state, look at what was saved, restore it",
+		Usage:    "back up and restore the cluster's state",
 		Subcommands: []*cli.Command{
 			snapshotSaveCommand(),
 			snapshotInspectCommand(),
@@ -40,16 +40,18 @@ func Snapshot() *cli.Command {
 func snapshotSaveCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "save",
-		Usage:     "save the cluster's state to a file while it runs",
+		Usage:     "back up the running cluster's state to a file",
 		ArgsUsage: "FILE",
-		Description: command.Manual(`Everything that the cluster acknowledged before the command began is in the file: jobs with their scripts and
-environments, nodes, plugins. Job history is not. FILE appears, readable by its owner alone, once it is complete, on disk
-and has been read back; a file of that name is replaced then. With --stale any controller answers from what it has, also
-when none leads.`,
+		Description: command.Manual(`Saves everything that was acknowledged before the command started: jobs with their
+scripts and environments, nodes, the specification and plugins, but not the job history. FILE gets mode 0600,
+and replaces an existing file only after it has been synced and read back. Requires the admin role.`,
 			`rowel snapshot save /backup/rowel-$(date +%F).snap`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
-			&cli.BoolFlag{Name: "stale", Usage: "save what the controller has that answers, without asking the leader"},
+			&cli.BoolFlag{
+				Name:  "stale",
+				Usage: "save the connected controller's replica, which may lag but needs no leader",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -88,12 +90,12 @@ func snapshotSave(c *cli.Context, client *api.Client) error {
 func snapshotInspectCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "inspect",
-		Usage:     "say what a saved state holds, and whether it is whole",
+		Usage:     "verify a snapshot file and summarize its contents",
 		ArgsUsage: "FILE",
-		Description: command.Manual(`Reads all of FILE as restoring it would, without a controller, and checks its checksums. The state.bin of a
-controller's own snapshots, in raft/snapshots of its data_dir, is such a file too.`,
+		Description: command.Manual(`Reads all of FILE and verifies its checksums, without contacting a controller. FILE
+can also be a state.bin under raft/snapshots in a controller's data_dir.`,
 			`rowel snapshot inspect /backup/rowel-2026-12-01.snap`,
-			"0 the file is whole", command.ExitUsage, exitBadSnapshot),
+			"0 the file is intact", command.ExitUsage, exitBadSnapshot),
 		Flags:  []cli.Flag{command.JSONFlag()},
 		Before: command.Args(1, 1),
 		Action: snapshotInspect,

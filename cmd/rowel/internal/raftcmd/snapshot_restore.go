@@ -19,7 +19,7 @@ import (
 func snapshotRestoreCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "restore",
-		Usage:     "replace the state of the running cluster by a saved one",
+		Usage:     "restore a snapshot into the running cluster",
 		ArgsUsage: "FILE",
 		Description: command.Manual(`Replaces the queue with the saved one. Jobs that were pending then are pending again, even if they have run since.
 Jobs that ran then and still run continue. All other jobs are ended and recorded in the history. Nodes, controllers and
@@ -28,12 +28,21 @@ A snapshot of another cluster needs --foreign; add --skip-jobs or --next-job to 
 assigned after the save. See docs/backup.md.`,
 			`rowel snapshot save /backup/before.snap
 			rowel snapshot restore /backup/rowel-2026-12-01.snap`,
-			command.ExitDone, "1 refused: it is of another cluster, or the sender may not", command.ExitUsage,
+			command.ExitDone, "1 refused: a snapshot of another cluster, or permission denied", command.ExitUsage,
 			exitBadSnapshot, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.BoolFlag{Name: "foreign", Usage: "take a snapshot of another cluster too, as after the loss of all controllers"},
-			&cli.Uint64Flag{Name: "next-job", Usage: "`N` give the next job this number or a higher one, if you know that others were given out"},
-			&cli.Uint64Flag{Name: "skip-jobs", Usage: "`N` leave this many job IDs unused after the last one in the snapshot"},
+			&cli.BoolFlag{
+				Name:  "foreign",
+				Usage: "accept a snapshot of another cluster, as needed after the loss of all controllers",
+			},
+			&cli.Uint64Flag{
+				Name:  "next-job",
+				Usage: "`N` continue job IDs at N or higher (default: after the last known ID)",
+			},
+			&cli.Uint64Flag{
+				Name:  "skip-jobs",
+				Usage: "`N` leave N job IDs unused after the last one in the snapshot (default: 0)",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),

@@ -13,15 +13,14 @@ import (
 func raftVerifyCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "verify",
-		Usage:     "look for damage in the data directory of a stopped controller",
+		Usage:     "check a stopped controller's data directory for corruption",
 		ArgsUsage: "DIR",
-		Description: command.Manual(`Reads every page, every entry of the log and every snapshot, compares all checksums, restores the snapshots and
-replays the log in memory, which takes as much of it as the controller does. Each damaged place is a line on standard
-error with its file and byte. DIR is the controller's data_dir. Nothing is written, and a controller cannot start there
-meanwhile.`,
+		Description: command.Manual(`Verifies the checksums of every page, log entry and snapshot, and replays the log,
+which needs as much memory as the controller. Reports each corruption on standard error with its file and
+offset. DIR is the controller's data_dir. The command is read-only, and locks out a controller while it runs.`,
 			`rowel raft verify /var/lib/rowel
 			rowel raft verify --json /mnt/backup/rowel`,
-			"0 everything is as it was written", command.ExitUsage, exitCorrupt, exitLocked),
+			"0 the data is intact", command.ExitUsage, exitCorrupt, exitLocked),
 		Flags:  []cli.Flag{command.JSONFlag()},
 		Action: raftVerify,
 	}

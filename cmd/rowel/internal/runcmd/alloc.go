@@ -30,16 +30,16 @@ func Alloc(now command.Clock) *cli.Command {
 		Name:      "alloc",
 		Aliases:   []string{"salloc"},
 		Category:  command.CategoryJobs,
-		Usage:     "allocate nodes and start a shell to use them from",
+		Usage:     "allocate nodes and start a shell",
 		ArgsUsage: "[[--] COMMAND [arguments]]",
 		Description: command.Manual(`Submits a job that only holds its nodes, then starts a shell or COMMAND on this machine. There,
 "rowel run" starts tasks on the nodes. The job ends when the shell exits, or a minute after this machine becomes
 unreachable. With --no-shell, it lasts until it is cancelled or reaches its time limit.`,
 			`rowel alloc -N2 -n8 --time=1:00:00
 			rowel alloc -N4 -- rowel run hostname`,
-			"N the exit code of the shell or the command",
-			"1 the job ended before it had nodes, which is said on standard error", command.ExitUsage,
-			"65 the cluster cannot accept what the job asks for", command.ExitUnavailable),
+			"N the exit code of the shell or command",
+			"1 the job ended before it got its nodes; standard error has the reason", command.ExitUsage,
+			"65 the cluster rejected the request", command.ExitUnavailable),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnAlloc)...),
 		Action: func(c *cli.Context) error { return alloc(c, now()) },
 	}

@@ -21,14 +21,14 @@ func Attach() *cli.Command {
 	return &cli.Command{
 		Name:      "attach",
 		Category:  command.CategoryJobs,
-		Usage:     "follow a job as if it had been started here",
+		Usage:     "follow a job's output and return its exit code",
 		ArgsUsage: "JOB",
-		Description: command.Manual(`Shows a job's output from its beginning and as it comes, and exits as the job did, also across a change
-of leader. Interrupting (Ctrl-C) leaves the job to itself.`,
+		Description: command.Manual(`Prints a job's output from the beginning, follows it across failovers, and returns
+the job's exit code. Ctrl-C detaches, and the job continues.`,
 			`rowel attach 7`,
-			"N the job's own exit code; 128+signal if a signal ended it",
-			"1 there is no such job, or it ended otherwise (TIMEOUT, CANCELLED, ...), which is said on standard error",
-			command.ExitUsage, command.ExitUnavailable, "130 interrupted: the job was left to itself"),
+			"N the job's exit code; 128+signal if a signal killed it",
+			"1 job not found, or it ended as TIMEOUT, CANCELLED or similar; standard error has the reason",
+			command.ExitUsage, command.ExitUnavailable, "130 detached by Ctrl-C; the job continues"),
 		Flags:  remote.Flags(),
 		Before: command.Args(1, 1),
 		Action: attachJob,

@@ -36,12 +36,16 @@ SBCAST_FORCE, SBCAST_PRESERVE, SBCAST_COMPRESS and SBCAST_TIMEOUT set the defaul
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace DEST if it exists"},
 			&cli.BoolFlag{Name: "preserve", Aliases: []string{"p"}, Usage: "keep the modification and access times"},
-			&cli.StringFlag{Name: "jobid", Aliases: []string{"j"}, Usage: "`JOB` running job; default: the present one"},
+			&cli.StringFlag{
+				Name: "jobid", Aliases: []string{"j"},
+				Usage: "`JOB` ID of a running job (default: the current job)",
+			},
 			command.OptionalValue(&cli.StringFlag{
 				Name: "compress", Aliases: []string{"C"}, Usage: "`TYPE` compress in transit, unless TYPE is none",
 			}),
 			&cli.StringFlag{
-				Name: "timeout", Aliases: []string{"t"}, Usage: "`SECONDS` fail after so long without progress; default: never",
+				Name: "timeout", Aliases: []string{"t"},
+				Usage: "`SECONDS` fail after this long without progress (default: never)",
 			},
 			&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "report each node's copy"},
 		),

@@ -17,13 +17,15 @@ func Logs() *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "print a job's output",
 		ArgsUsage: "JOB",
-		Description: command.Manual(`Prints what a job has written, its standard output and error to ours. With --follow it goes on until the
-job is over, also across a change of leader.`,
+		Description: command.Manual(`Copies a job's standard output and standard error to the same streams here.`,
 			`rowel logs 7
 			rowel logs -f 12_3`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until the job is over"},
-			&cli.StringFlag{Name: "stream", Usage: "`stdout|stderr` only this one"},
+			&cli.BoolFlag{
+				Name: "follow", Aliases: []string{"f"},
+				Usage: "keep printing until the job ends, across failovers",
+			},
+			&cli.StringFlag{Name: "stream", Usage: "`stdout|stderr` print only this stream (default: both)"},
 		),
 		Before: command.Args(1, 1),
 		Action: logs,

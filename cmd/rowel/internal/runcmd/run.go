@@ -30,7 +30,7 @@ func Run(now command.Clock) *cli.Command {
 		Name:      "run",
 		Aliases:   []string{"srun"},
 		Category:  command.CategoryJobs,
-		Usage:     "run a command as a job or job step, with its output here",
+		Usage:     "run a command as a job or job step and show its output",
 		ArgsUsage: "[--] COMMAND [arguments]",
 		Description: command.Manual(`Inside a job, or with --jobid, starts a job step: tasks on the job's nodes, with their own ID and
 share of its CPUs, memory and GPUs. Elsewhere it first submits a job of the requested size and waits for it.
@@ -39,10 +39,10 @@ they read standard input unless --input says otherwise, and signals reach them a
 For a new job of one task, Ctrl-C cancels the job, and a second Ctrl-C detaches from it.`,
 			`rowel run -c4 --mem=2G -- make -j4 test
 			rowel run --pty bash`,
-			"N the command's own exit code; 128+signal if a signal ended it",
-			"1 the job ended otherwise (TIMEOUT, CANCELLED, NODE_FAIL, ...), which is said on standard error",
-			command.ExitUsage, "65 the cluster cannot accept what the job asks for", command.ExitUnavailable,
-			"130 interrupted twice: the job was left to itself"),
+			"N the command's exit code; 128+signal if a signal killed it",
+			"1 the job ended as TIMEOUT, CANCELLED, NODE_FAIL or similar; standard error has the reason",
+			command.ExitUsage, "65 the cluster rejected the request", command.ExitUnavailable,
+			"130 detached by a second Ctrl-C"),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnRun)...),
 		Action: func(c *cli.Context) error { return withExitVariables(runJob(c, now())) },
 	}

@@ -37,7 +37,7 @@ func Submit(now command.Clock) *cli.Command {
 		Name:     "submit",
 		Aliases:  []string{"sbatch"},
 		Category: command.CategoryJobs,
-		Usage:    "queue a batch script or a command",
+		Usage:    "submit a batch script or a command",
 		UsageText: strings.Join([]string{
 			"rowel submit [options] SCRIPT [arguments]",
 			"rowel submit [options] -- COMMAND [arguments]",
@@ -45,16 +45,17 @@ func Submit(now command.Clock) *cli.Command {
 			"rowel submit [options] < SCRIPT",
 		}, "\n"),
 		ArgsUsage: "[SCRIPT | -- COMMAND] [arguments]",
-		Description: command.Manual(`Queues a job and prints its number. A script says what it needs in #SBATCH lines before its
-first command, with the options below; the command line wins over the script.
-Unsupported options are refused; tuning hints without effect, and requests that no node can satisfy, give a warning.`,
+		Description: command.Manual(`Queues a job and prints its ID. A script can give the options below in #SBATCH
+lines before its first command; the command line overrides them.
+Unsupported options are refused. Tuning hints without effect, and requests that no node can satisfy, give a
+warning.`,
 			`rowel submit --time=10 --mem=2G train.sh fold-1
 			rowel submit -n4 -- make -j4
 			rowel submit --array=0-99%10 --wrap 'echo $SLURM_ARRAY_TASK_ID'`,
-			"0 the job is queued, whatever happens to this machine; with --wait: it succeeded", command.ExitRefused,
+			"0 the job is durably queued; with --wait, it succeeded", command.ExitRefused,
 			command.ExitUsage,
-			"65 the script cannot be read or understood, or asks for what cannot be", command.ExitUnavailable,
-			"N with --wait: the job's own exit code, the highest of an array; 128+signal if a signal ended it"),
+			"65 the script is unreadable or invalid, or the request can never be satisfied", command.ExitUnavailable,
+			"N with --wait: the job's exit code, or an array's highest; 128+signal if a signal killed it"),
 		Flags:  remote.Flags(append(command.OptionFlags(batch.OnSubmit), command.JSONFlag())...),
 		Action: func(c *cli.Context) error { return submit(c, now()) },
 	}

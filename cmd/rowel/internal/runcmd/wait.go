@@ -15,12 +15,13 @@ func Wait(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "wait",
 		Category:  command.CategoryJobs,
-		Usage:     "wait until jobs are over and exit as they did",
+		Usage:     "wait for jobs to finish and return their exit code",
 		ArgsUsage: "JOB...",
-		Description: command.Manual("Prints nothing on standard output unless asked to with --json. Arrays are waited for whole.",
+		Description: command.Manual(`Waits for the jobs, including all elements of an array. Prints nothing on standard
+output without --json.`,
 			`rowel wait 7 && echo it worked`,
-			"0 every job is COMPLETED", "N the highest exit code of the jobs; 128+signal if a signal ended one",
-			"1 there is no such job, or one ended otherwise (TIMEOUT, CANCELLED, ...), which is said on standard error",
+			"0 every job is COMPLETED", "N the highest exit code of the jobs; 128+signal if a signal killed one",
+			"1 job not found, or one ended as TIMEOUT, CANCELLED or similar; standard error has the reason",
 			command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, -1),
