@@ -25,6 +25,8 @@ const (
 	runningJob   = `rowel release $job; until test -e began.$job; do sleep 0.02; done`
 	suspendedJob = runningJob + `; rowel suspend $job`
 	finishedJob  = `touch end.$job; rowel release $job; rowel wait $job`
+	slurmSite    = `site=$repository/cmd/rowel/internal; mkdir -p etc/slurm
+		cp -r "$site"/slurmimport/testdata/site/* etc/slurm; cp etc/slurm/{cluster.cfg,qos.txt} "$site"/sacctfile/testdata/sacct.txt .`
 )
 
 // exampleSteps lists the commands whose examples need preparation or an order. All others run first, as they are.
@@ -51,7 +53,8 @@ var exampleSteps = []exampleStep{
 	{command: "node drain"},
 	{command: "node resume"},
 
-	{command: "simulate"},
+	{command: "import slurm", before: slurmSite, after: `rowel config check --role agent imported/agent-n001.hcl`},
+	{command: "simulate", before: slurmSite},
 	{command: "plugin install", after: `rowel plugin install disk.wasm`},
 	{command: "plugin shadow"},
 	{command: "plugin activate", after: `rowel plugin deactivate disk`},

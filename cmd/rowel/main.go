@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/clustercmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemoncmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/plugincmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/raftcmd"
@@ -68,6 +69,7 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Reservation(now),
 		clustercmd.Apply(),
 		clustercmd.Export(),
+		importcmd.Import(),
 		clustercmd.Limits(),
 		clustercmd.Shares(),
 		plugincmd.Plugin(),

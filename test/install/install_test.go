@@ -84,6 +84,19 @@ func TestDebianPackage(t *testing.T) {
 	m.want(0, "Activated fifo@", "plugin", "activate", "fifo")
 	m.until("fifo is active", func() bool { return m.status().Policy.Name == "fifo" })
 	m.runJob("fifo", "wasm")
+	applyImportedSite(t, m)
+}
+
+// applyImportedSite checks that an imported specification, which names three shipped plugins, applies as it is.
+func applyImportedSite(t *testing.T, m machine) {
+	site, err := filepath.Abs("../../cmd/rowel/internal/slurmimport/testdata/site")
+	must(t, err)
+	m.want(0, "Wrote", "import", "slurm", site, "--accounts", site+"/cluster.cfg", "--qos", site+"/qos.txt")
+	m.want(0, "shipped plugins to install", "apply", "rowel-import/spec.hcl", "--dry-run")
+	m.want(1, "not installed", "plugin", "show", "topology")
+	m.want(0, "Installed the shipped plugin topology@", "apply", "rowel-import/spec.hcl", "--yes")
+	m.want(0, "Nothing to change", "apply", "rowel-import/spec.hcl", "--yes")
+	m.want(1, "10002 array elements", "submit", "--array", "1-10002", "--wrap", "true")
 }
 
 // installLimits installs a shipped admission rule by name and checks that it rejects a job.

@@ -36,10 +36,11 @@ func Apply() *cli.Command {
 		Category:  command.CategoryCluster,
 		Usage:     "give the cluster the specification in a file",
 		ArgsUsage: "FILE",
-		Description: command.Manual(`The file says all there is to say of partitions, QOS, accounts, users, licenses, nodes' features, reservations,
-priorities and active plugins: what it leaves out is gone. It is HCL, or JSON if its name ends in .json; - is standard input.
-First it is checked as a whole, by the leader too, and what would change is printed. On a terminal you are asked then;
-elsewhere --yes is needed. All of it changes at once, or nothing. If somebody else has changed it since, nothing does.`,
+		Description: command.Manual(`Replaces the cluster's partitions, QOS, accounts, users, licenses, node features, reservations, priorities and
+active plugins with those in FILE; anything that it leaves out is removed. FILE is HCL, or JSON if its name ends in .json;
+- is standard input. The command checks the file, prints the changes and asks for confirmation; without a terminal it
+requires --yes. It first installs shipped plugins that the file names and the cluster lacks. The change is atomic, and is
+refused if the specification has changed meanwhile.`,
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
 			rowel apply spec.hcl --yes`,
@@ -80,8 +81,16 @@ func apply(c *cli.Context) error {
 		}
 		replaced := core.SpecReplaced{Index: seen, Unchanged: true}
 		if !diff.Empty() {
-			if _, err := client.ReplaceSpec(c.Context, spec, seen, true); err != nil {
+			missing, err := missingShipped(c, client, spec)
+			if err != nil {
 				return err
+			}
+			if _, err := client.ReplaceSpec(c.Context, withoutPlugins(spec, missing), seen, true); err != nil {
+				return err
+			}
+			if len(missing) > 0 && !c.Bool("yes") {
+				command.Warn(c.App.ErrWriter, "shipped plugins to install, whose settings are checked then: "+
+					strings.Join(missing, ", "))
 			}
 			if ask {
 				if yes, err := confirm(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
@@ -89,6 +98,9 @@ func apply(c *cli.Context) error {
 				}
 			}
 			if !c.Bool("dry-run") {
+				if err := installShipped(c, client, missing); err != nil {
+					return err
+				}
 				if replaced, err = client.ReplaceSpec(c.Context, spec, seen, false); err != nil {
 					return err
 				}

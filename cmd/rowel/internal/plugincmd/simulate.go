@@ -15,6 +15,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sacctfile"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -29,15 +30,16 @@ func Simulate() *cli.Command {
 	return &cli.Command{
 		Name:     "simulate",
 		Category: command.CategoryCluster,
-		Usage:    "say what a policy would have done with a workload",
-		Description: command.Manual(`Runs a trace of jobs through the scheduler and the state of a controller by a clock of its own, and prints how long jobs
-waited, how much of the cluster was in use and who was served how. --trace reads the Standard Workload Format of the Parallel
-Workloads Archive, --from-history takes the jobs and nodes of a cluster; without either a trace is made up. With --against a second
-policy gets the same trace.`,
+		Usage:    "simulate a scheduling policy on a workload",
+		Description: command.Manual(`Runs a job trace through the controller's scheduler on a simulated clock, and prints wait times,
+utilisation and fairness. --trace reads the output of Slurm's "sacct -P" or the Standard Workload Format, and --from-history
+takes the jobs and nodes of a Rowel cluster. Without either, the workload is synthetic. --against runs a second policy on the
+same trace.`,
 			`rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
+			rowel simulate --trace sacct.txt --slurm-conf /etc/slurm/slurm.conf
 			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
 			command.ExitDone, command.ExitUsage,
-			"65 a file is not what it should be, or a policy does not take its configuration",
+			"65 an input file is invalid, or a policy refuses its configuration",
 			command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "policy", Value: plugin.DefaultPolicy, Usage: "`POLICY` a file; the name of one that is installed, also NAME@VERSION; or the name of a shipped policy"},
@@ -45,9 +47,10 @@ policy gets the same trace.`,
 			&cli.StringFlag{Name: "against", Usage: "`POLICY` another one to compare with"},
 			&cli.StringFlag{Name: "against-config", Usage: "`FILE.json` its configuration"},
 			feedFlag(),
-			&cli.StringFlag{Name: "trace", Usage: "`FILE.swf` the workload; may be compressed with gzip"},
+			&cli.StringFlag{Name: "trace", Usage: "`FILE` output of sacct -P, or an SWF trace; may be compressed with gzip"},
 			&cli.BoolFlag{Name: "from-history", Usage: "take the workload and the nodes of the cluster, its last 100000 jobs at most"},
 			&cli.StringFlag{Name: "nodes", Usage: "`NxCPUS[xMEMORY]` the nodes, such as 200x64x256G; several by commas"},
+			&cli.StringFlag{Name: "slurm-conf", Usage: "`FILE` take the nodes, with their GPUs, from this slurm.conf"},
 			&cli.StringFlag{Name: "node-labels", Usage: "`KEY=N` give each N consecutive nodes one value of a label; comma-separated, such as row=128,rack=32"},
 			&cli.IntFlag{Name: "jobs", Value: 5000, Usage: "`N` jobs of a workload that is made up"},
 			&cli.Float64Flag{Name: "load", Value: 0.9, Usage: "`PART` of the cluster that it would use without gaps"},
@@ -108,11 +111,19 @@ func openSimulation(c *cli.Context) (*workload, error) {
 			return nil, command.UsageErrorf("%s: --nodes: %w", command.Name(c), err)
 		}
 	}
+	if c.IsSet("slurm-conf") {
+		if s.nodes != nil {
+			return nil, command.UsageErrorf("%s: --nodes and --slurm-conf exclude each other: give one of them", command.Name(c))
+		}
+		if err := s.readSlurmNodes(c.String("slurm-conf")); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case c.IsSet("trace") && c.Bool("from-history"):
 		return nil, command.UsageErrorf("%s: --trace and --from-history exclude each other: give one of them", command.Name(c))
 	case c.IsSet("trace"):
-		err = s.read(c.String("trace"))
+		err = s.read(c, c.String("trace"))
 	case c.Bool("from-history"):
 		err = s.fetch(c)
 	default:
@@ -153,7 +164,7 @@ const (
 )
 
 // read loads a trace file. The nodes default to those in its header.
-func (s *workload) read(path string) error {
+func (s *workload) read(c *cli.Context, path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return core.Errorf(core.Invalid, "read the trace: %w", command.TrimPathError(err))
@@ -165,10 +176,18 @@ func (s *workload) read(path string) error {
 			return core.Errorf(core.Invalid, "%s: %w", path, err)
 		}
 	}
-	if s.trace, err = simulation.ReadSWF(inputfile.Limit(plain, "uncompressed", maxTraceBytes)); err != nil {
+	s.title = path
+	text := bufio.NewReaderSize(inputfile.Limit(plain, "uncompressed", maxTraceBytes), 64<<10)
+	start, err := text.Peek(text.Size())
+	if err != nil && err != io.EOF {
 		return core.Errorf(core.Invalid, "%s: %w", path, err)
 	}
-	s.title = path
+	if sacctfile.Recognize(start) {
+		return s.readSacct(c, text)
+	}
+	if s.trace, err = simulation.ReadSWF(text); err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", path, err)
+	}
 	if s.nodes != nil {
 		return nil
 	}
@@ -202,7 +221,7 @@ func (s *workload) fetch(c *cli.Context) error {
 			return core.Errorf(core.NotFound, "the cluster's history has no job that ran and is over")
 		}
 		if s.nodes != nil {
-			s.trace.IgnoreGres()
+			s.ignoreMissingGres()
 			return nil
 		}
 		nodes, err := client.Nodes(c.Context, false)

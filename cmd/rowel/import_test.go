@@ -1,0 +1,52 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+const smallSlurmConf = "SlurmctldHost=ctl\nNodeName=n[1-2] CPUs=4\nPartitionName=p Nodes=ALL Default=YES Hidden=YES\n"
+
+func TestImportSlurmWritesFilesOnce(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	conf, out := writeFile(t, filepath.Join(dir, "slurm.conf"), smallSlurmConf), filepath.Join(dir, "out")
+	agent := filepath.Join(out, "agent-n1.hcl")
+	text := rowel(t, "import", "slurm", dir, "-o", out).ok(t)
+	saved, _ := os.ReadFile(filepath.Join(out, "report.txt"))
+	if note := conf + ":3: Hidden=YES: not enforced"; !strings.Contains(text, note) || !strings.Contains(string(saved), note) ||
+		!strings.Contains(text, agent+" for n[1-2]\n") {
+		t.Errorf("output:\n%s\nreport.txt:\n%s", text, saved)
+	}
+	rowel(t, "config", "check", "--role", "agent", agent).ok(t)
+
+	writeFile(t, agent, "# edited")
+	rowel(t, "import", "slurm", conf, "-o", out).fails(t, core.ExitCannotOpen, "file exists")
+	if kept, _ := os.ReadFile(agent); string(kept) != "# edited" {
+		t.Errorf("the edited file was replaced by:\n%s", kept)
+	}
+	var told struct {
+		Files []struct{ Path, Nodes string }
+		Notes []struct {
+			Kind, Key string
+			Line      int
+		}
+	}
+	err := json.Unmarshal([]byte(rowel(t, "import", "slurm", conf, "-o", out, "--force", "--json").ok(t)), &told)
+	if err != nil || len(told.Files) != 4 || told.Files[2].Nodes != "n[1-2]" || len(told.Notes) != 1 || told.Notes[0].Line != 3 {
+		t.Errorf("JSON: %+v, %v", told, err)
+	}
+	rowel(t, "import", "slurm", conf, "--gres", filepath.Join(dir, "absent")).fails(t, core.ExitBadInput, "absent")
+}
+
+func TestSimulateNeedsNodesForSacctOutput(t *testing.T) {
+	t.Parallel()
+	const trace = "internal/sacctfile/testdata/sacct.txt"
+	rowel(t, "simulate", "--trace", trace).fails(t, core.ExitBadInput, "give --slurm-conf or --nodes")
+	rowel(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").fails(t, core.ExitUsage, "exclude each other")
+}

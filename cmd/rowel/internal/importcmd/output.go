@@ -1,0 +1,94 @@
+package importcmd
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+)
+
+// writeFiles writes nothing if one of the files exists, unless --force is given.
+func writeFiles(c *cli.Context, dir string, files []slurmimport.File) error {
+	for _, file := range files {
+		path := filepath.Join(dir, file.Name)
+		if _, err := os.Lstat(path); err == nil && !c.Bool("force") {
+			return &command.ExitError{
+				Code: core.ExitCannotOpen,
+				Err:  fmt.Errorf("file exists: %s; choose another --output, or give --force to replace it", path),
+			}
+		}
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+	}
+	for _, file := range files {
+		if err := command.ReplaceFile(filepath.Join(dir, file.Name), file.Contents, 0o644); err != nil {
+			return err
+		}
+	}
+	entries, _ := os.ReadDir(dir) // only for a warning
+	for _, entry := range entries {
+		name := entry.Name()
+		if stale, _ := filepath.Match("agent-*.hcl", name); stale &&
+			!slices.ContainsFunc(files, func(file slurmimport.File) bool { return file.Name == name }) {
+			command.Warn(c.App.ErrWriter, filepath.Join(dir, name)+" is not from this import; remove it if it is outdated")
+		}
+	}
+	return nil
+}
+
+func heading(kind slurmimport.Kind) string {
+	switch kind {
+	case slurmimport.Restriction:
+		return "Access rules and limits to review"
+	case slurmimport.Changed:
+		return "Carried over with a different meaning"
+	case slurmimport.Unsupported:
+		return "Not supported"
+	}
+	return "Not needed"
+}
+
+// formatNotes lists the notes by kind, one a line.
+func formatNotes(notes []slurmimport.Note) string {
+	var b strings.Builder
+	for i, n := range notes {
+		if i == 0 || n.Kind != notes[i-1].Kind {
+			fmt.Fprintf(&b, "%s:\n", heading(n.Kind))
+		}
+		b.WriteString(view.Printable(fmt.Sprintf("%s:%d: %s=%.200s: %s", n.File, n.Line, n.Key, n.Value, n.Reason)) + "\n")
+		if i == len(notes)-1 || n.Kind != notes[i+1].Kind {
+			b.WriteString("\n")
+		}
+	}
+	return b.String()
+}
+
+func formatSummary(result *slurmimport.Result, files []fileOutput) string {
+	var b strings.Builder
+	for _, file := range files {
+		if b.WriteString("Wrote " + file.Path); file.Nodes != nil {
+			b.WriteString(" for " + *file.Nodes)
+		}
+		b.WriteString("\n")
+	}
+	spec := result.Spec
+	fmt.Fprintf(&b, "Partitions: %d, QOS: %d, accounts: %d, users: %d\n",
+		len(spec.Partitions), len(spec.QOS), len(spec.Accounts), len(spec.Users))
+	counts := map[slurmimport.Kind]int{}
+	for _, n := range result.Notes {
+		counts[n.Kind]++
+	}
+	for _, kind := range slurmimport.Kinds() {
+		fmt.Fprintf(&b, "%s: %d\n", heading(kind), counts[kind])
+	}
+	return b.String()
+}

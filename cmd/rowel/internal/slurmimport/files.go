@@ -1,0 +1,170 @@
+package slurmimport
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/hashicorp/hcl/v2/hclwrite"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+)
+
+const (
+	specFile       = "spec.hcl"
+	controllerFile = "controller.hcl"
+	topologyFile   = "topology-feed.conf"
+
+	raftPort = 6821
+	tlsDir   = "/etc/rowel/tls/" // as in docs/deployment.md
+)
+
+// files returns the files to write, each checked by the parser that will read it.
+func (im *importer) files() ([]File, error) {
+	spec := config.FormatSpec(&im.spec)
+	if _, err := config.ParseSpec(specFile, spec); err != nil {
+		return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
+	}
+	configs := []File{{Name: controllerFile, Contents: im.controllerConfig()}}
+	var order []hardware
+	groups := map[hardware][]string{}
+	for _, n := range im.nodes {
+		if groups[n.hardware] == nil {
+			order = append(order, n.hardware)
+		}
+		groups[n.hardware] = append(groups[n.hardware], n.name)
+	}
+	for _, h := range order {
+		nodes := core.FoldHosts(groups[h]) // node names cannot end a comment or leave a directory
+		configs = append(configs, File{
+			Name: "agent-" + groups[h][0] + ".hcl", Nodes: nodes,
+			Contents: append([]byte("# For the nodes "+nodes+"\n"), im.agentConfig(&h)...),
+		})
+	}
+	for _, file := range configs {
+		if _, err := config.Parse(file.Name, file.Contents); err != nil {
+			return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
+		}
+	}
+	if im.topology != nil {
+		configs = append(configs, File{Name: topologyFile, Contents: im.topology})
+	}
+	return append([]File{{Name: specFile, Contents: spec}}, configs...), nil
+}
+
+// body writes HCL attributes, and leaves out those with a zero value.
+type body struct{ *hclwrite.Body }
+
+func (b body) block(name string, labels ...string) body {
+	b.AppendNewline()
+	return body{b.AppendNewBlock(name, labels).Body()}
+}
+
+func (b body) text(name, value string) {
+	if value != "" {
+		b.SetAttributeValue(name, cty.StringVal(value))
+	}
+}
+
+func (b body) duration(name string, d time.Duration) {
+	if d > 0 {
+		b.text(name, core.Duration(d).String())
+	}
+}
+
+func (b body) size(name string, mib uint64) {
+	if mib > 0 {
+		b.text(name, (config.Size(mib) * config.MiB).String())
+	}
+}
+
+func (b body) addresses(name string, hosts []string, port int) {
+	var list []cty.Value
+	for _, host := range hosts {
+		list = append(list, cty.StringVal(net.JoinHostPort(host, strconv.Itoa(port))))
+	}
+	b.SetAttributeValue(name, cty.TupleVal(list))
+}
+
+// newConfig starts the configuration of a daemon.
+func (im *importer) newConfig() (*hclwrite.File, body) {
+	file := hclwrite.NewEmptyFile()
+	top := body{file.Body()}
+	top.text("cluster", im.spec.Slurm.Name())
+	tls := top.block("tls")
+	tls.text("ca", tlsDir+"ca.pem")
+	tls.text("cert", tlsDir+"own.pem")
+	tls.text("key", tlsDir+"own.key")
+	return file, top
+}
+
+func (im *importer) controllerConfig() []byte {
+	d := &im.daemons
+	file, top := im.newConfig()
+	top.block("api").text("listen", ":"+strconv.Itoa(im.Port))
+	if len(d.controllers) > 1 {
+		top.block("raft").addresses("peers", d.controllers, raftPort)
+	}
+	if d.retention > 0 {
+		top.block("jobs").duration("retention", d.retention)
+	}
+	if d.downAfter > 0 {
+		top.block("health").duration("down_after", d.downAfter)
+	}
+	if d.mail != "" {
+		top.block("mail").text("program", d.mail)
+	}
+	return file.Bytes()
+}
+
+func (im *importer) agentConfig(h *hardware) []byte {
+	d := &im.daemons
+	file, top := im.newConfig()
+	agent := top.block("agent")
+	agent.addresses("controllers", d.controllers, im.Port)
+	agent.text("spool_dir", "/var/lib/rowel-agent") // apart from a controller on the same machine, as in the package
+	h.write(agent)
+	if d.cgroups {
+		agent.text("control_groups", config.GroupsRequired)
+	}
+	if d.isolateGPUs && h.gres.Count("gpu") > 0 {
+		agent.SetAttributeValue("isolate_gpus", cty.True)
+	}
+	if d.killWait != nil {
+		agent.text("kill_wait", core.Duration(*d.killWait).String())
+	}
+	agent.duration("unkillable_timeout", d.unkillable)
+	if len(d.hooks) > 0 {
+		hooks := top.block("hooks")
+		for _, key := range slices.Sorted(maps.Keys(d.hooks)) {
+			hooks.text(key, d.hooks[key])
+		}
+		hooks.duration("timeout", d.hookTimeout)
+	}
+	if d.health != "" {
+		top.block("command", healthCommand).SetAttributeValue("argv", cty.TupleVal([]cty.Value{cty.StringVal(d.health)}))
+	}
+	return file.Bytes()
+}
+
+func (h *hardware) write(agent body) {
+	agent.SetAttributeValue("cpus", cty.NumberUIntVal(uint64(h.cpus)))
+	agent.size("memory", h.memory)
+	agent.text("reserved_cpus", h.reservedCPUs)
+	agent.size("reserved_memory", h.reservedMemory)
+	agent.text("gres", cmp.Or(string(h.gres), "none")) // Slurm offers no GPU that slurm.conf does not list
+	agent.text("gpu_vendor", h.gpuVendor)
+	labels := map[string]cty.Value{}
+	for name, value := range h.labels() {
+		labels[name] = cty.StringVal(value)
+	}
+	if len(labels) > 0 {
+		agent.SetAttributeValue("labels", cty.ObjectVal(labels))
+	}
+}

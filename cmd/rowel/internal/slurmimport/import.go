@@ -1,0 +1,188 @@
+// Package slurmimport converts a Slurm cluster's configuration to a specification and to the configuration files of
+// controllers and agents.
+//
+// A converter takes the settings that it understands. Every setting that is left over becomes a Note, so a key that
+// this package has never heard of is still reported. A partition whose access rules cannot be expressed is closed.
+package slurmimport
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/core"
+)
+
+// Input names the files of a Slurm cluster. Only SlurmConf is required.
+type Input struct {
+	SlurmConf string
+
+	// These default to the files of their usual names beside SlurmConf, if they exist.
+	GresConf, TopologyConf, CgroupConf string
+
+	Dump string // written by "sacctmgr dump"
+	QOS  string // the output of "sacctmgr -P show qos"
+
+	Port int // of the controllers' API
+
+	// GroupMembers returns the users of a Unix group, or none if it is unknown.
+	GroupMembers func(group string) []string
+}
+
+// Result is a converted cluster.
+type Result struct {
+	Spec  *core.ClusterSpec
+	Files []File
+	Notes []Note // by kind, then in the order of the input
+}
+
+// File is a file to write.
+type File struct {
+	Name     string // without a directory
+	Nodes    string // of an agent's configuration: the host list that it is for
+	Contents []byte
+}
+
+// importer is the state of one conversion.
+type importer struct {
+	Input
+	report
+	global  settings // the lines of slurm.conf that describe no node or partition
+	records map[string][]slurmconf.Record
+	spec    core.ClusterSpec
+
+	nodes       []*node
+	nodeNamed   map[string]*node
+	qos         map[string]*qos
+	accounts    map[string]*association
+	users       map[string]*user
+	limits      limitsConfig
+	memoryLimit *setting // the first limit of an account or QOS on memory
+	daemons     daemons
+	topology    []byte // a data feed, if the topology is too large for a plugin's configuration
+}
+
+// Import converts a cluster. Syntax errors and invalid values give an error with a line for each.
+func Import(in Input) (*Result, error) {
+	im, err := readNodes(in)
+	if err != nil {
+		return nil, err
+	}
+	im.convertDaemons()
+	im.convertAccounting()
+	im.convertPartitions()
+	im.convertSite()
+	im.convertPolicy()
+	if err := im.err(); err != nil {
+		return nil, err
+	}
+	im.spec.Normalize()
+	files, err := im.files()
+	if err != nil {
+		return nil, err
+	}
+	return &Result{Spec: &im.spec, Files: files, Notes: im.finish()}, nil
+}
+
+// Node is a compute node's name and the resources that it offers. A memory of 0 means that slurm.conf gives none.
+type Node struct {
+	Name string
+	core.Resources
+}
+
+// Nodes returns the nodes of a slurm.conf.
+func Nodes(slurmConf string) ([]Node, error) {
+	im, err := readNodes(Input{SlurmConf: slurmConf})
+	if err != nil {
+		return nil, err
+	}
+	nodes := make([]Node, len(im.nodes))
+	for i, n := range im.nodes {
+		nodes[i] = Node{n.name, core.Resources{CPUs: n.cpus, MemoryMiB: n.memory - n.reservedMemory, Gres: n.gres}}
+	}
+	return nodes, im.err()
+}
+
+func readNodes(in Input) (*importer, error) {
+	im := &importer{
+		Input: in, global: settings{}, records: map[string][]slurmconf.Record{}, nodeNamed: map[string]*node{},
+		qos: map[string]*qos{}, accounts: map[string]*association{}, users: map[string]*user{},
+	}
+	records := im.readConf(in.SlurmConf)
+	if err := im.err(); err != nil {
+		return nil, err
+	}
+	if len(records) == 0 {
+		return nil, errors.New(in.SlurmConf + ": the file has no settings")
+	}
+	for _, record := range records {
+		im.sort(record)
+	}
+	im.spec.Slurm.Strict = true
+	if s := im.take(im.global, "clustername"); s != nil {
+		if im.spec.Slurm.ClusterName = strings.ToLower(s.Value); core.ValidateNodeName(s.Value) != nil {
+			im.invalid(s, "up to 63 letters, digits, '-', '_' and '.'")
+		}
+	}
+	im.convertNodes()
+	im.convertGres()
+	return im, nil
+}
+
+// sort files the settings of a line of slurm.conf under global or records.
+func (im *importer) sort(record slurmconf.Record) {
+	for i, s := range record {
+		switch name := s.Name(); name {
+		case "nodename", "partitionname", "nodeset", "downnodes", "frontendname":
+			im.records[name] = append(im.records[name], record[i:])
+			return
+		case "slurmctldhost":
+			im.records[name] = append(im.records[name], record[i:i+1])
+		case "prolog", "epilog":
+			if im.global[name] != nil {
+				im.note(Unsupported, s, "an agent runs one such program: call this one from the first")
+				continue
+			}
+			fallthrough
+		default:
+			if inList(recordKeys, name) {
+				im.fail(s.Errorf("%s is outside a NodeName or PartitionName line: end the line before it with \\", s.Key))
+			}
+			im.global[name] = s
+		}
+	}
+}
+
+// recordKeys are valid only in the line of a node or partition. Elsewhere they mean that a continuation is broken.
+const recordKeys = "nodes default state maxtime defaulttime maxnodes minnodes allowaccounts allowgroups allowqos " +
+	"denyaccounts denyqos qos rootonly cpus realmemory gres feature features weight sockets"
+
+// readConf reads a configuration file, and registers its settings for the report.
+func (im *importer) readConf(path string) []slurmconf.Record {
+	conf, err := slurmconf.ReadConf(path, im.spec.Slurm.ClusterName)
+	if err != nil {
+		im.fail(err)
+		return nil
+	}
+	im.register(conf.Records...)
+	im.register(conf.Relocated, conf.Unmatched)
+	for _, s := range conf.Relocated {
+		im.note(Changed, s, "not found here; read from %s instead", filepath.Dir(path))
+	}
+	for _, s := range conf.Unmatched {
+		im.note(Restriction, s, "matches no file here, so any settings in such files are missing")
+	}
+	return conf.Records
+}
+
+// readOptional reads the given file, or else the one of that name beside slurm.conf if there is one.
+func (im *importer) readOptional(given, name string) []slurmconf.Record {
+	path := cmp.Or(given, filepath.Join(filepath.Dir(im.SlurmConf), name))
+	if _, err := os.Lstat(path); given == "" && errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return im.readConf(path)
+}

@@ -1,0 +1,254 @@
+package slurmimport
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/config"
+)
+
+var update = flag.Bool("update", false, "rewrite testdata/site.want")
+
+func labMembers(group string) []string {
+	return map[string][]string{"lab": {"cy", "ann", "without-association"}}[group]
+}
+
+func must[T any](value T, err error) func(testing.TB) T {
+	return func(t testing.TB) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return value
+	}
+}
+
+func importSite(t *testing.T, dir string) *Result {
+	t.Helper()
+	return must(Import(Input{
+		SlurmConf: dir + "/slurm.conf", Dump: dir + "/cluster.cfg", QOS: dir + "/qos.txt", Port: 7817,
+		GroupMembers: labMembers,
+	}))(t)
+}
+
+const nodes = "SlurmctldHost=ctl\nNodeName=n[1-4] CPUs=8 RealMemory=8000\n"
+
+// importText converts a slurm.conf and, if it is not empty, a dump.
+func importText(t *testing.T, conf, dump string) (*Result, error) {
+	t.Helper()
+	dir := t.TempDir()
+	in := Input{SlurmConf: filepath.Join(dir, "slurm.conf"), Port: 6817, GroupMembers: labMembers}
+	must(0, os.WriteFile(in.SlurmConf, []byte(conf), 0o644))(t)
+	if dump != "" {
+		in.Dump = filepath.Join(dir, "dump")
+		must(0, os.WriteFile(in.Dump, []byte(dump), 0o644))(t)
+	}
+	return Import(in)
+}
+
+func TestSite(t *testing.T) {
+	result := importSite(t, "testdata/site")
+	var got strings.Builder
+	for _, file := range result.Files {
+		fmt.Fprintf(&got, "-- %s --\n%s", file.Name, file.Contents)
+		if file.Nodes != "" {
+			must(0, must(config.Parse(file.Name, file.Contents))(t).CheckAgent())(t)
+		} else if file.Name == controllerFile {
+			must(0, must(config.Parse(file.Name, file.Contents))(t).CheckController())(t)
+		}
+	}
+	got.WriteString("-- notes --\n")
+	for _, n := range result.Notes {
+		fmt.Fprintf(&got, "%s %s:%d %s=%s: %s\n", n.Kind, filepath.Base(n.File), n.Line, n.Key, n.Value, n.Reason)
+	}
+	if *update {
+		must(0, os.WriteFile("testdata/site.want", []byte(got.String()), 0o644))(t)
+	}
+	if diff := cmp.Diff(string(must(os.ReadFile("testdata/site.want"))(t)), got.String()); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestWindowsFilesGiveTheSameResult(t *testing.T) {
+	dir := t.TempDir()
+	must(0, os.CopyFS(dir, os.DirFS("testdata/site")))(t)
+	for _, path := range slices.Concat(must(filepath.Glob(dir+"/*.[ct]*"))(t), must(filepath.Glob(dir+"/*/*"))(t)) {
+		text := strings.ReplaceAll(string(must(os.ReadFile(path))(t)), "\n", " \r\n")
+		must(0, os.WriteFile(path, []byte("\ufeff"+strings.TrimSpace(text)), 0o644))(t)
+	}
+	if diff := cmp.Diff(importSite(t, "testdata/site").Files, importSite(t, dir).Files); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
+	rules := cluster.New(importSite(t, "testdata/site").Spec)
+	const day = 24 * time.Hour
+	for _, test := range []struct {
+		job     core.JobSpec
+		refusal string
+	}{
+		{core.JobSpec{User: "ann"}, ""},
+		{core.JobSpec{User: "dora"}, "has no account"},
+		{core.JobSpec{User: "cy"}, "takes no jobs of account guests"},
+		{core.JobSpec{User: "cy", Partition: "lab"}, ""},
+		{core.JobSpec{User: "cy", Partition: "lab", QOS: "normal"}, "may not ask for QOS normal"},
+		{core.JobSpec{User: "cy", Partition: "gpu"}, "it is for physics"},
+		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 7 * day}, ""}, // her own limit replaces her account's
+		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 8 * day}, "at most 168h"},
+		{core.JobSpec{User: "ann", Partition: "staff"}, "inactive"},
+		{core.JobSpec{User: "ann", Partition: "admin"}, "it is for root"},
+		{core.JobSpec{User: "ann", Nodes: 5}, "at most 4 nodes"},
+		{core.JobSpec{User: "bob"}, ""},
+		{core.JobSpec{User: "bob", Partition: "gpu"}, "takes no jobs of user bob"},
+	} {
+		job := test.job
+		job.Nodes, job.Tasks, job.CPUsPerTask = max(job.Nodes, 1), max(job.Nodes, 1), 1
+		rules.Assign(&job)
+		err := rules.Class(cluster.KeyOf(&job)).Admit(&job)
+		if (err == nil) != (test.refusal == "") || err != nil && !strings.Contains(err.Error(), test.refusal) {
+			t.Errorf("%s in %s: got %v, want %q", job.User, job.Partition, err, test.refusal)
+		}
+	}
+	if rules.Has(must(rules.Partition("empty"))(t), &core.Node{Name: "n001"}) {
+		t.Error("the partition without nodes has one")
+	}
+}
+
+func TestPartitionIsClosedIfItsRuleCannotBeExpressed(t *testing.T) {
+	const dump = "Cluster - c\nParent - root\nUser - ann"
+	for _, test := range [][2]string{
+		{"AllowAccounts=a"},
+		{"DenyAccounts=a"},
+		{"AllowQos=high"},
+		{"DenyQos=normal"},
+		{"AllowGroups=x"},
+		{"ReqResv=YES"},
+		{"MaxNodes=0"},
+		{"MaxTime=0"},
+		{"AllowAccounts=a", dump},
+		{"RootOnly=YES", dump},
+	} {
+		result := must(importText(t, nodes+"PartitionName=p Nodes=ALL Default=YES "+test[0], test[1]))(t)
+		reported := slices.ContainsFunc(result.Notes, func(n Note) bool {
+			return n.Kind == Restriction && n.Line == 3 && n.Key+"="+n.Value == test[0] && strings.Contains(n.Reason, "inactive")
+		})
+		if state := result.Spec.Partitions[0].State; state != core.PartitionInactive || !reported {
+			t.Errorf("%s: state %q, notes %+v", test[0], state, result.Notes)
+		}
+	}
+}
+
+func TestConversions(t *testing.T) {
+	const partition = "\nPartitionName=p Nodes=ALL Default=YES"
+	for _, test := range []struct{ conf, dump, want string }{
+		{
+			conf: "PreemptType=preempt/partition_prio\nPreemptMode=suspend,gang\nPartitionName=a Nodes=n1 Priority=5 PreemptMode=off" +
+				partition,
+			want: `partition "a" { nodes = "n1" tier = 5 priority = 5 } ` +
+				`partition "p" { default = true tier = 1 priority = 1 preempt = "suspend" }`,
+		},
+		{conf: "SchedulerType=sched/builtin SelectTypeParameters=CR_LLN" + partition, want: `backfill = "none" placement = "worst-fit"`},
+		{conf: "PriorityType=priority/basic\nPriorityWeightAge=5" + partition, want: "has no effect with PriorityType"},
+		{conf: partition + " MaxTime=9999-0", want: `max_time = "87600h"`},
+		{conf: partition + " TRESBillingWeights=mem=0.001", want: "gib = 1024"},
+		{conf: partition + " AllowAcounts=a", want: "restriction AllowAcounts: unknown key"},
+		{conf: partition + "\nPartitionName=p AllowGroups=lab", want: "restriction AllowGroups: an earlier line defines"},
+		{conf: "NextYearsKey=1" + partition, want: "unsupported NextYearsKey: unknown key"},
+		{conf: "AccountingStorageEnforce=limits" + partition, want: "restriction AccountingStorageEnforce: accounts, users"},
+		{conf: "NodeName=m Procs=4 ThreadsPerCore=2 CpuSpecList=0" + partition, want: `cpus = 2 reserved_cpus = "0"`},
+		{
+			conf: partition, dump: "Cluster - c:GrpJobs=9\nParent - root\nAccount - A\nParent - a\nUser - ann",
+			want: `account "a" { parent = "root" } account "root" { limits { group { jobs = 9 } }`,
+		},
+		{
+			conf: partition, dump: "QOS - fast:MaxTRESPerUser=gres/gpu=0:MaxWallDurationPerJob=90\nUser - ann",
+			want: `qos "fast" { limits { per_user { gpus = 0 } per_job { wall = "1h30m" } } }`,
+		},
+		{conf: partition, dump: "User - ann:GrpTRES=gres/gpu:a100=0", want: "restriction GrpTRES: gres/gpu:a100=0 is not enforced"},
+		{conf: partition, dump: "User - ann:GrpTRES=mem=1G", want: "restriction PartitionName: has no default memory"},
+		{conf: partition, dump: "User - ann\nUser - '${x}'", want: "restriction User: left out for its name"},
+	} {
+		result := must(importText(t, nodes+test.conf, test.dump))(t)
+		var all strings.Builder
+		for _, file := range result.Files {
+			all.Write(file.Contents)
+		}
+		for _, n := range result.Notes {
+			fmt.Fprintf(&all, "%s %s: %s\n", n.Kind, n.Key, n.Reason)
+		}
+		if got := strings.Join(strings.Fields(all.String()), " "); !strings.Contains(got, test.want) {
+			t.Errorf("%q %q: want %s in\n%s", test.conf, test.dump, test.want, got)
+		}
+	}
+}
+
+func TestErrorsNameTheLine(t *testing.T) {
+	const partition = "PartitionName=p Nodes=ALL"
+	for _, test := range []struct{ conf, dump, want string }{
+		{conf: partition + " \\\nMaxTime=2d", want: `slurm.conf:4: invalid MaxTime "2d": expected minutes`},
+		{conf: partition + "\nAllowGroups=lab", want: "slurm.conf:4: AllowGroups is outside a NodeName or PartitionName line"},
+		{conf: partition + " RootOnly=maybe", want: `slurm.conf:3: invalid RootOnly "maybe"`},
+		{conf: "NodeName=m[3-1]\n" + partition, want: "slurm.conf:3: invalid NodeName"},
+		{want: "slurm.conf: no partition"},
+		{conf: partition, dump: "Parent - x\nUser - ann", want: `dump:1: invalid Parent "x"`},
+		{conf: partition, dump: "User - ann:MaxJobs=many", want: `dump:1: invalid MaxJobs "many"`},
+		{conf: partition, dump: "Cluster - c", want: "dump: no user"},
+	} {
+		if _, err := importText(t, nodes+test.conf, test.dump); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%q %q: got %v, want %q", test.conf, test.dump, err, test.want)
+		}
+	}
+}
+
+func TestTopologyIsCheckedAndBecomesAFeedWhenLarge(t *testing.T) {
+	in := Input{SlurmConf: "testdata/site/slurm.conf", TopologyConf: t.TempDir() + "/t.conf", Port: 1, GroupMembers: labMembers}
+	must(0, os.WriteFile(in.TopologyConf, []byte("# top\n\nSwitchName=a Nodes=n1\nSwitchName=a Nodes=n2"), 0o644))(t)
+	if _, err := Import(in); err == nil || !strings.Contains(err.Error(), "t.conf:4: invalid topology") {
+		t.Errorf("got %v, want an error in line 4", err)
+	}
+	var large strings.Builder
+	for i := range 2000 {
+		fmt.Fprintf(&large, "SwitchName=switch%d Nodes=node%d\n", i, i)
+	}
+	must(0, os.WriteFile(in.TopologyConf, []byte(large.String()), 0o644))(t)
+	files := must(Import(in))(t).Files
+	if last := files[len(files)-1]; last.Name != topologyFile || string(last.Contents) != large.String() {
+		t.Errorf("the last file is %s, want the topology", last.Name)
+	}
+}
+
+func TestPluginVersionsAreTheShippedOnes(t *testing.T) {
+	for dir, version := range map[string]string{
+		"policy/backfill": backfillVersion, "policy/topology": topologyVersion, "admission/limits": limitsVersion,
+		"check/command": commandVersion,
+	} {
+		source := must(os.ReadFile("../../../../plugins/" + dir + "/main.go"))(t)
+		if !strings.Contains(string(source), fmt.Sprintf("Version: %q", version)) {
+			t.Errorf("plugins/%s does not have version %s", dir, version)
+		}
+	}
+}
+
+func FuzzImport(f *testing.F) {
+	read := func(name string) string { return string(must(os.ReadFile("testdata/site/" + name))(f)) }
+	settings, _, _ := strings.Cut(read("slurm.conf"), "Include")
+	f.Add(settings+read("alps-nodes.conf")+read("conf.d/partitions.conf"), read("cluster.cfg"))
+	f.Fuzz(func(t *testing.T, conf, dump string) {
+		// An Include line could read any file of this machine.
+		conf = strings.ReplaceAll(strings.ToLower(strings.ReplaceAll(conf, `\`, "")), "include", "")
+		if result, err := importText(t, conf, dump); err == nil {
+			must(0, result.Spec.Validate())(t)
+		}
+	})
+}

@@ -1,0 +1,180 @@
+package slurmimport
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// noNodes is a feature that no node has: a partition with neither nodes nor a selection would have all nodes.
+const noNodes = "no-nodes"
+
+// partitionDefaults are the settings of slurm.conf that apply to partitions without their own.
+type partitionDefaults struct {
+	memPerCPU, memPerNode, maxMemPerNode, noRootJobs, preemptMode *setting
+}
+
+// partition is a partition under conversion.
+type partition struct {
+	core.Partition
+	at, billing *setting
+}
+
+func (im *importer) convertPartitions() {
+	sets := im.nodeSets()
+	defaults := partitionDefaults{
+		im.take(im.global, "defmempercpu"), im.take(im.global, "defmempernode"), im.take(im.global, "maxmempernode"),
+		im.take(im.global, "disablerootjobs"), im.take(im.global, "preemptmode"),
+	}
+	preemptType := im.take(im.global, "preempttype")
+	var all []*partition
+	for first, line := range im.withDefaults(im.records["partitionname"]) {
+		p := &partition{Partition: core.Partition{Name: first.Value}, at: first}
+		if !isName(p.Name) {
+			im.leaveOut(first, line, "the partition is left out: "+nameRule)
+			continue
+		}
+		if slices.ContainsFunc(all, func(other *partition) bool { return other.Name == p.Name }) {
+			im.leaveOut(first, line, "an earlier line defines the partition; this one is left out")
+			continue
+		}
+		if nodes := im.take(line, "nodes"); lower(nodes) != "all" {
+			if p.Nodes = core.FoldHosts(im.nodeList(nodes, sets)); p.Nodes == "" {
+				p.Select = noNodes
+			}
+		}
+		p.Default, p.billing = im.yes(im.take(line, "default")), im.take(line, "tresbillingweights")
+		im.partitionState(p, im.take(line, "state"))
+		im.partitionLimits(p, line)
+		im.partitionMemory(p, line, defaults)
+		im.partitionAccess(p, line, defaults)
+		im.partitionPriority(p, line)
+		if mode := im.take(line, "preemptmode"); lower(preemptType) == preemptByPartition {
+			p.Preempt = im.preemptMode(cmp.Or(mode, defaults.preemptMode))
+		} else if mode != nil && lower(mode) != "off" {
+			im.note(Unneeded, mode, "has no effect without PreemptType=%s", preemptByPartition)
+		}
+		im.rest(line, partitionRules(), Restriction)
+		all = append(all, p)
+	}
+	if len(all) == 0 {
+		im.fail(errorIn(im.SlurmConf, "no partition: expected a PartitionName line"))
+		return
+	}
+	im.chooseDefault(all)
+	im.convertBilling(all)
+	im.convertPreemption(all, preemptType, defaults.preemptMode)
+	im.confineUsers(all)
+	for _, p := range all {
+		im.spec.Partitions = append(im.spec.Partitions, p.Partition)
+	}
+}
+
+func (im *importer) leaveOut(first *setting, line settings, reason string) {
+	im.note(Restriction, first, "%s", reason)
+	for _, s := range line {
+		if s.File == first.File && s.Line >= first.Line { // not inherited
+			im.note(Restriction, s, "%s", reason)
+		}
+	}
+}
+
+// chooseDefault keeps the last default partition, as Slurm does.
+func (im *importer) chooseDefault(all []*partition) {
+	var chosen *partition
+	for _, p := range slices.Backward(all) {
+		if p.Default && chosen != nil {
+			p.Default = false
+			im.note(Changed, p.at, "not the default partition: the later %s is", chosen.Name)
+		} else if p.Default {
+			chosen = p
+		}
+	}
+	if chosen == nil {
+		all[0].Default = true
+		im.note(Changed, all[0].at, "made the default partition, because Rowel requires one")
+	}
+}
+
+func (im *importer) partitionState(p *partition, s *setting) {
+	if p.State = lower(s); s != nil && !inList("up down drain inactive", p.State) {
+		im.invalid(s, "UP, DOWN, DRAIN or INACTIVE")
+	}
+}
+
+// closePartition keeps all jobs out of a partition whose rule cannot be expressed.
+func (im *importer) closePartition(p *partition, s *setting, why string) {
+	p.State = core.PartitionInactive
+	im.note(Restriction, s, "partition %s is imported as inactive: %s", p.Name, why)
+}
+
+func (im *importer) partitionLimits(p *partition, line settings) {
+	maxTime, maxNodes := im.take(line, "maxtime"), im.take(line, "maxnodes")
+	p.MaxTime, p.MaxNodes = im.minutes(maxTime), im.number(maxNodes)
+	for _, s := range []*setting{maxTime, maxNodes} {
+		if s != nil && strings.Trim(s.Value, "0:-") == "" {
+			im.closePartition(p, s, "a limit of 0 admits no job")
+		}
+	}
+	defaultTime := im.take(line, "defaulttime")
+	if p.TimeLimit = im.minutes(defaultTime); p.MaxTime > 0 && p.TimeLimit > p.MaxTime {
+		p.TimeLimit = 0
+		im.note(Changed, defaultTime, "exceeds MaxTime of partition %s, which is used instead", p.Name)
+	}
+	minNodes := im.take(line, "minnodes")
+	if p.MinNodes = im.number(minNodes); p.MaxNodes > 0 && p.MinNodes > p.MaxNodes {
+		p.MinNodes = 0
+		im.closePartition(p, minNodes, "MinNodes exceeds MaxNodes")
+	}
+	if s := im.take(line, "qos"); s != nil {
+		p.QOS = im.declareQOS(lower(s), s)
+	}
+}
+
+// partitionMemory converts the memory defaults and MaxMemPerNode. Those per node become settings of the limits rule.
+func (im *importer) partitionMemory(p *partition, line settings, defaults partitionDefaults) {
+	perCPU, perNode := im.take(line, "defmempercpu"), im.take(line, "defmempernode")
+	if im.memory(perCPU) == 0 && im.memory(perNode) == 0 {
+		perCPU, perNode = defaults.memPerCPU, defaults.memPerNode
+	}
+	most := cmp.Or(im.take(line, "maxmempernode"), defaults.maxMemPerNode)
+	var own limitsConfig
+	if p.MemPerCPU = im.memory(perCPU); p.MemPerCPU == 0 {
+		own.Default.MemoryMiB, own.Max.MemoryMiB = im.memory(perNode), im.memory(most)
+	} else {
+		if im.memory(perNode) > 0 {
+			im.note(Changed, perNode, "conflicts with DefMemPerCPU, which is used")
+		}
+		if im.memory(most) > 0 {
+			im.note(Restriction, most, "not enforced in partition %s: max.mem_mib of the limits rule would replace its "+
+				"DefMemPerCPU as the default; see docs/plugins/admissions.md", p.Name)
+		}
+	}
+	if own.Max.MemoryMiB > 0 && own.Default.MemoryMiB > own.Max.MemoryMiB {
+		own.Default.MemoryMiB = 0
+		im.note(Changed, perNode, "exceeds MaxMemPerNode of partition %s, which is used instead", p.Name)
+	}
+	if own.Default.MemoryMiB+own.Max.MemoryMiB > 0 {
+		if im.limits.Partitions == nil {
+			im.limits.Partitions = map[string]limitsConfig{}
+		}
+		im.limits.Partitions[p.Name] = own
+	} else if p.MemPerCPU == 0 && im.memoryLimit != nil {
+		im.note(Restriction, p.at, "has no default memory, and a job that asks for none escapes memory limits such as "+
+			"that of %s: set mem_per_cpu_mib", im.memoryLimit.Position)
+	}
+}
+
+// partitionPriority converts the tier and the job factor. Both default to 1 in Slurm, and the old key Priority sets both.
+func (im *importer) partitionPriority(p *partition, line settings) {
+	both := im.take(line, "priority")
+	p.Tier, p.Priority = 1, 1
+	if s := cmp.Or(im.take(line, "prioritytier"), both); s != nil {
+		p.Tier = im.number(s)
+	}
+	if s := cmp.Or(im.take(line, "priorityjobfactor"), both); s != nil {
+		p.Priority = im.number(s)
+	}
+}

@@ -1,0 +1,162 @@
+package slurmimport
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+const (
+	preemptByPartition = "preempt/partition_prio"
+	preemptByQOS       = "preempt/qos"
+)
+
+func (im *importer) convertPriority() {
+	rules := &im.spec.Priority
+	kind := im.take(im.global, "prioritytype")
+	if kind != nil && !inList("priority/basic priority/multifactor", lower(kind)) {
+		im.note(Changed, kind, "imported as priority/multifactor")
+	}
+	for key, weight := range map[string]*uint32{
+		"priorityweightage": &rules.Age, "priorityweightfairshare": &rules.FairShare, "priorityweightqos": &rules.QOS,
+		"priorityweightjobsize": &rules.JobSize, "priorityweightpartition": &rules.Partition,
+	} {
+		if s := im.take(im.global, key); lower(kind) != "priority/basic" {
+			*weight = im.number(s)
+		} else if im.number(s) > 0 {
+			im.note(Unneeded, s, "has no effect with PriorityType=priority/basic")
+		}
+	}
+	rules.FavorSmall = im.yes(im.take(im.global, "priorityfavorsmall"))
+	for key, period := range map[string]*core.Duration{
+		"prioritymaxage": &rules.MaxAge, "prioritydecayhalflife": &rules.HalfLife,
+	} {
+		s := im.take(im.global, key)
+		if *period = im.minutes(s); s != nil && *period == 0 {
+			*period = core.Duration(core.MaxTimeLimit)
+			im.note(Changed, s, "imported as ten years")
+		}
+	}
+}
+
+// convertBilling takes the weights of the default partition, or else the first: Rowel has one set for the cluster.
+func (im *importer) convertBilling(all []*partition) {
+	var chosen *partition
+	for _, p := range all {
+		if p.billing != nil && (chosen == nil || p.Default) {
+			chosen = p
+		}
+	}
+	if chosen == nil {
+		return
+	}
+	im.spec.Priority.Billing = im.billing(chosen.billing)
+	for _, p := range all {
+		if p.billing == nil {
+			im.note(Changed, chosen.billing, "applies to all partitions: Rowel has one set of weights")
+		} else if im.billing(p.billing) != im.spec.Priority.Billing {
+			im.note(Changed, p.billing, "replaced by the weights of partition %s: Rowel has one set", chosen.Name)
+		}
+	}
+}
+
+func (im *importer) billing(s *setting) (b core.Billing) {
+	for _, item := range split(lower(s)) {
+		name, text, _ := strings.Cut(item, "=")
+		digits := strings.TrimRight(text, "kmgtp")
+		weight, err := strconv.ParseFloat(digits, 64)
+		if err != nil || !(weight >= 0) || len(text)-len(digits) > 1 {
+			im.invalid(s, "a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0")
+			break
+		}
+		power := 0 // the weight is for 1024 to this power of units; the unit of memory is MiB
+		if suffix := text[len(digits):]; suffix != "" {
+			power = 1 + strings.Index("kmgtp", suffix)
+		} else if name == limitMemory {
+			power = 2
+		}
+		thousandths := func(power int) uint32 {
+			return uint32(min(math.Round(math.Ldexp(weight*1000, -10*power)), math.MaxUint32))
+		}
+		switch name {
+		case limitCPUs:
+			b.CPU = thousandths(power)
+		case limitMemory:
+			b.GiB = thousandths(power - 3)
+		case limitGPUs:
+			b.GPU = thousandths(power)
+		default:
+			im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory and GPUs of any type", item)
+		}
+	}
+	if b == (core.Billing{}) {
+		im.note(Changed, s, "no weight is left, so a CPU counts 1")
+	}
+	return b
+}
+
+// preemptMode returns what happens to a preempted job, or "" if it cannot be preempted.
+func (im *importer) preemptMode(s *setting) (mode string) {
+	for _, item := range split(lower(s)) {
+		switch item {
+		case core.PreemptCancel, core.PreemptRequeue, core.PreemptSuspend:
+			mode = item
+		case "on":
+			mode = core.PreemptSuspend
+		case "off", "cluster":
+		default:
+			im.note(Unsupported, s, "Rowel has no %s; its modes are cancel, requeue and suspend", strings.ToUpper(item))
+		}
+	}
+	return mode
+}
+
+// convertPreemption converts preemption by QOS, and adds the QOS to the specification.
+func (im *importer) convertPreemption(all []*partition, kind, mode *setting) {
+	byQOS, victims := lower(kind) == preemptByQOS, map[string]bool{}
+	switch {
+	case kind != nil && !inList("preempt/none "+preemptByPartition+" "+preemptByQOS, lower(kind)):
+		im.note(Unsupported, kind, "Rowel preempts by partition tier or by QOS")
+	case byQOS && slices.ContainsFunc(all, func(p *partition) bool { return p.Tier != all[0].Tier }):
+		im.note(Changed, kind, "jobs of a preemptible QOS are also preempted for partitions of a higher PriorityTier")
+	case !byQOS && lower(kind) != preemptByPartition && mode != nil && lower(mode) != "off":
+		im.note(Unsupported, mode, "Rowel has no time slicing, and PreemptType enables no preemption")
+	}
+	for _, q := range im.qos {
+		if !byQOS && q.preempts != nil {
+			q.Preempts = nil
+			im.note(Unneeded, q.preempts, "has no effect without PreemptType=%s", preemptByQOS)
+		}
+		for _, victim := range q.Preempts {
+			victims[victim] = true
+		}
+	}
+	if byQOS && len(victims) == 0 {
+		im.note(Changed, kind, "no job is preempted: no imported QOS has a Preempt list")
+	}
+	if len(im.qos) > 0 {
+		im.declareQOS(defaultQOS, nil)
+	}
+	for _, name := range slices.Sorted(maps.Keys(im.qos)) {
+		q := im.qos[name]
+		switch own := q.preemptMode != nil && !inList("cluster off", lower(q.preemptMode)); {
+		case victims[name] && own:
+			q.Preempt = im.preemptMode(q.preemptMode)
+		case victims[name]:
+			q.Preempt = im.preemptMode(mode)
+		case own:
+			im.note(Unneeded, q.preemptMode, "has no effect: no QOS preempts this one")
+		}
+		im.spec.QOS = append(im.spec.QOS, q.QOS)
+	}
+	// Equal tiers and factors order nothing.
+	if !slices.ContainsFunc(all, func(p *partition) bool { return p.Tier != 1 || p.Priority != 1 }) {
+		for _, p := range all {
+			p.Tier, p.Priority = 0, 0
+		}
+	}
+}

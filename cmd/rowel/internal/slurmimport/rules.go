@@ -1,0 +1,140 @@
+package slurmimport
+
+// The rules explain the keys that no converter takes. A key without a rule is reported as unknown.
+
+const (
+	unset           = "0 no false none unlimited infinite -1"
+	nodeStateReason = `the nodes take jobs once their agents run: keep them out with "rowel node drain"`
+	powerReason     = "Rowel does not suspend, resume or reboot nodes"
+	admissionReason = "not enforced: check it in an admission rule (docs/plugins/admissions.md)"
+)
+
+// jobRules apply both to the cluster and to a partition.
+func jobRules() []rule {
+	return []rule{
+		{Restriction, "maxmempercpu", unset, admissionReason},
+		{Unsupported, "defmempergpu defcpupergpu", unset, "Rowel has no defaults per GPU; an admission rule can set them"},
+		{Unsupported, "overtimelimit", "0", "jobs end at their time limit"},
+		{Unsupported, "suspend* resume* powerdownonidle rebootprogram power*", unset, powerReason},
+	}
+}
+
+func globalRules() []rule {
+	return append(jobRules(), []rule{
+		{Restriction, "maxjobcount", "", "not enforced: use limits.group.submitted of an account or QOS"},
+		{Restriction, "maxstepcount maxtaskspernode maxnodecount vsizefactor", unset, "not enforced: Rowel has no such limit"},
+		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
+		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},
+		{Restriction, "clifilterplugins", "", admissionReason},
+		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; each has its own TMPDIR"},
+		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
+		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
+		{Restriction, "propagateresourcelimits*", "", "jobs get the core, CPU, file size and stack limits of the submitting " +
+			"shell, and the agent's other limits"},
+		{Changed, "enforcepartlimits", "all yes", "Rowel refuses jobs that exceed a partition's limits"},
+		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
+		{Changed, "jobrequeue", "0", "after a node failure, only jobs submitted with --requeue are requeued"},
+		{Changed, "healthchecknodestate", "any", "the check runs whatever the node's state; see routine.when"},
+		{Unsupported, "epilogslurmctld srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
+			"slurmctldprimary* prep* prologtimeout epilogtimeout", "", "Rowel's hooks are prolog, epilog, task_prolog " +
+			"and task_epilog, with one timeout"},
+		{Unsupported, "prologflags", "", "the prolog runs before a job's first task on a node; see docs/nodes.md"},
+		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
+			"size, partition and QOS factors, and decays continuously"},
+		{Unsupported, "preemptexempttime preemptparameters", unset + " 00:00:00", "jobs can be preempted once they start"},
+		{Unsupported, "plugstackconfig", "", "Rowel does not load SPANK plugins"},
+		{
+			Unsupported, "jobcomp* acctgather* extsensors*", "jobcomp/none acct_gather_energy/none acct_gather_profile/none " +
+				"acct_gather_filesystem/none acct_gather_interconnect/none ext_sensors/none 0",
+			"Rowel records jobs and steps only in its history; see docs/accounting.md",
+		},
+		{Unsupported, "firstjobid maxjobid", "1", "Rowel numbers jobs from 1"},
+		{Unsupported, "tmpfs", "/tmp", "--tmp refers to /tmp; agent.tmp_dir sets the place of jobs' temporary directories"},
+		{Unsupported, "maildomain", "", "mail goes to the bare user name; let the mail server add the domain"},
+		{Unsupported, "inactivelimit waittime killonbadexit jobfileappend resvoverrun requeueexit* trackwckey " +
+			"propagateprioprocess allowspecresourcesusage completewait", unset, "Rowel has no such cluster-wide setting"},
+		{Unsupported, "burstbuffer* bcast* cpufreq* gpufreqdef dependencyparameters federationparameters " +
+			"interactivestepoptions sallocdefaultcommand launchparameters nodefeaturesplugins scronparameters " +
+			"taskpluginparam topologyparam x11parameters mpiparams checkpointtype jobcheckpointdir corespecplugin " +
+			"schedulertimeslice", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
+		{Unsupported, "switchtype switchparameters", "switch/none", "Rowel does not configure the interconnect"},
+		{Unneeded, "auth* cred* cryptotype jobcredential* certmgr* tls* hashplugin", "", "Rowel uses TLS; name the " +
+			"login nodes in rights.login_nodes"},
+		{Unneeded, "accountingstor* defaultstorage* jobacctgather* maxdbdmsgs", "", "accounting is built in; see " +
+			"docs/accounting.md"},
+		{Unneeded, "grestypes", "*", ""},
+		{Unneeded, "slurmctld* slurmd* slurmuser slurmsched* statesavelocation controladdr backupaddr plugindir " +
+			"debugflags logtimeformat proctracktype launchtype communicationparameters messagetimeout tcptimeout " +
+			"eiotimeout epilogmsgtime batchstarttimeout getenvtimeout groupupdate* cachegroups fastschedule treewidth " +
+			"routeplugin srunportrange reconfigflags schedulerport schedulerauth schedulerrootfilter keepalivetime " +
+			"maxbatchrequeue memlimitenforce dataparserparameters", "", "concerns Slurm's own daemons"},
+	}...)
+}
+
+func nodeRules() []rule {
+	return []rule{
+		{Restriction, "state reason", "unknown idle", nodeStateReason},
+		{Restriction, "restrictedcorespergpu", unset, "not enforced: jobs without GPUs can use every core"},
+		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
+		{Unsupported, "topology", "", "Rowel reads the topology from topology.conf"},
+		{Unneeded, "nodeaddr bcastaddr port", "", "agents connect to the controllers, and tell them their addresses"},
+	}
+}
+
+func partitionRules() []rule {
+	return append(jobRules(), []rule{
+		{Restriction, "allocnodes", "all", "not enforced: jobs can be submitted from any machine"},
+		{Restriction, "maxcpuspernode maxcpuspersocket", "unlimited infinite -1", "not enforced: the partition's jobs " +
+			"can use all CPUs of its nodes"},
+		{Restriction, "exclusiveuser exclusivetopo", unset, "not enforced: jobs of different users share nodes"},
+		{Restriction, "oversubscribe", "no force:1 yes:1", "not carried over: jobs share nodes unless they use " +
+			"--exclusive, and never share a CPU"},
+		{Restriction, "hidden", unset, "not enforced: all users see the partition"},
+		{Unsupported, "alternate", "", "jobs for a closed partition are refused, not redirected"},
+		{Unsupported, "gracetime", unset, "a preempted job has agent.kill_wait to end"},
+		{Unsupported, "lln selecttypeparameters topology", unset, "give the partition its own policy; see " +
+			"docs/plugins/policies.md"},
+		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
+	}...)
+}
+
+// associationRules apply to accounts, users and QOS.
+func associationRules() []rule {
+	return []rule{
+		{Restriction, "grptresmins grptresrunmins grpwall grpcpumins grpcpurunmins maxtresmins* maxtresrunmins* " +
+			"maxcpumins* usagethres*", "-1", "not enforced: Rowel has no budgets or limits on usage over time"},
+		{Restriction, "maxtrespernode maxtrespn mintres* mincpus*", "-1", admissionReason},
+		{Restriction, "maxtresperaccount maxtrespa maxjobsperaccount maxjobspa maxsubmitjobsperaccount maxsubmitjobspa " +
+			"maxsubmitpa", "-1", "not enforced: a QOS limits all its jobs, each user or each job, but not each account"},
+		{Restriction, "grpjobsaccrue maxjobsaccrue* minprio*", "-1", "not enforced: all pending jobs gain age priority"},
+		{Restriction, "limitfactor", "-1 1 1.000000", "not enforced: a QOS does not scale the limits of accounts"},
+		{Unsupported, "priority", "0 -1", "accounts and users have no priority factor but fair share"},
+		{Unsupported, "gracetime preemptexempttime", "0 -1 00:00:00", "a job can be preempted once it starts, and has " +
+			"agent.kill_wait to end"},
+		{Unsupported, "wckey* defaultwckey", "", "a job may give any --wckey, and has no default"},
+		{Unsupported, "flags", "", "accounts have no flags"},
+		{Unneeded, "description organization comment classification id", "", "the specification stores no descriptions"},
+	}
+}
+
+func gresRules() []rule {
+	return []rule{
+		{Unneeded, "cores cpus", "", "an agent reads the CPUs near a GPU from sysfs"},
+		{Unsupported, "links", "", "Rowel chooses GPUs by NUMA node, not by their links"},
+		{Unsupported, "multiplefiles", "", "an agent finds the device files of a GPU itself"},
+		{Unsupported, "flags", "countonly", "an agent sets the variables of the GPUs' vendor; see docs/gpus.md"},
+	}
+}
+
+func cgroupRules() []rule {
+	return []rule{
+		{Unsupported, "allowedramspace maxrampercent", "100 100.0", "a job's memory limit is the memory that it asked for"},
+		{Unsupported, "allowedswapspace", "0", "swap does not extend a job's memory"},
+		{Unsupported, "maxswappercent minramspace memoryswappiness constrainkmemspace allowedkmemspace maxkmempercent " +
+			"minkmemspace taskaffinity alloweddevicesfile", "no", "Rowel has no such cgroup setting"},
+		{
+			Unneeded, "cgroup* ignoresystemd* systemdtimeout enablecontrollers signalchildrenprocesses", "",
+			"an agent finds the cgroup hierarchy itself",
+		},
+	}
+}

@@ -1,0 +1,70 @@
+package slurmimport
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// convertSite converts the cluster-wide settings of the specification.
+func (im *importer) convertSite() {
+	im.convertPriority()
+	im.convertLicenses(im.take(im.global, "licenses"))
+	im.convertPrivacy(im.take(im.global, "privatedata"))
+	switch s := im.take(im.global, "mpidefault"); {
+	case s == nil:
+	case inList("none pmi2 pmix pmix_v*", strings.TrimPrefix(lower(s), "mpi/")):
+		im.spec.Slurm.MPIDefault, _, _ = strings.Cut(strings.TrimPrefix(lower(s), "mpi/"), "_")
+	default:
+		im.note(Changed, s, "imported as auto, which serves PMI and PMIx")
+	}
+	if s := im.take(im.global, "jobsubmitplugins"); s != nil {
+		for _, name := range split(lower(s)) {
+			if name = strings.TrimPrefix(name, "job_submit/"); name == "lua" {
+				im.note(Restriction, s, `the script is not active: after "rowel apply", run "rowel plugin activate lua `+
+					`--file %s", then "rowel export" to keep it in the specification`,
+					filepath.Join(filepath.Dir(im.SlurmConf), "job_submit.lua"))
+			} else {
+				im.note(Restriction, s, "%s is not enforced: replace it with an admission rule (docs/plugins/admissions.md)", name)
+			}
+		}
+	}
+}
+
+// convertLicenses converts a list of NAME[:COUNT]; old versions of Slurm write NAME*COUNT.
+func (im *importer) convertLicenses(s *setting) {
+	if s == nil {
+		return
+	}
+	for _, item := range split(strings.NewReplacer("*", ":", "=", ":", ";", ",").Replace(s.Value)) {
+		license, err := core.ParseGres(item)
+		if err == nil {
+			license, err = core.ParseGres(string(im.spec.Licenses.Plus(license))) // checks the length of the list
+		}
+		if err != nil {
+			im.note(Unsupported, s, "%s is left out, so jobs that ask for it are refused: %v", item, err)
+			continue
+		}
+		im.spec.Licenses = license
+	}
+}
+
+func (im *importer) convertPrivacy(s *setting) {
+	items := split(lower(s))
+	private := func(list string) bool {
+		return slices.ContainsFunc(items, func(item string) bool { return inList(list, item) })
+	}
+	if private("job* all") {
+		im.spec.Rights.OthersJobs = core.OthersHidden
+	} else if private("usage") {
+		im.spec.Rights.OthersJobs = core.OthersRedacted
+		im.note(Changed, s, "usage is hidden by rights.others_jobs, which also hides the owners and names of others' jobs")
+	}
+	for _, item := range items {
+		if !inList("job* usage cloud none", item) {
+			im.note(Restriction, s, "%s is not enforced: Rowel can hide only other users' jobs and usage", item)
+		}
+	}
+}
