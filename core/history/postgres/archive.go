@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -56,6 +57,11 @@ func Open(c Config) (*Archive, error) {
 	config.MaxConns, config.MinConns = maxConnections, 0
 	config.ConnConfig.ConnectTimeout = connectTimeout
 	config.ConnConfig.RuntimeParams["application_name"] = "rowel"
+	// Named prepared statements, pgx's default, belong to a server connection, which a pooler such as PgBouncer changes
+	// between transactions. This mode sends the same binary parameters with unnamed statements.
+	if !strings.Contains(c.DSN, "default_query_exec_mode") {
+		config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	}
 	pool, err := pgxpool.NewWithConfig(context.Background(), config)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "accounting.postgres: %w", err)
