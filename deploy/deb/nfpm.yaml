@@ -23,6 +23,10 @@ scripts:
   postinstall: deploy/deb/postinst
   preremove: deploy/deb/prerm
   postremove: deploy/deb/postrm
+deb:
+  triggers:
+    interest_noawait:
+      - /usr/sbin/postdrop
 contents:
   - {src: bin/rowel, dst: /usr/bin/rowel, file_info: {mode: 0755}}
   - {src: bin/plugins/*.wasm, dst: /usr/lib/rowel/plugins/, file_info: {mode: 0644}}
