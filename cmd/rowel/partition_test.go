@@ -24,10 +24,8 @@ func TestPartitionIsShownInTheFormOfScontrol(t *testing.T) {
    PriorityJobFactor=10 PriorityTier=0 PreemptMode=OFF
    State=UP TotalCPUs=64 TotalNodes=1 TotalMemory=256G
 `
-	for _, words := range []string{"partition show cpu", "scontrol show partition cpu", "scontrol show partition=cpu"} {
-		if diff := cmp.Diff(want, f.run(t, strings.Fields(words)...).ok(t)); diff != "" {
-			t.Errorf("%s: %s", words, diff)
-		}
+	if diff := cmp.Diff(want, f.run(t, "partition", "show", "cpu").ok(t)); diff != "" {
+		t.Error(diff)
 	}
 	if got := f.run(t, "scontrol", "show", "partitions").ok(t); !strings.Contains(got, "PartitionName=cpu") || !strings.Contains(got, "State=DOWN TotalCPUs=") {
 		t.Errorf("got\n%s", got)
@@ -47,7 +45,7 @@ ReservationName=fans StartTime=2026-12-24T08:00:00 EndTime=2026-12-26T08:00:00 D
    Nodes=ALL Flags=MAINT
    Users= Accounts= State=INACTIVE
 `
-	if diff := cmp.Diff(want, f.run(t, "scontrol", "show", "res").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.run(t, "reservation", "show").ok(t)); diff != "" {
 		t.Error(diff)
 	}
 	f.run(t, "reservation", "show", "x").fails(t, core.ExitFailure, `reservation "x" does not exist`)

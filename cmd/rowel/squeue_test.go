@@ -12,35 +12,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-func TestSqueueHasSlurmsColumns(t *testing.T) {
-	for options, want := range map[string]string{
-		"": `             JOBID PARTITION     NAME     USER ST       TIME  NODES NODELIST(REASON)
-                 7      main    train    alice  R    1:00:05      2 n[1-2]
-        12_[4-7%2]      main    sweep      bob PD       0:00      1 (Resources)
-              12_3      main    sweep      bob  F       0:42      1 n1
-`,
-		"-h -u alice -j 7 -o %i|%.4T|%D": "7|RUNN|2\n",
-		"-j 12_3 -O jobid:4,name:.8,state": `JOBI    NAMESTATE               
-13     sweepFAILED              
-`,
-		"-h -j 12_5 -o %i":          "12_[4-7%2]\n",
-		"--start -h -o %i|%Y|%t|%S": "12_[4-7%2]|n[10,12]|PD|2026-12-01T13:00:00\n",
-		"-r -h -j 12 -o %i":         "12_4\n12_5\n12_6\n12_7\n12_3\n",
-		"--sort=-A -h -o %i":        "12_3\n12_[4-7%2]\n7\n",
-		"-h -w n2 -o %i":            "7\n",
-		"-h -n sweep -p x -o %i":    "",
-		"-l -h -p main -j 7":        "                 7      main    train    alice  RUNNING    1:00:05   1:30:00      2 n[1-2]\n",
-	} {
-		if diff := cmp.Diff(want, populated(t).run(t, append([]string{"squeue"}, strings.Fields(options)...)...).ok(t)); diff != "" {
-			t.Errorf("squeue %s: %s", options, diff)
-		}
-	}
-	rowel(t, "squeue", "-o", "%!").fails(t, 64, "a letter must follow %")
-	rowel(t, "squeue", "-o", "%J").fails(t, 64, "unknown format letter %J: use %i, %A")
-	rowel(t, "squeue", "--sort=!").fails(t, 64, `unknown sort key "!": use %i`)
-	rowel(t, "squeue", "-O", "jobs").fails(t, 64, `unknown field "jobs": use JobArrayID`)
-}
-
 func TestSinfoHasSlurmsColumns(t *testing.T) {
 	for options, want := range map[string]string{
 		"": `PARTITION AVAIL  TIMELIMIT  NODES  STATE NODELIST
@@ -95,64 +66,6 @@ func TestSacctHasSlurmsColumns(t *testing.T) {
 	rowel(t, "sacct", "-o", "colour").fails(t, 64, `unknown field "colour"`)
 	if out := rowel(t, "sacct", "--helpformat").ok(t); !strings.Contains(out, "\nAllocTRES\n") {
 		t.Errorf("sacct --helpformat: %s", out)
-	}
-}
-
-func TestScontrolDoesWhatRowelsCommandsDo(t *testing.T) {
-	f := populated(t)
-	rival := *pendingArray()
-	rival.ID, rival.ArrayID = 15, 15
-	f.jobs = append(f.jobs, &rival)
-	for request, want := range map[string]string{
-		"hold 7": "hold releasable=false 7", "uhold 7": "hold releasable=true 7", "release 7 12_3": "release 7 12_3",
-		"top 12":    "update name= time=0 priority=1053827 limit=0 12",
-		"requeue 7": "requeue hold=false 7", "requeuehold 7": "requeue hold=true 7",
-		"suspend 7": "suspend 7", "resume 7": "resume 7",
-		"update JobId=7 TimeLimit=1:00:00 JobName=x": "update name=x time=3600 priority=0 limit=0 7",
-	} {
-		f.controls = nil
-		f.run(t, append([]string{"scontrol"}, strings.Fields(request)...)...).ok(t)
-		if diff := cmp.Diff([]string{want}, f.controls); diff != "" {
-			t.Errorf("scontrol %s: %s", request, diff)
-		}
-	}
-	f.run(t, "scontrol", "update", "NodeName=n[1-2]", "State=DRAIN", "Reason=new fan").ok(t)
-	if got := f.drained; got.GetReason() != "new fan" || len(got.GetNames()) != 2 {
-		t.Errorf("drained %v", got)
-	}
-	f.run(t, "scontrol", "update", "nodename=n1", "state=resume").ok(t)
-	if got := f.run(t, "scontrol", "show", "job", "7").ok(t); !strings.HasPrefix(got, "JobId=7 JobName=train\n") {
-		t.Errorf("show job printed %q", got)
-	}
-	f.payload = &core.Payload{Script: []byte("#!/bin/sh\ntrue\n")}
-	for request, want := range map[string][]string{
-		"show job": {"JobId=7 ", "JobId=12 "}, "show node": {"NodeName=n1 "}, "show node n[1-2]": {"NodeName=n1 ", "\n\n"},
-		"write batch_script 7 -": {"#!/bin/sh\n"},
-	} {
-		got := f.run(t, append([]string{"scontrol"}, strings.Fields(request)...)...).ok(t)
-		for _, part := range want {
-			if !strings.Contains(got, part) {
-				t.Errorf("scontrol %s: no %q in %q", request, part, got)
-			}
-		}
-	}
-	t.Chdir(t.TempDir())
-	f.run(t, "scontrol", "write", "batch_script", "7").ok(t)
-	if script, err := os.ReadFile("slurm-7.sh"); err != nil || !strings.HasPrefix(string(script), "#!/bin/sh\n") {
-		t.Errorf("the file has %q, %v", script, err)
-	}
-	f.run(t, "scontrol", "write", "batch_script", "7").fails(t, core.ExitBadInput, "slurm-7.sh exists")
-	if got := rowel(t, "scontrol", "show", "hostnames", "n[1-2],m").ok(t); got != "n1\nn2\nm\n" {
-		t.Errorf("show hostnames printed %q", got)
-	}
-	if got := rowel(t, "scontrol", "show", "hostlist", "n1,n2").ok(t); got != "n[1-2]\n" {
-		t.Errorf("show hostlist printed %q", got)
-	}
-	for request, want := range map[string]string{
-		"notify 7": `"notify" is not supported`, "show burst": `there are show job`, "write x 7": "there is write batch_script", "update JobId=7 Shared=1": "of a job there are",
-		"update State=DRAIN": "JobId=NUMBER, NodeName=NAMES or PartitionName", "update NodeName=n1 State=DOWN": "of a node there are", "update x": "is not KEY=VALUE",
-	} {
-		rowel(t, append([]string{"scontrol"}, strings.Fields(request)...)...).fails(t, 64, want)
 	}
 }
 

@@ -94,6 +94,9 @@ func variables(c *cli.Context) map[string]string {
 	if _, set := os.LookupEnv("SQUEUE_ARRAY_UNIQUE"); set {
 		byFlag["array"] = "SQUEUE_ARRAY_UNIQUE"
 	}
+	if c.IsSet("steps") { // steps have other fields
+		delete(byFlag, "sort")
+	}
 	if c.Bool("me") {
 		delete(byFlag, "user")
 	}

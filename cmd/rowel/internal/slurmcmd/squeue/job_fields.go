@@ -134,6 +134,7 @@ func resourceFields(units slurmfmt.Units) []jobField {
 		optional("cpus-per-tres CPUS_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).CPUsPerGPU) }),
 		optional("mem-per-tres MEM_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).MemPerGPU) }),
 		optional("Licenses LICENSES W", null, func(j job) string { return string(on(j).Licenses) }),
+		optional("LicensesAlloc LICENSES_ALLOC", null, func(j job) string { return string(slurmfmt.Allocated(j.Job).Licenses) }),
 		text("Feature FEATURES f", null, func(j job) string { return on(j).Constraint }),
 		text("Prefer PREFER", null, func(j job) string { return on(j).Prefer }),
 		field("ReqNodes REQ_NODES n", func(j job) string { return on(j).NodeList }),
