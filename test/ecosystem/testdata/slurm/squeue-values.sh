@@ -4,7 +4,7 @@ for f in AccrueTime admin_comment AllocSID ArrayTaskID AssocID BatchFlag BatchHo
 	BurstBufferState ClusterFeature Command Comment Contiguous Container Cores CoreSpec cpus-per-task cpus-per-tres \
 	Deadline DelayBoot Dependency EligibleTime EndTime Feature HetJobID HetJobIDSet HetJobOffset Licenses MaxCPUs MaxNodes \
 	MCSLabel mem-per-tres MinCpus MinMemory MinTime MinTmpDisk Name Network Nice NodeList NTPerBoard NTPerCore NTPerNode \
-	NTPerSocket NumCPUs NumNodes NumTasks Origin OriginRaw OverSubscribe Partition PreemptTime Prefer Priority PriorityLong \
+	NTPerSocket NumCPUs NumTasks Origin OriginRaw OverSubscribe Partition PreemptTime Prefer Priority PriorityLong \
 	Profile Reason ReasonList Reboot ReqNodes ReqSwitch Requeue Reservation ResizeTime RestartCnt SchedNodes SCT \
 	SiblingsActive SiblingsViable Sockets SPerBoard StartTime State StateCompact STDIN system_comment Threads TimeLeft \
 	TimeLimit TimeUsed tres-bind tres-freq tres-per-job tres-per-node tres-per-socket tres-per-task Wait4Switch WCKey; do
