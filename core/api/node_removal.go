@@ -41,7 +41,7 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 		case node.Jobs > 0:
 			busy = append(busy, name)
 		}
-		if s.connected(node) {
+		if s.connected(node) || node.Jobs == 0 && s.agentAlive(name) { // it may be looking for a new leader
 			command.Connected = append(command.Connected, name)
 		}
 	}

@@ -72,13 +72,11 @@ func (k *checker) identity() {
 	}
 	k.notEmpty("data_dir", k.DataDir)
 	switch t := k.TLS; {
-	case t.JoinTokenFile != "" && (t.Cert != "" || t.Key != ""):
-		k.addf("tls.join_token_file", "conflicts with tls.cert and tls.key: an agent that enrols itself creates its own")
 	case t.JoinTokenFile != "" && t.ManualRenewal:
 		k.addf("tls.manual_renewal", "conflicts with tls.join_token_file: an agent that enrols itself also renews")
 	case t.Lifetime != 0 && t.Lifetime < 10*time.Second:
 		k.addf("tls.lifetime", "must be at least 10s")
-	case t.Enabled() && t.JoinTokenFile == "" && (t.CA == "" || t.Cert == "" || t.Key == ""):
+	case t.Enabled() && (t.JoinTokenFile == "" || t.Cert != "" || t.Key != "") && (t.CA == "" || t.Cert == "" || t.Key == ""):
 		k.addf("tls", "needs ca, cert and key: rowel tls init and rowel tls issue make them")
 	case t.Enabled() && k.Insecure:
 		k.addf("insecure", "is true beside a tls block: leave one of the two out")

@@ -56,7 +56,7 @@ type TLS struct {
 	Lifetime time.Duration `hcl:"lifetime"`
 	// ManualRenewal turns automatic renewal off, for certificates that another system manages.
 	ManualRenewal bool `hcl:"manual_renewal"`
-	// JoinTokenFile holds the join token with which an agent enrols itself, in place of Cert and Key.
+	// JoinTokenFile holds the join token with which an agent enrols itself. With it, CA, Cert and Key are optional.
 	JoinTokenFile string `hcl:"join_token_file"`
 }
 

@@ -9,7 +9,7 @@ const withoutTLS = "without TLS: give it certificates in the tls block (rowel tl
 // what Parse has checked. The error is Problems.
 func (c *Config) CheckController() error {
 	k := checker{Config: c}
-	if c.TLS.JoinTokenFile != "" {
+	if c.TLS.JoinTokenFile != "" && c.TLS.Cert == "" {
 		k.addf("tls.join_token_file", `is for agents only: get a controller's certificate with "rowel join"`)
 	}
 	k.closed("api.listen", "would serve the network", c.ListenAPI())

@@ -58,6 +58,22 @@ groups:
         annotations:
           summary: "Controller {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           description: Below raft.disk_reserve no job is taken in.
+  - name: rowel-certificates
+    rules:
+      - alert: RowelAgentCertificatesExpiring
+        expr: max(rowel_agent_certificates{state="expiring"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} agent certificates expire soon"
+          description: "`rowel status` names the nodes and says why they were not renewed."
+      - alert: RowelAgentCertificatesExpired
+        expr: max(rowel_agent_certificates{state="expired"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} agent certificates have expired"
+          description: "These agents cannot reconnect, so their jobs fail after the next failover. `rowel tls list` names them."
   - name: rowel-jobs
     rules:
       - alert: RowelHistoryBehind

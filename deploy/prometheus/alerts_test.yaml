@@ -94,3 +94,17 @@ tests:
         exp_samples:
           - labels: '{alertname="RowelNothingStarts"}'
             value: 1
+
+  - name: agent certificates are not renewed
+    interval: 15s
+    input_series:
+      - series: 'rowel_agent_certificates{instance="ctl-1", job="rowel", state="expiring"}'
+        values: 3x60
+      - series: 'rowel_agent_certificates{instance="ctl-1", job="rowel", state="expired"}'
+        values: 0x60
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - labels: '{alertname="RowelAgentCertificatesExpiring"}'
+            value: 1

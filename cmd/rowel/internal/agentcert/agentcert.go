@@ -32,6 +32,7 @@ type Keeper struct {
 
 	config      *config.Config
 	files       pki.Files
+	enrols      bool     // files come from the join token
 	controllers []string // those reached over TLS
 	log         hclog.Logger
 
@@ -48,16 +49,21 @@ func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, err
 	k.controllers = slices.DeleteFunc(slices.Clone(c.Agent.Controllers), func(address string) bool {
 		return strings.HasPrefix(address, "unix:") || strings.HasPrefix(address, "http://")
 	})
-	if c.TLS.JoinTokenFile != "" {
-		k.files = pki.EnrolledFiles(c.TLS.CA, state)
-	}
 	err := k.open()
-	if err != nil && c.TLS.JoinTokenFile != "" {
-		if err = k.enrolAtStart(ctx); err == nil {
-			err = k.open()
-		}
+	if err == nil || c.TLS.JoinTokenFile == "" {
+		return k, err
 	}
-	return k, err
+	if c.TLS.Cert != "" {
+		log.Warn("configured certificate is unusable, using the join token", "error", err)
+	}
+	k.files, k.enrols = pki.EnrolledFiles(c.TLS.CA, state), true
+	if k.open() == nil {
+		return k, nil
+	}
+	if err := k.enrolAtStart(ctx); err != nil {
+		return nil, err
+	}
+	return k, k.open()
 }
 
 func (k *Keeper) open() (err error) {
@@ -71,7 +77,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	for failures := 0; len(k.controllers) > 0 && ctx.Err() == nil; {
 		changed := k.Credentials.Changed() // a new certificate is reported at once
 		wait, err := k.checkIn(ctx)
-		if core.KindOf(err) == core.Denied && k.config.TLS.JoinTokenFile != "" {
+		if core.KindOf(err) == core.Denied && k.enrols {
 			k.log.Debug("certificate refused, enrolling again", "error", err)
 			if err = k.enrol(ctx); err == nil {
 				err = k.Credentials.Reread()
