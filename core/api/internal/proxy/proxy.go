@@ -172,7 +172,7 @@ func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// protocolHeaders returns the headers of Connect and gRPC. All others are dropped, so a caller cannot claim an identity.
+// protocolHeaders returns only the headers of Connect and gRPC, so that a caller cannot claim an identity.
 func protocolHeaders(from http.Header) http.Header {
 	header := http.Header{}
 	for name, values := range from {
