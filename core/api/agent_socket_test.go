@@ -29,7 +29,9 @@ import (
 )
 
 // startSocket serves the socket for the jobs of a node, in a spool whose path is too long for a socket address.
-func startSocket(t *testing.T, node string, credentials *pki.Credentials, controllers ...string) (spool string, c *Client) {
+func startSocket(
+	t *testing.T, node string, credentials *pki.Credentials, controllers ...string,
+) (spool string, c *Client) {
 	t.Helper()
 	spool = filepath.Join(t.TempDir(), strings.Repeat("s", 110))
 	must(t, os.Mkdir(spool, 0o755))
@@ -72,7 +74,8 @@ func TestAgentSocketFollowsTheLeader(t *testing.T) {
 	_, c := startSocket(t, "mgmt", s.agentCredentials("mgmt"), second.address)
 	wantAnswerBy := func(name string) {
 		t.Helper()
-		if status, err := c.Status(t.Context()); err != nil || status.GetName() != name || status.GetUserRole() != "admin" {
+		status, err := c.Status(t.Context())
+		if err != nil || status.GetName() != name || status.GetUserRole() != "admin" {
 			t.Errorf("got %v, %v; want an answer to an admin from %s", status, err, name)
 		}
 	}
@@ -80,7 +83,8 @@ func TestAgentSocketFollowsTheLeader(t *testing.T) {
 
 	must(t, c.Drain(t.Context(), []string{"n1"}, "test"))
 	events, err := c.Audit(t.Context(), AuditFilter{})
-	if err != nil || len(events) != 1 || events[0].From != "node mgmt" || events[0].User != rpc.UserName(uint32(os.Getuid())) {
+	if err != nil || len(events) != 1 || events[0].From != "node mgmt" ||
+		events[0].User != rpc.UserName(uint32(os.Getuid())) {
 		t.Errorf("audit log: %+v, %v", events, err)
 	}
 
@@ -232,7 +236,8 @@ func TestClientWithoutCredential(t *testing.T) {
 		return status.GetUserRole(), err
 	}
 	t.Setenv(localsock.RecordVariable, "")
-	if _, err := status(r.address); core.KindOf(err) != core.Denied || !strings.HasPrefix(err.Error(), "not authenticated") {
+	_, err := status(r.address)
+	if core.KindOf(err) != core.Denied || !strings.HasPrefix(err.Error(), "not authenticated") {
 		t.Errorf("outside a job: %v", err)
 	}
 	t.Setenv(localsock.RecordVariable, filepath.Join(spool, "jobs", "1.1"))

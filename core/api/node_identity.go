@@ -79,7 +79,7 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 // has reported its end.
 func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 	view := s.config.View()
-	var other string
+	renamed := false
 	for job := range view.JobsOn(claim.Node) {
 		spec := job.Spec
 		if spec.UID != claim.UID {
@@ -89,11 +89,11 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 		if spec.User == claim.User || spec.User == strconv.FormatUint(uint64(spec.UID), 10) {
 			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User)}, nil
 		}
-		other = spec.User
+		renamed = true
 	}
-	if other != "" {
+	if renamed {
 		return stranger, core.Errorf(core.Denied,
-			"not authenticated: uid %d is user %.80q on node %s but has another name in its job; make the accounts equal",
+			"not authenticated: uid %d is user %.80q on node %s but has another name in its job; make them equal",
 			claim.UID, claim.User, claim.Node)
 	}
 	return stranger, core.Errorf(core.Denied, `not authenticated: user %.80q has no job on node %s, which is not in `+
@@ -113,12 +113,14 @@ func authorizeOnNode(call string, id identity, decision error) error {
 	switch {
 	case !id.limitedByNode():
 		return decision
-	case call == wireconnect.AccessServiceCreateTokenProcedure: // a token would outlast the job, or the trust in the node
+	case call == wireconnect.AccessServiceCreateTokenProcedure: // a token would outlast the trust in the node
 		return core.Errorf(core.Denied,
-			"permission denied: tokens cannot be created through node %s; use a controller's socket or ask an admin", id.Node)
+			"permission denied: tokens cannot be created through node %s; use a controller's socket or ask an admin",
+			id.Node)
 	case decision != nil:
-		return core.Errorf(core.Denied, "%w; node %s is not in rights.admin_nodes, so it grants at most the user role, "+
-			"and root only the viewer role", decision, id.Node)
+		return core.Errorf(core.Denied,
+			"%w; node %s is not in rights.admin_nodes, so it grants at most the user role (root: viewer)",
+			decision, id.Node)
 	}
 	return nil
 }

@@ -48,7 +48,8 @@ func (r *replica) run(job core.Submission) core.JobID {
 // claim returns the connection of a node's agent, and the headers with which it forwards a user's request.
 func (r *replica) claim(node, user string, uid uint32) (*connection, http.Header) {
 	text, _ := json.Marshal(rpc.NodeCaller{Node: "mgmt", UID: uid, User: user}) // the certificate names the node
-	return r.shows(pki.Holder{Cluster: "prod", Role: pki.Agent, Name: node}), http.Header{rpc.NodeCallerHeader: {string(text)}}
+	agent := pki.Holder{Cluster: "prod", Role: pki.Agent, Name: node}
+	return r.shows(agent), http.Header{rpc.NodeCallerHeader: {string(text)}}
 }
 
 func methodOf(t *testing.T, call string) protoreflect.MethodDescriptor {
@@ -105,7 +106,8 @@ func TestRightsThroughEveryKindOfNode(t *testing.T) {
 			}
 			conn, header := replica.claim(who.node, who.user, who.uid)
 			answer := replica.callWith(t, conn, header, method, job).Body.String()
-			if denied := strings.Contains(answer, "permission_denied") || strings.Contains(answer, "belongs to"); denied == may {
+			denied := strings.Contains(answer, "permission_denied") || strings.Contains(answer, "belongs to")
+			if denied == may {
 				t.Errorf("%s on %s calls %s: want allowed = %v, got %.200q", who.user, who.node, call, may, answer)
 			}
 		}
@@ -142,7 +144,8 @@ func TestNodeClaimsAreChecked(t *testing.T) {
 	} {
 		_, header := r.claim(tc.node, tc.user, tc.uid)
 		id, err := r.server.nodeUser(identity{agent: tc.node}, header.Get(rpc.NodeCallerHeader))
-		if got := fmt.Sprint(id.User, " ", id.UID, " ", id.Role, " ", err); !strings.Contains(got, tc.want) || id.Anybody {
+		got := fmt.Sprint(id.User, " ", id.UID, " ", id.Role, " ", err)
+		if !strings.Contains(got, tc.want) || id.Anybody {
 			t.Errorf("%q (uid %d) on %s: got %q, want %q", tc.user, tc.uid, tc.node, got, tc.want)
 		}
 	}
@@ -222,8 +225,8 @@ func TestFollowersDoNotDecideByTheirJobs(t *testing.T) {
 		want       int
 	}{
 		{"n1", wireconnect.ClusterServiceStatusProcedure, http.StatusOK},
-		{"n1", wireconnect.JobServiceCancelProcedure, http.StatusServiceUnavailable},     // the job may have ended
-		{"n2", wireconnect.ClusterServiceStatusProcedure, http.StatusServiceUnavailable}, // one may have started
+		{"n1", wireconnect.JobServiceCancelProcedure, http.StatusServiceUnavailable},     // a job may have ended
+		{"n2", wireconnect.ClusterServiceStatusProcedure, http.StatusServiceUnavailable}, // or have started
 	} {
 		conn, header := r.claim(tc.node, "alice", ownerUID)
 		header.Set(rpc.AnyReplicaHeader, "true")
@@ -256,7 +259,8 @@ func FuzzNodeCaller(f *testing.F) {
 	r, _ := withNodes(f, nil, "")
 	f.Fuzz(func(t *testing.T, header string) {
 		id, err := r.server.nodeUser(identity{agent: "n1"}, header)
-		if err == nil && (id.Role > core.RoleUser || id.Anybody || id.Node != "n1" || id.UID != noID && id.User != "alice") {
+		if err == nil && (id.Role > core.RoleUser || id.Anybody || id.Node != "n1" ||
+			id.UID != noID && id.User != "alice") {
 			t.Errorf("node n1, which runs only alice's job, authenticated %+v", id)
 		}
 	})

@@ -14,8 +14,9 @@ import (
 // AddressFlag returns the --address flag.
 func AddressFlag() cli.Flag {
 	return &cli.StringFlag{
-		Name:  "address",
-		Usage: "`LIST` comma-separated host:port or unix:/path to try in order (default: ROWEL_ADDR, the saved login, a local socket)",
+		Name: "address",
+		Usage: "`LIST` comma-separated host:port or unix:/path to try in order " +
+			"(default: ROWEL_ADDR, the saved login, a local socket)",
 	}
 }
 
@@ -25,7 +26,8 @@ func PatienceFlag() cli.Flag {
 		Name:    "patience",
 		Aliases: []string{command.RetryTimeoutAlias},
 		Value:   api.DefaultPatience,
-		Usage:   "`TIME` how long to retry while no controller can serve the request (default: 15s); also --retry-timeout",
+		Usage: "`TIME` how long to retry while no controller can serve the request " +
+			"(default: 15s); also --retry-timeout",
 	}
 }
 
