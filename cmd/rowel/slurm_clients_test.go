@@ -31,7 +31,8 @@ func TestReplayBatchspawner(t *testing.T) {
 	}
 	// With any other first line, the spawner takes an outage for the end of its job.
 	const outage = "slurm_load_jobs error: Unable to contact slurm controller"
-	if got := rowel(t, "squeue", "--address", refusingAddress(t), "--patience=1ms", "-j", "7"); !strings.HasPrefix(got.stderr, outage) {
+	if got := rowel(t, "squeue", "--address", refusingAddress(t), "--patience=1ms", "-j",
+		"7"); !strings.HasPrefix(got.stderr, outage) {
 		t.Errorf("without a controller: %+v", got)
 	}
 }
@@ -51,7 +52,8 @@ func TestReplayAiiDA(t *testing.T) {
 
 func TestReplayNextflowAndSnakemake(t *testing.T) {
 	f := withHostileName(t)
-	if got := f.run(t, "squeue", "--noheader", "-o", "%i %t", "-t", "all", "-u", "bob").ok(t); got != "12_3 F\n12_[4-7%2] PD\n" {
+	if got := f.run(t, "squeue", "--noheader", "-o", "%i %t", "-t", "all", "-u",
+		"bob").ok(t); got != "12_3 F\n12_[4-7%2] PD\n" {
 		t.Errorf("Nextflow: %q", got)
 	}
 	wantOutputs(t, f, "squeue", map[string]string{
@@ -67,12 +69,16 @@ func TestReplayOnDemand(t *testing.T) {
 		TimeUsed ReqNodes NodeList Command Contiguous QOS Partition PriorityLong Reason StartTime StateCompact State UserName
 		UserID Reservation SubmitTime WCKey Licenses ExcNodes CoreSpec Nice SchedNodes SCT WorkDir tres-alloc tres-per-node`)
 	format := strings.Join(names, ":\x1f,") + ":"
-	lines := slices.Collect(strings.Lines(f.run(t, "squeue", "--all", "--states=all", "--noconvert", "-O", format, "-j", "7").ok(t)))
+	lines := slices.Collect(strings.Lines(f.run(t, "squeue", "--all", "--states=all", "--noconvert", "-O", format, "-j",
+		"7").ok(t)))
 	if len(lines) != 2 || strings.Count(lines[1], "\x1f") != len(names)-1 {
 		t.Fatalf("output: %q", lines)
 	}
 	values := strings.Split(lines[1], "\x1f")
-	for name, want := range map[string]string{"JobID": "7", "StateCompact": "R", "MinMemory": "2048M", "NodeList": "n[1-2]"} {
+	for name, want := range map[string]string{
+		"JobID": "7", "StateCompact": "R", "MinMemory": "2048M",
+		"NodeList": "n[1-2]",
+	} {
 		if got := values[slices.Index(names, name)]; got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
@@ -85,7 +91,8 @@ func TestReplayOnDemand(t *testing.T) {
 			t.Errorf("%q is not KEY=VALUE", word)
 		}
 	}
-	if strings.Count(partitions, "\n") != 2 || !strings.Contains(partitions, " TRES=cpu=128,mem=512G,node=2,billing=128\n") {
+	if strings.Count(partitions, "\n") != 2 || !strings.Contains(partitions,
+		" TRES=cpu=128,mem=512G,node=2,billing=128\n") {
 		t.Errorf("partitions:\n%s", partitions)
 	}
 }
@@ -111,7 +118,10 @@ func TestScontrolConfigServesToolsAndApply(t *testing.T) {
 	f.spec = []byte(`{"partitions":[{"name":"long","default":true}],"slurm":{"cluster_name":"alps"}}`)
 	f.status.JobRetentionSeconds = 90
 	out := f.run(t, "scontrol", "show", "config").ok(t)
-	for _, line := range []string{`ClusterName += alps`, `MinJobAge += 90 sec`, `SchedulerTimeSlice += \d+ sec`, `MaxArraySize += \d+`} {
+	for _, line := range []string{
+		`ClusterName += alps`, `MinJobAge += 90 sec`, `SchedulerTimeSlice += \d+ sec`,
+		`MaxArraySize += \d+`,
+	} {
 		if !regexp.MustCompile("(?m)^" + line + "$").MatchString(out) {
 			t.Errorf("no line %q in:\n%s", line, out)
 		}

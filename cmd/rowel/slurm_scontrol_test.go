@@ -51,7 +51,8 @@ func TestScontrolChanges(t *testing.T) {
 	f.scontrol(t, "delete NodeName=n1").fails(t, 1, "node n1 has jobs")
 	for request, want := range map[string]string{
 		"notify 7": "notify is not supported", "show colour": "invalid entity", "write x 7": "write batch_script JOB",
-		"update JobId=7 Shared=1": `not supported: "shared"`, "update State=DRAIN": "no valid entity", "hold": "too few arguments",
+		"update JobId=7 Shared=1": `not supported: "shared"`, "update State=DRAIN": "no valid entity",
+		"hold":                          "too few arguments",
 		"update NodeName=n1 State=DOWN": "State=DOWN is not supported", "update x": "write KEY=VALUE",
 		"update NodeName=n1 State=DRAIN": "must specify a reason", "create reservation": "rowel apply",
 	} {
@@ -66,10 +67,16 @@ func TestScontrolShow(t *testing.T) {
 	f.spec = []byte(`{"accounts":[{"name":"optics","parent":"physics"},{"name":"physics","limits":{"group":{"cpus":100}}}],
 		"reservations":[{"name":"fans","start":"2026-12-01T08:00:00Z","end":"2026-12-01T18:00:00Z","nodes":"n2","maintenance":true}]}`)
 	for request, want := range map[string][]string{
-		"show job":                {"JobId=7 JobName=train\n", "JobId=12 ArrayJobId=12 ArrayTaskId=4-7%2 ", "SchedNodeList=n[10,12]", "ExitCode=0:9"},
-		"sh JobID=7":              {"StdOut=/home/alice/slurm-7.out\n", "AllocTRES=cpu=8,mem=4G,node=2,billing=8\n"},
-		"show nodes":              {"RealMemory=262144 AllocMem=2048", "State=MIXED ", "Partitions=main\n"},
-		"show node=n2":            {"State=IDLE+DRAIN+MAINTENANCE+RESERVED ", "Reason=replacing the fan [root@2026-12-01T11:00:00]"},
+		"show job": {
+			"JobId=7 JobName=train\n", "JobId=12 ArrayJobId=12 ArrayTaskId=4-7%2 ",
+			"SchedNodeList=n[10,12]", "ExitCode=0:9",
+		},
+		"sh JobID=7": {"StdOut=/home/alice/slurm-7.out\n", "AllocTRES=cpu=8,mem=4G,node=2,billing=8\n"},
+		"show nodes": {"RealMemory=262144 AllocMem=2048", "State=MIXED ", "Partitions=main\n"},
+		"show node=n2": {
+			"State=IDLE+DRAIN+MAINTENANCE+RESERVED ",
+			"Reason=replacing the fan [root@2026-12-01T11:00:00]",
+		},
 		"show res":                {"Nodes=n2 NodeCnt=1 CoreCnt=64", "Flags=MAINT,SPEC_NODES", "State=ACTIVE"},
 		"show assoc_mgr":          {"GrpTRES=cpu=100(8),mem=N(4096)"},
 		"--json show node n1":     {`"alloc_cpus": 4,`, `"architecture": "x86_64",`},
@@ -86,7 +93,8 @@ func TestScontrolShow(t *testing.T) {
 			}
 		}
 	}
-	if got := f.scontrol(t, "show node n1,n9"); got.code != 1 || !strings.HasSuffix(got.stdout, "\n\nNode n9 not found\n") {
+	if got := f.scontrol(t, "show node n1,n9"); got.code != 1 || !strings.HasSuffix(got.stdout,
+		"\n\nNode n9 not found\n") {
 		t.Errorf("an unknown node: %+v", got)
 	}
 	t.Chdir(t.TempDir())
@@ -104,7 +112,8 @@ func TestScancelSelects(t *testing.T) {
 	} {
 		f := populated(t)
 		f.jobs[0].Spec.Terms = &core.Terms{WCKey: "k"}
-		rowelReading(t, "what\nn\ny\n", append([]string{"scancel", "--address", f.address}, strings.Fields(options)...)...).ok(t)
+		rowelReading(t, "what\nn\ny\n", append([]string{"scancel", "--address", f.address},
+			strings.Fields(options)...)...).ok(t)
 		if !slices.Equal(f.cancelled, want) || want == nil && f.filter != nil {
 			t.Errorf("scancel %s cancelled %q with the filter %v, want %q", options, f.cancelled, f.filter, want)
 		}

@@ -16,7 +16,8 @@ func nameFields() []Field[string] {
 func TestUserTextHasNoDelimiters(t *testing.T) {
 	for format, want := range map[string]string{
 		"%j": "a b,c|d/e?", "%j,%N": "a b_c|d/e?,n[1,3]", "%N|%j": "n[1,3]|a b,c_d/e?", "%j %N": "a_b,c|d/e? n[1,3]",
-		"%N %j": "n[1,3] a b,c|d/e?", "%3j %N": "a b n[1,3]", "%j/%N.out": "a b,c|d/e?/n[1,3].out", "%all": "a b,c_d/e?|n[1,3]",
+		"%N %j": "n[1,3] a b,c|d/e?", "%3j %N": "a b n[1,3]", "%j/%N.out": "a b,c|d/e?/n[1,3].out",
+		"%all": "a b,c_d/e?|n[1,3]",
 	} {
 		layout, err := ParseLetters(nameFields(), format)
 		if err != nil {

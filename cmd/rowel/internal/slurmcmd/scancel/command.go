@@ -24,8 +24,8 @@ func Command() *cli.Command {
 		Category:  command.CategorySlurm,
 		Usage:     "cancel or signal jobs and steps as Slurm does",
 		ArgsUsage: "[JOB[.STEP]...]",
-		Description: command.Manual(`Works like "rowel cancel", with the further options, SCANCEL_ variables and error texts of Slurm's scancel. In strict
-mode, cancelling an unknown job is not an error.`,
+		Description: command.Manual(`Works like "rowel cancel", with the further options, SCANCEL_ variables and error
+texts of Slurm's scancel. In strict mode, cancelling an unknown job is not an error.`,
 			`rowel scancel --me --state=PENDING`, "0 every job is cancelled or has finished",
 			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(jobcmd.CancelFlags(), []cli.Flag{

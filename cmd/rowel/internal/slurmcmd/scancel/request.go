@@ -84,7 +84,8 @@ func (r *request) narrow(c *cli.Context, from *client.Client) error {
 	}
 	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !r.passes(c, j) })
 	if len(r.refs) == 0 {
-		r.refs = references(jobs)
+		unsignalled := func(j *core.Job) bool { return r.Signal != 0 && !j.State.Allocated() }
+		r.refs = references(slices.DeleteFunc(slices.Clone(jobs), unsignalled))
 	}
 	answers := bufio.NewScanner(c.App.Reader)
 	r.refs = slices.DeleteFunc(r.refs, func(ref jobflag.StepRef) bool {
@@ -142,7 +143,8 @@ func (r *request) confirm(c *cli.Context, answers *bufio.Scanner, ref jobflag.St
 		kind = "step_id"
 	}
 	for {
-		fmt.Fprintf(c.App.Writer, "%s %s=%s name=%s partition=%s [y/n]? ", action, kind, ref, view.Printable(j.Spec.Name), j.Spec.Partition)
+		fmt.Fprintf(c.App.Writer, "%s %s=%s name=%s partition=%s [y/n]? ", action, kind, ref, view.Printable(j.Spec.Name),
+			j.Spec.Partition)
 		if !answers.Scan() {
 			return false
 		}

@@ -26,8 +26,8 @@ func Command(now command.Clock) *cli.Command {
 		Category:  command.CategorySlurm,
 		Usage:     "show and change jobs, nodes and partitions as Slurm does",
 		ArgsUsage: "[show|update|hold|release|requeue|... ...]",
-		Description: command.Manual(`Runs one request of Slurm's scontrol or, without arguments, one for each line of standard input. Keywords may be
-abbreviated and in any case. docs/slurm.md lists the requests.`,
+		Description: command.Manual(`Runs one request of Slurm's scontrol or, without arguments, one for each line of
+standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists the requests.`,
 			`rowel scontrol show job 7
 			rowel scontrol show hostnames "$SLURM_JOB_NODELIST"
 			rowel scontrol update JobId=7 TimeLimit=2:00:00
@@ -36,7 +36,9 @@ abbreviated and in any case. docs/slurm.md lists the requests.`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat([]cli.Flag{
 			&cli.BoolFlag{Name: "oneliner", Aliases: []string{"o"}, Usage: "print each record on one line"},
-			&cli.BoolFlag{Name: "details", Aliases: []string{"d"}, Usage: "add a job's resources on each node and its derived exit code"},
+			&cli.BoolFlag{
+				Name: "details", Aliases: []string{"d"}, Usage: "add a job's resources on each node and its derived exit code",
+			},
 			&cli.BoolFlag{Name: "quiet", Aliases: []string{"Q"}, Usage: "omit informational messages"},
 			&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print the native command that makes a change"},
 			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions (Rowel has none)"},

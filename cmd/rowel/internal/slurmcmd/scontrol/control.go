@@ -177,7 +177,8 @@ func completing(s *session, _ []string) error {
 	return s.connect(func(from *client.Client, cluster string) error {
 		jobs, err := from.Jobs(s.ctx(), client.JobFilter{States: []core.JobState{core.JobCompleting}})
 		for _, j := range slurmjob.Wrap(jobs, cluster) {
-			err = cmp.Or(err, s.printf("JobId=%d EndTime=%s Nodes(COMPLETING)=%s\n", j.ID, slurmfmt.Time(j.End(), s.now()), j.NodeList()))
+			err = cmp.Or(err, s.printf("JobId=%d EndTime=%s Nodes(COMPLETING)=%s\n", j.ID, slurmfmt.Time(j.End(), s.now()),
+				j.NodeList()))
 		}
 		return err
 	})

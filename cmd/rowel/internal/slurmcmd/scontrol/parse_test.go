@@ -15,7 +15,8 @@ func FuzzValueAddsNoPair(f *testing.F) {
 	f.Add("aJobState=b JobState==c")
 	f.Fuzz(func(t *testing.T, value string) {
 		text := record{{"JobName", value, "JobState", "RUNNING"}}.format("\n")
-		if strings.Count(text, "JobState=") != 1 || strings.Count(text, "JobName=") != 1 || strings.ContainsAny(text, "\r\n") {
+		if strings.Count(text, "JobState=") != 1 || strings.Count(text, "JobName=") != 1 || strings.ContainsAny(text,
+			"\r\n") {
 			t.Errorf("%q gives %q", value, text)
 		}
 	})
@@ -87,7 +88,10 @@ func TestJobProcesses(t *testing.T) {
 		proc[pid+"/stat"] = &fstest.MapFile{Data: []byte(pid + " (a) b) S " + p[0] + " 0")}
 		proc[pid+"/environ"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(p[1], " ", "\x00"))}
 	}
-	want := []process{{10, 1, "7", "batch", "n1", "0", "0"}, {11, 10, "7", "batch", "n1", "-", "-"}, {12, 1, "7", "0", "n1", "1", "5"}}
+	want := []process{{10, 1, "7", "batch", "n1", "0", "0"}, {11, 10, "7", "batch", "n1", "-", "-"}, {
+		12, 1, "7", "0",
+		"n1", "1", "5",
+	}}
 	if got, err := jobProcesses(proc); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}

@@ -122,7 +122,10 @@ func writeList[T any](
 		for i, item := range items {
 			list[i] = toJSON(item)
 		}
-		return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{key: list, "last_update": slurmfmt.Timestamp(s.now())})
+		return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{
+			key:           list,
+			"last_update": slurmfmt.Timestamp(s.now()),
+		})
 	}
 	records := make([]record, len(items))
 	for i, item := range items {
@@ -132,7 +135,9 @@ func writeList[T any](
 }
 
 // showNamed calls write with the items that have the given names, or with all. It then reports unknown names.
-func showNamed[T any](s *session, kind string, all []T, nameOf func(T) string, names []string, write func([]T) error) error {
+func showNamed[T any](
+	s *session, kind string, all []T, nameOf func(T) string, names []string, write func([]T) error,
+) error {
 	if len(names) == 0 {
 		return write(all)
 	}

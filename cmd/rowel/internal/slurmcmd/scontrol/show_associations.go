@@ -56,10 +56,14 @@ func (a associations) passes(filter, name string) bool {
 }
 
 func (a associations) users() (records []record) {
+	levels := map[core.Role]string{core.RoleAdmin: "Administrator", core.RoleOperator: "Operator"}
 	for _, u := range a.spec.Users {
-		level := cmp.Or(map[core.Role]string{core.RoleAdmin: "Administrator", core.RoleOperator: "Operator"}[a.rules.RoleOf(u.Name)], "None")
+		level := cmp.Or(levels[a.rules.RoleOf(u.Name)], "None")
 		if a.passes("users", u.Name) && len(u.Accounts) > 0 {
-			records = append(records, record{{"UserName", u.Name, "DefAccount", u.Accounts[0].Account, "DefWckey", "", "AdminLevel", level}})
+			records = append(records, record{{
+				"UserName", u.Name, "DefAccount", u.Accounts[0].Account, "DefWckey", "",
+				"AdminLevel", level,
+			}})
 		}
 	}
 	return records
@@ -89,7 +93,9 @@ func (a associations) associations() (records []record) {
 	}
 	for _, u := range a.spec.Users {
 		for _, m := range u.Accounts {
-			add(m.Account, u.Name, "", m.Shares, m.Limits, func(job *core.JobSpec) bool { return job.User == u.Name && job.Account == m.Account })
+			add(m.Account, u.Name, "", m.Shares, m.Limits, func(job *core.JobSpec) bool {
+				return job.User == u.Name && job.Account == m.Account
+			})
 		}
 	}
 	return records
@@ -146,7 +152,10 @@ func usage[N uint32 | uint64](limit *N, used uint64) string {
 }
 
 func boundTRES(b core.Bounds) string {
-	pairs := []string{"cpu=" + bound(b.CPUs), "mem=" + bound(b.MemoryMiB), "node=" + bound(b.Nodes), "gres/gpu=" + bound(b.GPUs)}
+	pairs := []string{
+		"cpu=" + bound(b.CPUs), "mem=" + bound(b.MemoryMiB), "node=" + bound(b.Nodes),
+		"gres/gpu=" + bound(b.GPUs),
+	}
 	pairs = slices.DeleteFunc(pairs, func(pair string) bool { return strings.HasSuffix(pair, "=") })
 	return join(append(pairs, slurmfmt.List(slurmfmt.TRES{Gres: b.Gres}.Format(slurmfmt.Units{}))...))
 }

@@ -124,7 +124,8 @@ func jobResources(j *slurmjob.Job, details bool) record {
 	r := record{
 		{
 			"NumNodes", nodes, "NumCPUs", total.CPUs, "NumTasks", spec.Tasks, "CPUs/Task", spec.CPUsPerTask,
-			"ReqB:S:C:T", fmt.Sprintf("0:%d:%s:%s", on.Layout.Sockets, star(on.Layout.CoresPerSocket), star(on.Layout.ThreadsPerCore)),
+			"ReqB:S:C:T", fmt.Sprintf("0:%d:%s:%s", on.Layout.Sockets, star(on.Layout.CoresPerSocket),
+				star(on.Layout.ThreadsPerCore)),
 		},
 		{"TRES", total.Format(units)}, // before Slurm 23.02, which has the next two instead
 		{"ReqTRES", slurmfmt.Requested(j.Job).Format(units)},
@@ -193,7 +194,8 @@ func showSteps(s *session, args []string) error {
 		case err != nil:
 			return err
 		case slurmcli.WantsDocument(s.Context):
-			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"steps": slurmjob.StepsJSON(steps, cluster, s.now())})
+			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"steps": slurmjob.StepsJSON(steps, cluster,
+				s.now())})
 		case len(steps) == 0 && len(refs) > 0:
 			return s.notFound("Job step", refs[0].String())
 		}

@@ -87,7 +87,12 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 	}
 	nodes := make([]node, len(v.nodes))
 	for i, n := range v.nodes {
-		nodes[i] = node{n, loads[n.Name], append([]string{}, v.rules.Features(n)...), []string{}, v.rules.Weight(n.Name), reservations[n.Name]}
+		nodes[i] = node{
+			n, loads[n.Name], append([]string{}, v.rules.Features(n)...),
+			[]string{},
+			v.rules.Weight(n.Name),
+			reservations[n.Name],
+		}
 		for _, listed := range v.spec.Partitions {
 			if p, err := v.rules.Partition(listed.Name); err == nil && v.rules.Has(p, n) {
 				nodes[i].partitions = append(nodes[i].partitions, p.Name)
@@ -101,9 +106,10 @@ func showNodes(s *session, args []string) error {
 	list := identifiers(args)
 	var names []string
 	write := func(v *inventory, loads map[string]*wire.NodeLoad) error {
-		return showNamed(s, "Node", v.describeNodes(loads), func(n node) string { return n.Name }, names, func(nodes []node) error {
-			return writeList(s, v.cluster, "nodes", nodes, func(n node) record { return n.record(v.now) }, node.json)
-		})
+		return showNamed(s, "Node", v.describeNodes(loads), func(n node) string { return n.Name }, names,
+			func(nodes []node) error {
+				return writeList(s, v.cluster, "nodes", nodes, func(n node) record { return n.record(v.now) }, node.json)
+			})
 	}
 	if list != "" {
 		own, err := slurmcli.OwnNode(list)
@@ -239,7 +245,8 @@ func (n node) json() slurmfmt.Object {
 		"gres":     n.Capacity.Gres, "gres_used": n.gresUsed(), "gres_drained": notAvailable,
 		"tres": configured, "tres_used": allocated, "tres_weighted": n.Allocated.CPUs,
 		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
-		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": never, "resume_after": never,
+		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": never,
+		"resume_after": never,
 
 		"burstbuffer_network_address": "", "cluster_name": "", "comment": "", "extra": "", "gpu_spec": "", "instance_id": "",
 		"instance_type": "", "mcs_label": "", "owner": "", "specialized_cpus": "", "specialized_cores": 0,

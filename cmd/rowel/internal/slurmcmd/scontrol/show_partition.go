@@ -137,7 +137,10 @@ func showLicenses(s *session, args []string) error {
 		})
 		free := func(l client.LimitUsage) uint64 { return l.Most - min(l.Used, l.Most) }
 		return writeList(s, name, "licenses", licenses, func(l client.LimitUsage) record {
-			return record{{"LicenseName", l.Name}, {"Total", l.Most, "Used", l.Used, "Free", free(l), "Reserved", 0, "Remote", "no"}}
+			return record{{"LicenseName", l.Name}, {
+				"Total", l.Most, "Used", l.Used, "Free", free(l), "Reserved", 0, "Remote",
+				"no",
+			}}
 		}, func(l client.LimitUsage) slurmfmt.Object {
 			return slurmfmt.Object{
 				"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": free(l), "Reserved": 0, "Remote": false,

@@ -72,7 +72,8 @@ func update(s *session, args []string) error {
 		list = slices.Delete(list, at, at+1)
 		state, _ := take(&list, "state")
 		if state == "" || len(list) > 0 || strings.HasPrefix(state, "-") || strings.HasPrefix(name, "-") {
-			return usagef("only a partition's State (UP, DOWN, DRAIN or INACTIVE) can be updated here: for the rest, %s", editSpecification)
+			return usagef("only a partition's State (UP, DOWN, DRAIN or INACTIVE) can be updated here: for the rest, %s",
+				editSpecification)
 		}
 		return s.native("partition", "state", strings.ToLower(state), name)
 	}

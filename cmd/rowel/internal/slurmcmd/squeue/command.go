@@ -35,12 +35,13 @@ func Command(now command.Clock) *cli.Command {
 		Name:     "squeue",
 		Category: command.CategorySlurm,
 		Usage:    "list jobs as Slurm does",
-		Description: command.Manual(`Lists unfinished jobs with the options, formats and SQUEUE_ variables of Slurm's squeue. --states=all includes
-recently finished jobs. docs/slurm.md lists the fields.`,
+		Description: command.Manual(`Lists unfinished jobs with the options, formats and SQUEUE_ variables of Slurm's
+squeue. --states=all includes recently finished jobs. docs/slurm.md lists the fields.`,
 			`rowel squeue -u alice -o "%i %T %R"
 			rowel squeue -h -t PENDING -O jobid:8,name:20`,
 			command.ExitDone, "1 --jobs names a single job, and it is unknown", command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(slices.Concat(filterFlags(), outputFlags(), slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
+		Flags: remote.Flags(slices.Concat(filterFlags(), outputFlags(), slurmcli.DocumentFlags(),
+			slurmcli.ClusterFlags())...),
 		Action: func(c *cli.Context) error {
 			if err := slurmcli.FromEnvironment(c, variables(c)); err != nil {
 				return err
@@ -63,18 +64,26 @@ recently finished jobs. docs/slurm.md lists the fields.`,
 func outputFlags() []cli.Flag {
 	return []cli.Flag{
 		command.OptionalValue(&cli.StringFlag{
-			Name: "steps", Aliases: []string{"s"}, Usage: "`LIST` list running steps instead of jobs: all, or those such as 7.0,8.batch",
+			Name: "steps", Aliases: []string{"s"},
+			Usage: "`LIST` list running steps instead of jobs: all, or those such as 7.0,8.batch",
 		}),
 		&cli.BoolFlag{Name: "start", Usage: "list pending jobs with their expected start"},
 		&cli.BoolFlag{Name: "only-job-state", Usage: "list only IDs and states; an unknown job is not an error"},
 		&cli.BoolFlag{Name: "array", Aliases: []string{"r", "array-unique"}, Usage: "print one line for each array element"},
 		&cli.BoolFlag{Name: "priority", Aliases: []string{"P"}, Usage: "print a pending job once for each of its partitions"},
-		&cli.StringFlag{Name: "sort", Aliases: []string{"S"}, Usage: "`FIELDS` sort by these letters or names, - for descending; default: P,t,-p"},
+		&cli.StringFlag{
+			Name: "sort", Aliases: []string{"S"},
+			Usage: "`FIELDS` sort by these letters or names, - for descending; default: P,t,-p",
+		},
 		&cli.UintFlag{Name: "iterate", Aliases: []string{"i"}, Usage: "`SECONDS` repeat at this interval until interrupted"},
 		&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "add the time limit, the full state and a timestamp"},
 		&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print a timestamp before the header"},
-		&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`FORMAT` columns by letter, such as \"%.18i %t\" or %all"},
-		&cli.StringFlag{Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns as NAME[:[.]WIDTH[SUFFIX]], such as jobid:8,state"},
+		&cli.StringFlag{
+			Name: "format", Aliases: []string{"o"}, Usage: "`FORMAT` columns by letter, such as \"%.18i %t\" or %all",
+		},
+		&cli.StringFlag{
+			Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns as NAME[:[.]WIDTH[SUFFIX]], such as jobid:8,state",
+		},
 		&cli.BoolFlag{Name: "noconvert", Usage: "print memory sizes in MiB"},
 		&cli.BoolFlag{Name: "expand-patterns", Usage: "expand filename patterns in STDIN, STDOUT and STDERR"},
 		command.NoHeaderFlag(),

@@ -81,7 +81,9 @@ func values(c *cli.Context, flag string) []string {
 }
 
 func (f *filter) parseJobs(c *cli.Context) error {
-	texts := slices.DeleteFunc(slices.Clone(c.StringSlice("jobs")), func(text string) bool { return text == command.NoValue })
+	texts := slices.DeleteFunc(slices.Clone(c.StringSlice("jobs")), func(text string) bool {
+		return text == command.NoValue
+	})
 	if len(texts) == 0 {
 		return nil
 	}

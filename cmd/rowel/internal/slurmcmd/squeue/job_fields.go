@@ -118,7 +118,9 @@ func resourceFields(units slurmfmt.Units) []jobField {
 		number("cpus-per-task,CPUsPerTask CPUS_PER_TASK", func(j job) uint32 { return j.Spec.CPUsPerTask }),
 		number("NTPerNode NTASKS_PER_NODE", func(j job) uint32 { return on(j).TasksPerNode }),
 		ordered("NTPerSocket NTASKS_PER_SOCKET", orNA, func(j job) uint64 { return uint64(on(j).Layout.TasksPerSocket) }),
-		ordered("MinMemory MIN_MEMORY m", units.Memory, func(j job) uint64 { return max(j.Spec.MemoryMiB, j.Spec.MemPerCPU) }),
+		ordered("MinMemory MIN_MEMORY m", units.Memory, func(j job) uint64 {
+			return max(j.Spec.MemoryMiB, j.Spec.MemPerCPU)
+		}),
 		ordered("MinTmpDisk MIN_TMP_DISK d", units.Memory, func(j job) uint64 { return on(j).TmpMiB }),
 		ordered("Sockets SOCKETS_PER_NODE H", star, func(j job) uint32 { return on(j).Layout.Sockets }),
 		ordered("Cores CORES_PER_SOCKET I", star, func(j job) uint32 { return on(j).Layout.CoresPerSocket }),
@@ -131,10 +133,14 @@ func resourceFields(units slurmfmt.Units) []jobField {
 		optional("tres-per-node,gres TRES_PER_NODE b", notAvailable, func(j job) string { return gres(j.Spec.Gres) }),
 		optional("tres-per-job TRES_PER_JOB", notAvailable, func(j job) string { return gres(on(j).GresPerJob) }),
 		optional("tres-per-task TRES_PER_TASK", notAvailable, func(j job) string { return gres(on(j).GresPerTask) }),
-		optional("cpus-per-tres CPUS_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).CPUsPerGPU) }),
+		optional("cpus-per-tres CPUS_PER_TRES", notAvailable, func(j job) string {
+			return slurmjob.PerGPU(on(j).CPUsPerGPU)
+		}),
 		optional("mem-per-tres MEM_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).MemPerGPU) }),
 		optional("Licenses LICENSES W", null, func(j job) string { return string(on(j).Licenses) }),
-		optional("LicensesAlloc LICENSES_ALLOC", null, func(j job) string { return string(slurmfmt.Allocated(j.Job).Licenses) }),
+		optional("LicensesAlloc LICENSES_ALLOC", null, func(j job) string {
+			return string(slurmfmt.Allocated(j.Job).Licenses)
+		}),
 		text("Feature FEATURES f", null, func(j job) string { return on(j).Constraint }),
 		text("Prefer PREFER", null, func(j job) string { return on(j).Prefer }),
 		field("ReqNodes REQ_NODES n", func(j job) string { return on(j).NodeList }),

@@ -77,7 +77,9 @@ func StepFields(now time.Time, cluster *string) []columns.Field[view.Record] {
 		field("StepState STATE", func(r step) string { return r.Step.State.String() }),
 		number("JobID JOB_ID", func(r step) core.JobID { return r.Job.ID }),
 		number("ArrayJobID ARRAY_JOB_ID", func(r step) core.JobID { return r.Job.ArrayID }),
-		optional("ArrayTaskID ARRAY_TASK_ID", notAvailable, func(r step) string { return (&slurmjob.Job{Job: r.Job}).ArrayTask() }),
+		optional("ArrayTaskID ARRAY_TASK_ID", notAvailable, func(r step) string {
+			return (&slurmjob.Job{Job: r.Job}).ArrayTask()
+		}),
 		text("UserName USER u", null, func(r step) string { return r.Job.Spec.User }),
 		number("UserID UID U", func(r step) uint32 { return r.Job.Spec.UID }),
 		field("Partition PARTITION P", func(r step) string { return r.Job.Spec.Partition }),
@@ -85,7 +87,9 @@ func StepFields(now time.Time, cluster *string) []columns.Field[view.Record] {
 		field("Nodes NODELIST N", func(r step) string { return r.Step.Nodes }),
 		number("NumTasks TASKS A", func(r step) uint32 { return r.Step.Tasks }),
 		number("NumCPUs NUM_CPUS", func(r step) uint32 { return r.Step.CPUs }),
-		optional("tres-per-step,tres-per-job TRES_PER_STEP b", null, func(r step) string { return slurmjob.PerGPU(r.Step.GPUs) }),
+		optional("tres-per-step,tres-per-job TRES_PER_STEP b", null, func(r step) string {
+			return slurmjob.PerGPU(r.Step.GPUs)
+		}),
 		field("tres-alloc TRES_ALLOC", func(r step) string { return slurmjob.StepTRES(r.Step) }),
 		duration("TimeLimit TIME_LIMIT l", func(r step) time.Duration { return cmp.Or(r.Step.TimeLimit, forever) }),
 		duration("TimeUsed TIME M", func(r step) time.Duration { return r.Elapsed(now) }),
