@@ -89,6 +89,16 @@ func TestJobWithoutStepsIsOneLineOfSacctUnlessStrict(t *testing.T) {
 	c.rowel("run", "true")
 	c.finish(2, time.Minute)
 	c.wantLines("sacct -nP -j 1,2 -o jobid", "1 1.batch 2 2.0")
+
+	eventually(t, time.Minute, "sdiag counts both jobs", func() bool {
+		out := c.rowel("sdiag")
+		return strings.Contains(out, "Jobs submitted: 2\nJobs started:   2\n") && strings.Contains(out, "JobService_Submit") &&
+			!strings.Contains(out, "Jobs completed: 0")
+	})
+	eventually(t, time.Minute, "sinfo has the node's free memory", func() bool {
+		mib, _ := strconv.Atoi(strings.TrimSpace(c.rowel("sinfo", "-h", "-o", "%e")))
+		return mib > 0
+	})
 }
 
 func TestStepsOfArrayElementsAndRequeuedAttempts(t *testing.T) {

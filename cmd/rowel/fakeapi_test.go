@@ -30,6 +30,7 @@ type fakeAPI struct {
 	jobs      []*core.Job
 	payload   *core.Payload
 	nodes     []*core.Node
+	loads     map[string]*wire.NodeLoad
 	checks    []*wire.CheckReport // about the node that is shown
 	notes     []string            // of a node that is resumed
 	status    *wire.StatusResponse
@@ -62,6 +63,8 @@ type fakeAPI struct {
 	noPlugins     bool
 
 	spec []byte // the cluster's specification as JSON; nil: none
+
+	shares []*wire.FairShare // nil: one account with two users
 }
 
 func newFakeAPI(t *testing.T) *fakeAPI {
@@ -313,7 +316,7 @@ type fakeNodes struct{ *fakeAPI }
 
 func (f fakeNodes) List(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
 	defer f.lock()()
-	response := &wire.ListNodesResponse{}
+	response := &wire.ListNodesResponse{Loads: f.loads}
 	for _, n := range f.nodes {
 		response.Nodes = append(response.Nodes, wire.FromNode(n))
 	}

@@ -34,6 +34,9 @@ func (f fakeSpec) Replace(_ context.Context, r *connect.Request[wire.ReplaceSpec
 
 func (f fakeSpec) Shares(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
 	defer f.lock()()
+	if f.shares != nil {
+		return connect.NewResponse(&wire.SharesResponse{Shares: f.shares}), f.refuse
+	}
 	return connect.NewResponse(&wire.SharesResponse{Shares: []*wire.FairShare{
 		{Shares: 1, Part: 1, Cost: 7_200_000, PartUsed: 1},
 		{Account: "physics", Depth: 1, Shares: 3, Part: 0.75, Cost: 7_200_000, PartUsed: 1},

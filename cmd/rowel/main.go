@@ -20,9 +20,17 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacct"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sdiag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/seff"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sprio"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/core/buildinfo"
 )
 
@@ -102,13 +110,16 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.ReceiveFile(),
 
 		squeue.Command(now),
-		slurmcmd.Sinfo(),
-		slurmcmd.Sacct(now),
-		slurmcmd.Sstat(),
-		slurmcmd.Sprio(),
-		slurmcmd.Sshare(),
 		scontrol.Command(now),
 		scancel.Command(),
+		sinfo.Command(now),
+		sacct.Command(now),
+		sstat.Command(),
+		seff.Command(now),
+		sprio.Command(),
+		sshare.Command(),
+		sacctmgr.Command(now),
+		sdiag.Command(now),
 		runcmd.Broadcast(),
 		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),

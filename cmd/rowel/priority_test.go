@@ -18,6 +18,8 @@ func TestPrioritiesAreShownByFactor(t *testing.T) {
 			"        Weights                         1048576       1000      10000\n",
 		"sprio -h -o %i|%Y|%N": "12_[4-7%2]|1053826|0\n",
 		"sprio -h -u alice":    "",
+
+		"sprio -h -M rowel -S -Y -o %c|%B|%T|%y": "rowel|0||0.00024536298594\n",
 	} {
 		if diff := cmp.Diff(want, populated(t).run(t, strings.Fields(words)...).ok(t)); diff != "" {
 			t.Errorf("%s: %s", words, diff)
@@ -38,6 +40,7 @@ root                1 1.000000   2.0  1.000000
   physics|ann|7200|0.500000|0.500000
   physics|bob|0|1.000000|inf
 `,
+		"sshare -n -P -U -u ann -lm":                "  physics|ann||1|0.500000|7200|1.000000|1.000000|0.500000|0.500000||\n",
 		"sshare -h -P -U -u bob -o user,normshares": "bob|0.500000\n",
 		"sshare -n -u ann -A physics": " physics                                 3    0.750000        7200      1.000000            \n" +
 			"  physics                   ann          1    0.500000        7200      1.000000   0.500000 \n",

@@ -24,7 +24,19 @@ type Field[T any] struct {
 
 	// UserText marks values that users choose, such as a job name. Delimiters in them are printed as "_".
 	UserText bool
+
+	Overflow Overflow
 }
+
+// Overflow says how WriteRuled prints a value that is wider than its column.
+type Overflow uint8
+
+// The kinds of Overflow.
+const (
+	Mark  Overflow = iota // truncate it and end it with "+"
+	Cut                   // truncate it
+	Widen                 // print all of it
+)
 
 // Layout is a parsed format.
 type Layout[T any] struct {

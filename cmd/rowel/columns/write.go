@@ -57,16 +57,25 @@ func (l *Layout[T]) WriteRuled(w io.Writer, records []T, header bool) error {
 	var b strings.Builder
 	row := func(cell func(c column[T]) string) {
 		for _, c := range l.columns {
-			b.WriteString(fit(cell(c), c.width, "+") + " ")
+			b.WriteString(cell(c) + " ")
 		}
 		b.WriteByte('\n')
 	}
 	if header {
-		row(func(c column[T]) string { return c.Title })
+		row(func(c column[T]) string { return fit(c.Title, c.width, "") })
 		row(func(c column[T]) string { return strings.Repeat("-", max(c.width, -c.width)) })
 	}
 	for _, record := range records {
-		row(func(c column[T]) string { return c.cell(record, "") })
+		row(func(c column[T]) string {
+			text := c.cell(record, "")
+			switch {
+			case c.Overflow == Mark:
+				return fit(text, c.width, "+")
+			case c.Overflow == Widen && len(text) > max(c.width, -c.width):
+				return text
+			}
+			return fit(text, c.width, "")
+		})
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -65,8 +66,9 @@ func history(c *cli.Context, now time.Time) error {
 	}
 	var layout *columns.Layout[view.Record]
 	if format := c.String("format"); format != "" || c.Bool("parsable") || c.Bool("parsable2") {
-		if layout, err = columns.ParseNames(view.AccountingFields(now), cmp.Or(format, view.AccountingFormat), "%"); err != nil {
-			return command.UsageErrorf("%s: --format: %w", command.Name(c), err)
+		options := &acctfields.Options{Now: now}
+		if layout, err = options.Parse(c, cmp.Or(format, acctfields.DefaultFormat)); err != nil {
+			return err
 		}
 	}
 	return remote.Do(c, func(client *api.Client) error {

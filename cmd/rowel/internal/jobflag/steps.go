@@ -19,8 +19,19 @@ func (r StepRef) String() string {
 	if r.Step == nil {
 		return r.Job.String()
 	}
+	for _, named := range namedSteps {
+		if named.id == *r.Step {
+			return r.Job.String() + "." + named.name
+		}
+	}
 	return r.Job.String() + "." + r.Step.String()
 }
+
+// namedSteps are the steps that Slurm gives a name. Rowel's jobs have only the first.
+var namedSteps = [...]struct {
+	name string
+	id   core.StepID
+}{{"batch", core.BatchStep}, {"extern", core.BatchStep + 1}, {"interactive", core.BatchStep - 1}}
 
 // ParseStepRefs is ParseRefs for references that may end in .STEP or .batch.
 func ParseStepRefs(texts []string) ([]StepRef, error) {
@@ -34,8 +45,10 @@ func ParseStepRefs(texts []string) ([]StepRef, error) {
 		var step *core.StepID
 		if hasStep {
 			number, err := strconv.ParseUint(stepText, 10, 31)
-			if stepText == core.BatchStep.String() {
-				number, err = uint64(core.BatchStep), nil
+			for _, named := range namedSteps {
+				if stepText == named.name {
+					number, err = uint64(named.id), nil
+				}
 			}
 			if err != nil || jobText == "" {
 				return nil, command.UsageErrorf("invalid step %.80q: write JOB.NUMBER or JOB.batch, such as 7.0 or 7_3.0", item)

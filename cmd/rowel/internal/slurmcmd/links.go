@@ -15,7 +15,10 @@ import (
 )
 
 // slurmNames are the supported Slurm commands, valid as subcommands and as program names.
-var slurmNames = []string{"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sstat", "sprio", "sshare", "sbcast", "sattach"}
+var slurmNames = []string{
+	"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sstat", "sprio", "sshare", "sbcast",
+	"sattach", "seff", "sacctmgr", "sdiag",
+}
 
 // ExpandProgramName turns a call through a Slurm link into a subcommand: "squeue -u alice" becomes "rowel squeue -u
 // alice". It also handles --version and --usage, which all of Slurm's commands have.

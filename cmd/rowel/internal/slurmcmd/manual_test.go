@@ -21,10 +21,18 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacct"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sdiag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/seff"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sprio"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -46,12 +54,11 @@ func TestSlurmManualIsUpToDate(t *testing.T) {
 		"refused options": refusedOptions(),
 		"commands":        slurmCommands(),
 		"squeue fields":   fieldTable(squeue.JobFields(squeue.Style{})),
-		"sacct fields":    fieldTable(view.AccountingFields(time.Time{})),
 		"step fields":     fieldTable(squeue.StepFields(time.Time{}, nil)),
-		"sstat fields":    fieldTable(sstatFields()),
-		"sinfo fields":    fieldTable(nodeFields(nil)),
-		"sprio fields":    fieldTable(priorityFields(cluster.Factors{})),
-		"sshare fields":   fieldTable(shareFields()),
+		"sacct fields":    fieldTable(new(acctfields.Options).Fields()),
+		"sinfo fields":    fieldTable(sinfo.Fields()),
+		"sprio fields":    fieldTable(sprio.Fields(cluster.Factors{}, "")),
+		"sshare fields":   fieldTable(sshare.Fields()),
 		"states":          stateTable(t),
 		"reasons":         reasonTable(t),
 	} {
@@ -171,7 +178,9 @@ func slurmCommands() string {
 	b.WriteString("| command | is | options |\n| --- | --- | --- |\n")
 	app := &cli.App{Commands: []*cli.Command{
 		runcmd.Submit(nil), runcmd.Run(nil), runcmd.Alloc(nil), runcmd.Broadcast(), runcmd.Sattach(), scancel.Command(),
-		squeue.Command(nil), Sinfo(), scontrol.Command(nil), Sacct(nil), Sstat(), Sprio(), Sshare(),
+		squeue.Command(nil), scontrol.Command(nil),
+		sinfo.Command(nil), sacct.Command(nil), sstat.Command(), seff.Command(nil), sprio.Command(), sshare.Command(),
+		sacctmgr.Command(nil), sdiag.Command(nil),
 	}}
 	for _, name := range slurmNames {
 		cmd := app.Command(name)

@@ -31,6 +31,9 @@ type Status struct{ Code, Signal int32 }
 // String returns CODE:SIGNAL.
 func (s Status) String() string { return fmt.Sprintf("%d:%d", s.Code, s.Signal) }
 
+// Of returns the Job of one record, without further data.
+func Of(record *core.Job) *Job { return &Job{Job: record} }
+
 // Wrap returns a Job for each record.
 func Wrap(records []*core.Job, cluster string) []*Job {
 	jobs := make([]*Job, len(records))

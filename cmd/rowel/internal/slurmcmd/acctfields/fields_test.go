@@ -1,4 +1,4 @@
-package view
+package acctfields
 
 import (
 	"strings"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -28,17 +29,17 @@ func TestStepRecordsOfAnAttempt(t *testing.T) {
 	earlier, otherCluster := step, step
 	earlier.Attempt = 1
 	otherCluster.ID, otherCluster.JobSubmittedAt = 1, start
-	records := append([]Record{{Job: job}}, StepRecords(job, []core.Step{earlier, step, otherCluster})...)
+	records := append([]view.Record{{Job: job}}, view.StepRecords(job, []core.Step{earlier, step, otherCluster})...)
 
 	const format = "jobid,jobidraw,jobname,user,account,state,exitcode,cputimeraw," +
 		"usercpu,maxrss,maxrsstask,averss,avecpu,alloctres"
-	layout, err := columns.ParseNames(AccountingFields(job.EndedAt), format, "%")
+	layout, err := columns.ParseNames((&Options{Now: job.EndedAt}).Fields(), format, "%")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got strings.Builder
 	_ = layout.WriteSeparated(&got, records, false, "|", false)
-	const want = `7_3|9|nm|ada|physics|TIMEOUT|0:15|240|00:08.000|8K||||cpu=4,node=1
+	const want = `7_3|9|nm|ada|physics|TIMEOUT|0:15|240|00:08.000|8K||||billing=4,cpu=4,node=1
 7_3.batch|9.batch|batch||physics|CANCELLED|0:15|240|00:01.000|8K|0|8K|00:00:02|cpu=4,node=1
 7_3.0|9.0|a.out||physics|FAILED|1:0|10|00:07.000|3K|1|2K|00:00:04|cpu=2,gres/gpu=1,node=1
 `
@@ -46,7 +47,7 @@ func TestStepRecordsOfAnAttempt(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", &got, want)
 	}
 	job.Interactive = true
-	if records := StepRecords(job, nil); len(records) != 0 {
+	if records := view.StepRecords(job, nil); len(records) != 0 {
 		t.Errorf("an allocation has the step %s", records[0].ID())
 	}
 }

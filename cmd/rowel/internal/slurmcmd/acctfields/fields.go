@@ -1,0 +1,139 @@
+// Package acctfields defines the output fields of sacct, sstat and "rowel history --format". It contacts no
+// controller.
+package acctfields
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+)
+
+// DefaultFormat is the format of sacct without options.
+const DefaultFormat = "jobid,jobname,partition,account,alloccpus,state,exitcode"
+
+// Field is one column of a job or step.
+type Field = columns.Field[view.Record]
+
+// Options are the inputs of the fields besides the record. Fields read them when a value is printed, so a format can
+// be parsed before they are known.
+type Options struct {
+	Now     time.Time
+	Units   slurmfmt.Units
+	Cluster string
+	Strict  bool      // a job's line leaves out the values that Slurm has only for steps
+	Since   time.Time // Eligible is not earlier
+
+	// Steps holds the jobs' steps, sorted by key, for DerivedExitCode. Without HasSteps that field is empty.
+	Steps    []core.Step
+	HasSteps bool
+}
+
+// definition is one row of the field table. A nil function gives an empty value.
+type definition struct {
+	name  string
+	width int
+	kind  kind
+	job   func(*core.Job) string
+	step  func(view.Record) string
+}
+
+// kind selects how a value that does not fit is printed, and whether it may contain delimiters.
+type kind uint8
+
+const (
+	word   kind = iota // truncated with "+"
+	text               // a word that a user chose
+	number             // never truncated
+	date               // truncated without a mark
+)
+
+// Fields returns the fields of current Slurm releases, sorted by name. Abbreviations select the first match.
+func (o *Options) Fields() []Field {
+	return fieldsOf(slices.Concat(o.identity(), o.times(), o.resources(), o.usage(), emptyFields()))
+}
+
+// FormerFields returns the fields that only earlier Slurm releases have.
+func (o *Options) FormerFields() []Field {
+	gres := func(of func(*core.Job) slurmfmt.TRES) func(*core.Job) string {
+		return func(j *core.Job) string { return string(of(j).Gres) }
+	}
+	former := append(o.waitTimes("Reserved", "ResvCPU"),
+		definition{"AllocGRES", 12, word, gres(slurmfmt.Allocated), nil},
+		definition{"ReqGRES", 12, word, gres(slurmfmt.Requested), nil},
+	)
+	return fieldsOf(former)
+}
+
+// Parse parses a format. "ALL" stands for all current fields.
+func (o *Options) Parse(c *cli.Context, format string) (*columns.Layout[view.Record], error) {
+	fields, items := o.Fields(), command.SplitList(format)
+	for i, item := range items {
+		if name, width, _ := strings.Cut(item, "%"); strings.EqualFold(name, "ALL") {
+			if width != "" {
+				width = "%" + width
+			}
+			items[i] = strings.Join(slurmcli.FieldNames(fields), width+",") + width
+		}
+	}
+	return slurmcli.ParseReport(c, append(fields, o.FormerFields()...), strings.Join(items, ","))
+}
+
+func fieldsOf(table []definition) []Field {
+	overflows := [...]columns.Overflow{number: columns.Widen, date: columns.Cut}
+	fields := make([]Field, len(table))
+	for i, d := range table {
+		fields[i] = Field{
+			Name: d.name, Title: d.name, Width: d.width, UserText: d.kind == text, Overflow: overflows[d.kind],
+			Value: func(r view.Record) string {
+				switch {
+				case r.Step == nil && d.job != nil:
+					return d.job(r.Job)
+				case r.Step != nil && d.step != nil:
+					return d.step(r)
+				}
+				return ""
+			},
+		}
+	}
+	slices.SortFunc(fields, func(a, b Field) int { return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
+	return fields
+}
+
+// emptyFields returns the fields that Rowel has no value for, with what Slurm prints in that case.
+func emptyFields() []definition {
+	var table []definition
+	for _, group := range []struct{ job, step, fields string }{
+		{"", "", `AdminComment:15 BlockID:16 Container:19 Extra:14 FailedNode:10 McsLabel:12 ReservationId:8
+			SegmentSize:11 SLUID:14 OriginalSLUID:14 SubmitLine:20 SystemComment:15
+			AveDiskRead:14 AveDiskWrite:14 AvePages:10 AveVMSize:10
+			MaxDiskRead:12 MaxDiskReadNode:15 MaxDiskReadTask:15 MaxDiskWrite:12 MaxDiskWriteNode:16 MaxDiskWriteTask:16
+			MaxPages:8 MaxPagesNode:12 MaxPagesTask:14 MaxVMSize:10 MaxVMSizeNode:14 MaxVMSizeTask:14
+			MinCPU:10 MinCPUNode:10 MinCPUTask:10 TRESUsageInMin:14 TRESUsageInMinNode:18 TRESUsageInMinTask:18
+			TRESUsageOutAve:15 TRESUsageOutMax:15 TRESUsageOutMaxNode:19 TRESUsageOutMaxTask:19
+			TRESUsageOutMin:15 TRESUsageOutMinNode:19 TRESUsageOutMinTask:19 TRESUsageOutTot:15`},
+		{"0", "0", "AssocID:7 ConsumedEnergy:14 ConsumedEnergyRaw:17 DBIndex:-10"},
+		{"0", "", "QOSRAW:6 WCKeyID:10"},
+		{"", "0", "AveCPUFreq:10"},
+		{"", "Unknown", "Layout:9"},
+		{"Unknown", "Unknown", "ReqCPUFreq:10 ReqCPUFreqGov:13 ReqCPUFreqMax:13 ReqCPUFreqMin:13"},
+	} {
+		ofJob, ofStep := func(job) string { return group.job }, func(step) string { return group.step }
+		for field := range strings.FieldsSeq(group.fields) {
+			name, digits, _ := strings.Cut(field, ":")
+			width, _ := strconv.Atoi(digits)
+			table = append(table, definition{name, width, word, ofJob, ofStep})
+		}
+	}
+	return table
+}

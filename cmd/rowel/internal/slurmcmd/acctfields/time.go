@@ -1,0 +1,112 @@
+package acctfields
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// times returns the fields of points in time and of durations.
+func (o *Options) times() []definition {
+	at := func(t time.Time) string { return slurmfmt.Time(t, o.Now) }
+	started := func(r step) string { return at(r.Step.StartedAt) }
+	start := func(j job) string {
+		if j.StartedAt.IsZero() && j.State.Terminal() {
+			return "None"
+		}
+		return at(j.StartedAt)
+	}
+	limit := func(j job) string { return notation.TimeLimit(j.Spec.TimeLimit) }
+	minutes := func(j job) string {
+		if j.Spec.TimeLimit == core.Unlimited {
+			return limit(j)
+		}
+		return fmt.Sprint(slurmfmt.Limit(j.Spec.TimeLimit).Number)
+	}
+	table := []definition{
+		{"Submit", 19, date, func(j job) string { return at(j.SubmittedAt) }, started},
+		{"Eligible", 19, date, func(j job) string { return at(o.Eligible(j)) }, started},
+		{"Start", 19, date, start, started},
+		{"End", 19, date, func(j job) string { return at(j.EndedAt) }, func(r step) string { return at(r.Step.EndedAt) }},
+		{"TimelimitRaw", 10, word, minutes, nil},
+		{"Timelimit", 10, word, limit, func(r step) string {
+			if r.Step.TimeLimit == core.Unlimited {
+				return ""
+			}
+			return notation.Duration(r.Step.TimeLimit)
+		}},
+		duration("Suspended", notation.Duration, func(r view.Record) time.Duration {
+			if r.Step != nil && r.Step.ID != core.BatchStep {
+				return 0
+			}
+			return o.Suspended(r.Job)
+		}),
+		duration("Elapsed", notation.Duration, o.elapsed),
+		duration("ElapsedRaw", seconds, o.elapsed),
+		duration("CPUTime", notation.Duration, o.allocatedTime),
+		duration("CPUTimeRAW", seconds, o.allocatedTime),
+	}
+	return append(table, o.waitTimes("Planned", "PlannedCPU")...)
+}
+
+// waitTimes returns the fields of the time in the queue, which Slurm renamed in 23.02.
+func (o *Options) waitTimes(wall, cpu string) []definition {
+	cpuTime := func(j job) time.Duration { return o.Planned(j) * time.Duration(slurmfmt.Requested(j).CPUs) }
+	return []definition{
+		{wall, 10, number, func(j job) string { return notation.Duration(o.Planned(j)) }, nil},
+		{cpu, 10, number, func(j job) string { return notation.Duration(cpuTime(j)) }, nil},
+		{cpu + "RAW", len(cpu + "RAW"), number, func(j job) string { return seconds(cpuTime(j)) }, nil},
+	}
+}
+
+// duration defines a field that jobs and steps compute in the same way.
+func duration(name string, format func(time.Duration) string, of func(view.Record) time.Duration) definition {
+	value := func(r view.Record) string { return format(of(r)) }
+	return definition{name, 10, number, func(j job) string { return value(view.Record{Job: j}) }, value}
+}
+
+func seconds(d time.Duration) string { return strconv.FormatInt(int64(d/time.Second), 10) }
+
+func (o *Options) elapsed(r view.Record) time.Duration { return r.Elapsed(o.Now).Truncate(time.Second) }
+
+func (o *Options) allocatedTime(r view.Record) time.Duration {
+	if r.Step != nil {
+		return o.elapsed(r) * time.Duration(r.Step.CPUs)
+	}
+	return o.elapsed(r) * time.Duration(view.CPUCount(r.Job))
+}
+
+// Eligible returns the time from which a job could start, or zero while it is held or has open dependencies. Rowel
+// does not record when a job was released or its dependencies were met.
+func (o *Options) Eligible(j *core.Job) time.Time {
+	eligible := slurmjob.Of(j).Eligible()
+	if !eligible.IsZero() && eligible.Before(o.Since) {
+		return o.Since
+	}
+	return eligible
+}
+
+// Planned returns how long a job has waited since it became eligible, in whole seconds.
+func (o *Options) Planned(j *core.Job) time.Duration {
+	eligible := o.Eligible(j)
+	if eligible.IsZero() {
+		return 0
+	}
+	return max(cmp.Or(j.StartedAt, j.EndedAt, o.Now).Sub(eligible), 0).Truncate(time.Second)
+}
+
+// Suspended returns how long a job has been suspended in total.
+func (o *Options) Suspended(j *core.Job) time.Duration {
+	pause := j.Paused()
+	if pause.Since.IsZero() {
+		return pause.Earlier
+	}
+	return pause.Earlier + max(cmp.Or(j.EndedAt, o.Now).Sub(pause.Since), 0)
+}

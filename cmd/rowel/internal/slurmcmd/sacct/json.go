@@ -1,0 +1,136 @@
+package sacct
+
+import (
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+)
+
+type object = slurmfmt.Object
+
+// jobsJSON returns the jobs of records, each with its steps among them.
+func jobsJSON(records []view.Record, o *acctfields.Options) []object {
+	jobs := []object{}
+	for i, r := range records {
+		if i == 0 || r.Job != records[i-1].Job {
+			jobs = append(jobs, jobJSON(r.Job, o))
+		}
+		if job := jobs[len(jobs)-1]; r.Step != nil {
+			job["steps"] = append(job["steps"].([]object), stepJSON(r, o))
+		}
+	}
+	return jobs
+}
+
+func jobJSON(j *core.Job, o *acctfields.Options) object {
+	s, on := j.Spec, j.Spec.On()
+	times := timesJSON(view.Record{Job: j}, o)
+	maps.Copy(times, object{
+		"submission": unixTime(j.SubmittedAt), "eligible": unixTime(o.Eligible(j)),
+		"start": unixTime(j.StartedAt), "end": unixTime(j.EndedAt), "limit": slurmfmt.Limit(s.TimeLimit),
+		"planned": slurmfmt.Number(o.Planned(j) / time.Second), "suspended": o.Suspended(j) / time.Second,
+	})
+	flags := []string{}
+	if acctfields.Flags(j) != "" {
+		flags = append(flags, "STARTED_ON_SCHEDULE")
+	}
+	code, signal := o.DerivedExit(j)
+	requested := slurmfmt.Requested(j)
+	job := object{
+		"job_id": j.ID, "name": s.Name, "user": s.User, "group": slurmfmt.GroupName(s.GID), "cluster": o.Cluster,
+		"account": s.Account, "partition": s.Partition, "qos": s.QOS, "qosreq": s.QOS, "array": arrayJSON(j),
+		"association": object{"account": s.Account, "cluster": o.Cluster, "partition": "", "user": s.User, "id": 0},
+		"comment":     object{"administrator": "", "job": s.Comment, "system": ""},
+		"state":       object{"current": []string{j.State.String()}, "reason": j.Reason.String()},
+		"required": object{
+			"CPUs":            requested.CPUs,
+			"memory_per_cpu":  slurmfmt.NumberOr(s.MemPerCPU, slurmfmt.Unset()),
+			"memory_per_node": slurmfmt.NumberOr(s.MemoryMiB, slurmfmt.Unset()),
+		},
+		"tres":             object{"allocated": slurmfmt.Allocated(j).JSON(), "requested": requested.JSON()},
+		"allocation_nodes": len(j.Placements), "nodes": acctfields.NodeList(j), "constraints": on.Constraint,
+		"licenses": on.Licenses, "priority": slurmfmt.Number(j.Priority), "hold": j.Held != core.NotHeld,
+		"exit_code":         slurmfmt.ExitCode(j.State, j.ExitCode, j.Signal),
+		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, code, signal),
+		"kill_request_user": j.CancelledBy, "restart_cnt": slurmjob.Of(j).Restarts(), "flags": flags, "time": times,
+		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
+		"het": object{"job_id": 0, "job_offset": slurmfmt.Unset()}, "mcs": object{"label": ""},
+		"working_directory": s.WorkDir, "steps": []object{},
+	}
+	for key, file := range map[string]string{"stdin": on.Input, "stdout": s.Output, "stderr": s.Error} {
+		job[key], job[key+"_expanded"] = file, slurmjob.Of(j).File(file, true)
+	}
+	for key := range strings.FieldsSeq("block container extra failed_node script submit_line used_gres") {
+		job[key] = ""
+	}
+	return job
+}
+
+func arrayJSON(j *core.Job) object {
+	index, pending := slurmfmt.Unset(), ""
+	if j.ArrayMaster() {
+		pending = j.ArrayPending.String()
+	} else if j.ArrayID != 0 {
+		index = slurmfmt.Number(j.ArrayIndex)
+	}
+	return object{
+		"job_id": j.ArrayID, "task_id": index, "task": pending,
+		"limits": object{"max": object{"running": object{"tasks": slurmjob.Of(j).Throttle()}}},
+	}
+}
+
+func stepJSON(r view.Record, o *acctfields.Options) object {
+	s := r.Step
+	times := timesJSON(r, o)
+	maps.Copy(times, object{"start": slurmfmt.Timestamp(s.StartedAt), "end": slurmfmt.Timestamp(s.EndedAt), "suspended": 0})
+	nodes, _ := core.ExpandHosts(s.Nodes) // the list is empty if the record has none
+	return object{
+		"step":  object{"id": r.Job.ID.String() + "." + s.ID.String(), "name": s.Name},
+		"state": []string{s.State.String()}, "exit_code": slurmfmt.ExitCode(s.State, s.ExitCode, s.Signal), "time": times,
+		"nodes": object{"count": s.NodeCount, "range": s.Nodes, "list": append([]string{}, nodes...)},
+		"tasks": object{"count": s.Tasks}, "task": object{"distribution": "Unknown"}, "pid": "", "kill_request_user": "",
+		"CPU": object{
+			"requested_frequency": object{"min": slurmfmt.Unset(), "max": slurmfmt.Unset()}, "governor": "0",
+		},
+		"statistics": object{"CPU": object{"actual_frequency": 0}, "energy": object{"consumed": slurmfmt.Unset()}},
+		"tres": object{
+			"allocated": acctfields.StepTRES(s).JSON(), "requested": usageJSON(s.Usage), "consumed": usageJSON(core.StepUsage{}),
+		},
+	}
+}
+
+// usageJSON returns the TRESUsageIn fields, which Slurm's JSON calls "requested": CPU time in milliseconds and memory
+// in bytes.
+func usageJSON(u core.StepUsage) object {
+	usage := object{"min": []object{}, "max": []object{}, "average": []object{}, "total": []object{}}
+	if tasks := uint64(u.Tasks); tasks > 0 {
+		cpu := uint64(u.CPUTime().Milliseconds())
+		memory := func(bytes uint64) object { return object{"type": "mem", "name": "", "id": 2, "count": bytes} }
+		both := func(ms, bytes uint64) []object {
+			return []object{{"type": "cpu", "name": "", "id": 1, "count": ms}, memory(bytes)}
+		}
+		peak := memory(u.MaxRSS)
+		peak["task"], peak["node"] = u.MaxRSSTask, u.MaxRSSNode
+		usage["max"], usage["average"], usage["total"] = []object{peak}, both(cpu/tasks, u.TotalRSS/tasks), both(cpu, u.TotalRSS)
+	}
+	return usage
+}
+
+func timesJSON(r view.Record, o *acctfields.Options) object {
+	split := func(d time.Duration) object {
+		return object{"seconds": d / time.Second, "microseconds": (d % time.Second).Microseconds()}
+	}
+	u := acctfields.Usage(r)
+	return object{
+		"elapsed": r.Elapsed(o.Now) / time.Second,
+		"user":    split(u.UserTime), "system": split(u.SystemTime), "total": split(u.CPUTime()),
+	}
+}
+
+func unixTime(t time.Time) any { return slurmfmt.Timestamp(t).Number }

@@ -1,0 +1,159 @@
+package sacct
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// query selects jobs and steps.
+type query struct {
+	filter     client.HistoryFilter // the part that the controller applies, without states and times
+	refs       []jobflag.StepRef
+	states     []core.JobState
+	byState    bool // --state is given, possibly only with states that Rowel does not have
+	window     window
+	conditions []func(*core.Job) bool
+}
+
+func selectionFlags() []cli.Flag {
+	return append(jobflag.HistoryFlags(),
+		&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`LIST` only these jobs or steps: 7,8.0,9.batch"},
+		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u", "uid", "users"}, Usage: "`LIST` only these users or UIDs"},
+		&cli.BoolFlag{Name: "allusers", Aliases: []string{"a"}, Usage: "jobs of all users"},
+		&cli.StringSliceFlag{Name: "state", Aliases: []string{"s", "states"}, Usage: "`STATES` only jobs in these states"},
+		&cli.StringFlag{
+			Name: "starttime", Aliases: []string{"S"},
+			Usage: "`TIME` omit jobs that ended before it; default: midnight, or no limit with --jobs",
+		},
+		&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
+		&cli.BoolFlag{Name: "completion", Aliases: []string{"c"}, Usage: "only finished jobs, without steps"},
+		&cli.StringFlag{Name: "file", Aliases: []string{"f"}, Usage: "`PATH` refused: Rowel has no job completion files"},
+		&cli.BoolFlag{Name: "allclusters", Aliases: []string{"L"}, Usage: "use all clusters, which is this one"},
+		command.OptionalValue(&cli.StringFlag{Name: "whole-hetjob", Usage: "`BOOL` no effect: jobs have one component"}),
+	)
+}
+
+func parseQuery(c *cli.Context, now time.Time) (q *query, err error) {
+	if c.IsSet("file") {
+		return nil, command.UsageErrorf("%s: --file is not supported: read job completion files with Slurm's sacct",
+			command.Name(c))
+	}
+	owners := slurmjob.Owners(c.StringSlice("user"))
+	q = &query{filter: client.HistoryFilter{Users: owners.Names(), Limit: maxJobs}}
+	if q.refs, err = jobflag.ParseStepRefs(c.StringSlice("jobs")); err != nil {
+		return nil, command.UsageErrorf("%s: fatal: Bad job/step specified: %w", command.Name(c), err)
+	}
+	if len(q.refs) == 0 && wantsPayloads(c) {
+		return nil, command.UsageErrorf("%s: --batch-script and --env-vars require --jobs", command.Name(c))
+	}
+	for _, ref := range q.refs {
+		q.filter.IDs = append(q.filter.IDs, ref.Job.ID)
+	}
+	if len(q.refs)+len(owners) == 0 && !c.Bool("allusers") && os.Getuid() != 0 {
+		q.filter.Users = []string{jobflag.UserName()}
+	}
+	states := command.SplitList(strings.Join(c.StringSlice("state"), ","))
+	if q.states, err = slurmfmt.ParseJobStates(states); err != nil {
+		return nil, command.UsageErrorf("%s: --state: %w", command.Name(c), err)
+	}
+	if q.byState = len(states) > 0; slices.Contains(q.states, core.JobRunning) {
+		q.states = append(q.states, core.JobCompleting) // sacct shows it as RUNNING
+	}
+	if q.window, err = parseWindow(c, now); err != nil {
+		return nil, err
+	}
+	if q.conditions, err = parseConditions(c); err != nil {
+		return nil, err
+	}
+	if len(owners.Names()) < len(owners) {
+		q.conditions = append(q.conditions, owners.Own)
+	}
+	return q, jobflag.ApplyHistoryFlags(c, &q.filter)
+}
+
+// fetch returns the selected jobs in Slurm's order.
+func (q *query) fetch(c *cli.Context, from *client.Client, options *acctfields.Options) ([]*core.Job, error) {
+	q.window = q.window.withDefaults(options, len(q.refs) > 0, q.byState)
+	if c.Bool("verbose") {
+		fmt.Fprintf(c.App.ErrWriter, "%s: time window: %s\n", command.Name(c), q.window.format(options.Now))
+	}
+	filter := q.filter
+	filter.Since = q.window.start
+	if !options.Strict {
+		filter.Until, filter.States = q.window.end, q.states
+	}
+	jobs, truncated, err := from.History(c.Context, filter)
+	if err != nil {
+		return nil, err
+	}
+	if truncated {
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("only the newest %d jobs were searched: narrow the selection", maxJobs))
+	}
+	if c.Bool("array") {
+		jobs = expandArrays(jobs)
+	}
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !q.matches(j, options) })
+	slices.SortStableFunc(jobs, compareJobs)
+	return jobs, nil
+}
+
+func (q *query) matches(j *core.Job, options *acctfields.Options) bool {
+	named := func(ref jobflag.StepRef) bool { return slurmcli.RefersTo(ref.Job, j) }
+	switch {
+	case len(q.refs) > 0 && !slices.ContainsFunc(q.refs, named):
+		return false
+	case slices.ContainsFunc(q.conditions, func(holds func(*core.Job) bool) bool { return !holds(j) }):
+		return false
+	case !options.Strict:
+		return !q.byState || slices.Contains(q.states, j.State)
+	case q.byState:
+		return slices.ContainsFunc(q.states, func(s core.JobState) bool { return q.window.hadState(j, s, options) })
+	case len(q.refs) > 0:
+		return q.window.overlaps(j.SubmittedAt, j.EndedAt)
+	}
+	return q.window.wasEligible(j, j.EndedAt, options)
+}
+
+// compareJobs orders by submission, an array's elements by index with the pending ones last, and attempts by number.
+func compareJobs(a, b *core.Job) int {
+	index := func(j *core.Job) uint32 {
+		if j.ArrayMaster() {
+			return math.MaxUint32
+		}
+		return j.ArrayIndex
+	}
+	return cmp.Or(a.SubmittedAt.Compare(b.SubmittedAt), cmp.Compare(a.PayloadID(), b.PayloadID()),
+		cmp.Compare(index(a), index(b)), cmp.Compare(slurmjob.Of(a).Restarts(), slurmjob.Of(b).Restarts()))
+}
+
+// expandArrays returns a separate record for each pending array element.
+func expandArrays(jobs []*core.Job) []*core.Job {
+	var all []*core.Job
+	for _, j := range jobs {
+		if !j.ArrayMaster() {
+			all = append(all, j)
+		}
+		for index := range j.ArrayPending.All() {
+			element := *j
+			element.ArrayPending, element.ArrayIndex = core.IndexSet{}, index
+			all = append(all, &element)
+		}
+	}
+	return all
+}

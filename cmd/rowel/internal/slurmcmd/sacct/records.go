@@ -1,0 +1,120 @@
+package sacct
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// records returns the lines to print: each job, followed by its steps. It modifies the jobs.
+func (q *query) records(
+	c *cli.Context, from *client.Client, jobs []*core.Job, layout *columns.Layout[view.Record], o *acctfields.Options,
+) ([]view.Record, error) {
+	document, jobsOnly := slurmcli.WantsDocument(c), c.Bool("allocations") || c.Bool("completion")
+	if o.HasSteps = !jobsOnly || document || shows(layout, "DerivedExitCode"); o.HasSteps {
+		list, err := remote.Steps(c, from, jobs, client.StepFilter{Archive: q.filter.Archive})
+		if err != nil {
+			return nil, err
+		}
+		o.Steps = list.Steps
+	}
+	var records []view.Record
+	for _, job := range jobs {
+		adapt(c, job, document)
+		records = append(records, view.Record{Job: job})
+		steps := view.StepRecords(job, o.Steps)
+		// Outside strict mode a job stays one line if it has only its script, or if the lines could not be told apart.
+		expected := o.Strict || document || (len(steps) > 1 || job.Interactive) && shows(layout, "JobID", "JobIDRaw")
+		if !jobsOnly && (expected || slices.ContainsFunc(steps, q.namesStep)) {
+			records = append(records, steps...)
+		}
+	}
+	if !jobsOnly {
+		records = slurmcli.SelectRecords(records, q.refs)
+	}
+	if c.Bool("truncate") {
+		o.Since, records = q.window.start, q.window.truncate(records, o.Now)
+	}
+	return records, nil
+}
+
+func shows(layout *columns.Layout[view.Record], names ...string) bool {
+	return slices.ContainsFunc(layout.Fields(), func(f *acctfields.Field) bool { return slices.Contains(names, f.Name) })
+}
+
+func (q *query) namesStep(r view.Record) bool {
+	return slices.ContainsFunc(q.refs, func(ref jobflag.StepRef) bool {
+		return ref.Step != nil && slurmcli.NamesRecord(ref, r)
+	})
+}
+
+// adapt changes a job to what Slurm's accounting records: it has no COMPLETING state, and its text output names the
+// user who cancelled a job by UID.
+func adapt(c *cli.Context, j *core.Job, document bool) {
+	if j.State == core.JobCompleting {
+		j.State = core.JobRunning
+	}
+	spec := *j.Spec
+	j.Spec = &spec
+	switch {
+	case j.CancelledBy == "", document:
+	case j.CancelledBy == spec.User:
+		j.CancelledBy = view.Decimal(spec.UID)
+	default:
+		j.CancelledBy = cmp.Or(slurmfmt.UserID(j.CancelledBy), j.CancelledBy)
+	}
+	if c.Bool("use-local-uid") {
+		if uid, err := strconv.ParseUint(slurmfmt.UserID(spec.User), 10, 32); err == nil {
+			spec.UID = uint32(uid)
+		}
+	}
+	if c.Bool("expand-patterns") {
+		terms := *spec.On()
+		for _, name := range []*string{&terms.Input, &spec.Output, &spec.Error} {
+			*name = slurmjob.Of(j).File(*name, true)
+		}
+		spec.Terms = &terms
+	}
+}
+
+func wantsPayloads(c *cli.Context) bool { return c.Bool("batch-script") || c.Bool("env-vars") }
+
+// writePayloads prints each job's script or environment. Rowel keeps them only until the job has finished.
+func writePayloads(c *cli.Context, from *client.Client, jobs []*core.Job) error {
+	for _, job := range jobs {
+		payload := &core.Payload{}
+		if !job.State.Terminal() {
+			_, kept, err := from.Job(c.Context, core.JobRef{ID: job.ID}, false)
+			if err != nil {
+				return err
+			}
+			payload = cmp.Or(kept, payload)
+		}
+		title, text := "Batch Script for", string(payload.Script)
+		if !c.Bool("batch-script") {
+			title, text = "Environment used for", strings.Join(payload.Environment, "\n")
+		}
+		if !c.Bool("noheader") {
+			fmt.Fprintf(c.App.Writer, "%s %s\n%s\n", title, job.DisplayID(), strings.Repeat("-", 80))
+		}
+		if _, err := fmt.Fprintln(c.App.Writer, cmp.Or(text, "NONE")); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,137 @@
+package sacctmgr
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+)
+
+type object = slurmfmt.Object
+
+// rowsJSON returns one object for each record, which may have several rows.
+func rowsJSON(e entity, rows []row) []object {
+	list := []object{}
+	for len(rows) > 0 {
+		end := slices.IndexFunc(rows, func(r row) bool { return r.name != rows[0].name })
+		if end < 0 {
+			end = len(rows)
+		}
+		list, rows = append(list, e.json(rows[:end])), rows[end:]
+	}
+	return list
+}
+
+func accountJSON(rows []row) object {
+	r := rows[0]
+	return object{
+		"name": r.name, "description": r.name, "organization": organization(r.account), "flags": []string{},
+		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(r.account.Coordinators),
+	}
+}
+
+func userJSON(rows []row) object {
+	u := rows[0].user
+	return object{
+		"name": u.name, "old_name": "", "administrator_level": []string{u.adminLevel},
+		"default": object{"account": u.defaultAccount, "wckey": ""}, "flags": []string{}, "wckeys": []string{},
+		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(u.coordinates),
+	}
+}
+
+func coordinatorsJSON(names []string) []object {
+	list := []object{}
+	for _, name := range names {
+		list = append(list, object{"name": name, "direct": true})
+	}
+	return list
+}
+
+// referencesJSON identifies the associations of rows.
+func referencesJSON(rows []row) []object {
+	list := []object{}
+	for _, r := range rows {
+		if a := r.association; a != nil {
+			list = append(list, object{
+				"account": a.account.Name, "cluster": r.cluster, "partition": "", "id": 0,
+				"user": cmp.Or(a.user, &user{}).name,
+			})
+		}
+	}
+	return list
+}
+
+func boundJSON(n *uint32) slurmfmt.OptionalNumber {
+	if n == nil {
+		return slurmfmt.Infinite()
+	}
+	return slurmfmt.Number(*n)
+}
+
+func associationJSON(rows []row) object {
+	a, o := rows[0].association, referencesJSON(rows)[0]
+	limits, parent := a.limits, ""
+	if a.user == nil && a.parent != nil {
+		parent = a.parent.account.Name
+	}
+	maps.Copy(o, object{
+		"parent_account": parent, "shares_raw": a.shares, "is_default": rows[0].isDefault(), "comment": "",
+		"qos": slurmfmt.List(sortedList(a.qos)), "default": object{"qos": a.defaultQOS}, "flags": []string{},
+		"priority": slurmfmt.Infinite(),
+		"max": object{
+			"jobs": object{
+				"active": boundJSON(limits.PerUser.Jobs), "total": boundJSON(limits.PerUser.Submitted),
+				"accruing": slurmfmt.Infinite(),
+				"per": object{
+					"count": boundJSON(limits.Group.Jobs), "submitted": boundJSON(limits.Group.Submitted),
+					"accruing": slurmfmt.Infinite(), "wall_clock": slurmfmt.Limit(time.Duration(limits.PerJob.Wall)),
+				},
+			},
+			"tres": object{"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": []tres{}}},
+		},
+	})
+	return o
+}
+
+func qosJSON(rows []row) object {
+	q, unlimited := rows[0].qos, slurmfmt.Infinite()
+	group, perUser, perJob := q.Limits.Group, q.Limits.PerUser, q.Limits.PerJob
+	return object{
+		"name": q.Name, "description": q.Name, "id": 0, "flags": []string{},
+		"priority": slurmfmt.Number(q.Priority), "usage_factor": slurmfmt.Number(usageFactor(q)),
+		"preempt": object{
+			"list": slurmfmt.List(sortedList(q.Preempts)), "mode": []string{strings.ToUpper(cmp.Or(q.Preempt, "disabled"))},
+		},
+		"limits": object{"grace_time": 0, "max": object{
+			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": unlimited},
+			"jobs": object{
+				"count":       boundJSON(group.Submitted),
+				"active_jobs": object{"per": object{"account": unlimited, "user": boundJSON(perUser.Jobs)}},
+				"per":         object{"account": unlimited, "user": boundJSON(perUser.Submitted)},
+			},
+			"tres": object{"total": limitTRES(group), "per": object{
+				"account": []tres{}, "job": limitTRES(perJob), "node": []tres{}, "user": limitTRES(perUser),
+			}},
+			"wall_clock": object{"per": object{"qos": unlimited, "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},
+		}},
+	}
+}
+
+func clusterJSON(rows []row) object {
+	r := rows[0]
+	port, _ := strconv.Atoi(r.port) // 0 if unknown
+	return object{
+		"name": r.cluster, "controller": object{"host": r.host, "port": port}, "flags": []string{}, "rpc_version": 0,
+		"nodes": slurmfmt.NodeList(r.nodes), "tres": r.capacity().JSON(),
+		"associations": object{"root": referencesJSON(rows)[0]},
+	}
+}
+
+func tresJSON(rows []row) object {
+	t := rows[0].tres
+	return object{"type": t.Type, "name": t.Name, "id": t.ID, "count": t.Count}
+}

@@ -1,0 +1,139 @@
+// Package sdiag implements Slurm's sdiag on the leader's counters.
+package sdiag
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Command returns the command "rowel sdiag".
+func Command(now command.Clock) *cli.Command {
+	return &cli.Command{
+		Name:     "sdiag",
+		Category: command.CategorySlurm,
+		Usage:    "show the leader's job, scheduler and API counters, as Slurm does",
+		Description: command.Manual(`Prints the leader's counters since its process started. Rowel has one scheduling cycle,
+shown as the main one, so the figures of backfilling and of Slurm's agent threads are 0.`,
+			"rowel sdiag --sort-by-time", command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(slices.Concat([]cli.Flag{
+			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "print all counters (the default)"},
+			&cli.BoolFlag{Name: "no-trunc", Usage: "do not truncate output (the default)"},
+			&cli.BoolFlag{Name: "sort-by-id", Aliases: []string{"i"}, Usage: "sort API calls by name instead of count"},
+			&cli.BoolFlag{Name: "sort-by-time", Aliases: []string{"t"}, Usage: "sort API calls by total time"},
+			&cli.BoolFlag{Name: "sort-by-time2", Aliases: []string{"T"}, Usage: "sort API calls by mean time"},
+			&cli.BoolFlag{Name: "reset", Aliases: []string{"r"}, Usage: "refused: the counters are also Prometheus metrics"},
+		}, slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
+		Before: command.Args(0, 0),
+		Action: func(c *cli.Context) error {
+			if c.Bool("reset") {
+				return command.UsageErrorf("%s: --reset is not supported: subtract two readings instead", command.Name(c))
+			}
+			return remote.Do(c, func(from *client.Client) error { return run(c, from, now()) })
+		},
+	}
+}
+
+func run(c *cli.Context, from *client.Client, now time.Time) error {
+	name, err := slurmcli.CheckClusters(c, from)
+	if err != nil {
+		return err
+	}
+	status, err := from.Statistics(c.Context)
+	if err != nil {
+		return err
+	}
+	if status.GetStatistics() == nil {
+		return core.Errorf(core.Conflict, "statistics are not supported by controller %s: upgrade it", status.GetName())
+	}
+	lines, calls := report(status, now), sortedCalls(c, status.GetStatistics().GetCalls())
+	if slurmcli.WantsDocument(c) {
+		return slurmcli.WriteDocument(c, name, slurmfmt.Object{"statistics": statisticsJSON(lines, calls)})
+	}
+	return writeText(c.App.Writer, lines, calls)
+}
+
+type call = *wire.CallStatistics
+
+func meanTime(c call) uint64 { return c.GetTotalMicroseconds() / max(c.GetCount(), 1) }
+
+// callName returns the method without its slash, because tools expect an identifier.
+func callName(c call) string { return strings.ReplaceAll(c.GetMethod(), "/", "_") }
+
+// sortedCalls sorts calls, which arrive sorted by name.
+func sortedCalls(c *cli.Context, calls []call) []call {
+	key := call.GetCount
+	switch {
+	case c.Bool("sort-by-id"):
+		return calls
+	case c.Bool("sort-by-time"):
+		key = call.GetTotalMicroseconds
+	case c.Bool("sort-by-time2"):
+		key = meanTime
+	}
+	slices.SortStableFunc(calls, func(a, b call) int { return cmp.Compare(key(b), key(a)) })
+	return calls
+}
+
+func writeText(w io.Writer, lines []line, calls []call) error {
+	var b strings.Builder
+	for _, l := range lines {
+		b.WriteString(l.label)
+		switch value := l.value.(type) {
+		case nil:
+		case time.Time:
+			if value.IsZero() {
+				b.WriteString("N/A")
+			} else {
+				fmt.Fprintf(&b, "%s (%d)", value.Local().Format("Mon Jan 02 15:04:05 2006"), value.Unix())
+			}
+		default:
+			fmt.Fprint(&b, value)
+		}
+		b.WriteByte('\n')
+	}
+	b.WriteString("\nRemote Procedure Call statistics by message type\n")
+	for _, c := range calls {
+		fmt.Fprintf(&b, "\t%-40s(%5d) count:%-6d ave_time:%-6d total_time:%d\n",
+			callName(c), 0, c.GetCount(), meanTime(c), c.GetTotalMicroseconds())
+	}
+	b.WriteString("\nRemote Procedure Call statistics by user\n\nPending RPC statistics\n\tNo pending RPCs\n")
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func statisticsJSON(lines []line, calls []call) slurmfmt.Object {
+	byType := []slurmfmt.Object{}
+	for _, c := range calls {
+		byType = append(byType, slurmfmt.Object{
+			"type_id": 0, "message_type": callName(c), "count": c.GetCount(),
+			"total_time": c.GetTotalMicroseconds(), "average_time": slurmfmt.Number(meanTime(c)),
+		})
+	}
+	statistics := slurmfmt.Object{
+		"parts_packed": 1, "bf_active": false, "rpcs_by_message_type": byType,
+		"rpcs_by_user": []any{}, "pending_rpcs": []any{}, "pending_rpcs_by_hostlist": []any{},
+	}
+	for _, l := range lines {
+		if t, isTime := l.value.(time.Time); isTime {
+			l.value = slurmfmt.Timestamp(t)
+		}
+		if l.key != "" {
+			statistics[l.key] = l.value
+		}
+	}
+	return statistics
+}

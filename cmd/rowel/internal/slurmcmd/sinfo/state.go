@@ -1,0 +1,172 @@
+package sinfo
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// state is a node's state in Slurm's model: one base state and any flags. --sort=t orders by its value.
+type state uint16
+
+const (
+	down state = 1 << iota
+	idle
+	allocated
+	mixed
+
+	reserved
+	drain
+	completing
+	notResponding
+	maintenance
+)
+
+// completeNames has the names of StateComplete, in the order in which it prints them.
+var completeNames = [...]struct {
+	state
+	name string
+}{
+	{down, "down"},
+	{idle, "idle"},
+	{allocated, "allocated"},
+	{mixed, "mixed"},
+	{completing, "completing"},
+	{drain, "drain"},
+	{maintenance, "maintenance"},
+	{reserved, "reserved"},
+	{notResponding, "not_responding"},
+}
+
+// stateOf returns the state that the node's own record gives. A node is down in Rowel only if it does not respond.
+func stateOf(n *core.Node) state {
+	var s state
+	switch {
+	case n.Down:
+		s = down | notResponding
+	case n.Jobs == 0:
+		s = idle
+	case n.Allocated.CPUs >= n.Capacity.CPUs:
+		s = allocated
+	default:
+		s = mixed
+	}
+	up := *n
+	if up.Down = false; !up.Schedulable() {
+		s |= drain
+	}
+	return s
+}
+
+func (s state) has(flags state) bool { return s&flags != 0 }
+
+// names returns the compact and the long name, each with its suffix. The zero state is that of a line without nodes.
+func (s state) names() (compact, long string) {
+	suffix := ""
+	switch {
+	case s.has(maintenance):
+		suffix = "$"
+	case s.has(notResponding):
+		suffix = "*"
+	}
+	switch {
+	case s.has(drain) && s.has(allocated|mixed):
+		compact, long = "drng", "draining"
+	case s.has(drain):
+		compact, long = "drain", "drained"
+	case s.has(down):
+		compact, long = "down", "down"
+	case s.has(completing):
+		compact, long = "comp", "completing"
+	case s.has(allocated):
+		compact, long = "alloc", "allocated"
+	case s.has(mixed):
+		compact, long = "mix", "mixed"
+	case s.has(maintenance):
+		return "maint", "maint"
+	case s.has(reserved):
+		compact, long = "resv", "reserved"
+	case s.has(idle):
+		compact, long = "idle", "idle"
+	default:
+		return "n/a", "n/a"
+	}
+	return compact + suffix, long + suffix
+}
+
+// complete returns the names of the base state and of each flag.
+func (s state) complete() []string {
+	names := []string{}
+	for _, known := range completeNames {
+		if s.has(known.state) {
+			names = append(names, known.name)
+		}
+	}
+	return names
+}
+
+// selector is one state of --states. It matches a node that has any of include and all of require.
+type selector struct {
+	names            string // the long one first
+	include, require state
+
+	// Outside strict mode it matches only the nodes that are shown in this state, so it rejects those with exclude.
+	exclude state
+}
+
+var selectors = [...]selector{
+	{names: "allocated alloc", include: allocated | mixed, exclude: mixed | drain},
+	{names: "mixed mix", include: mixed, exclude: drain},
+	{names: "idle", include: idle, exclude: drain},
+	{names: "down", include: down},
+	{names: "drain", include: drain},
+	{names: "drained", include: idle | down, require: drain},
+	{names: "draining drng", include: allocated | mixed, require: drain},
+	{names: "completing comp", include: completing},
+	{names: "maint maintenance", include: maintenance},
+	{names: "reserved resv", include: reserved},
+	{names: "no_respond not_responding", include: notResponding},
+	{names: "all", include: down | idle | allocated | mixed},
+}
+
+// unusedStates are Slurm's node states that no node has in Rowel.
+const unusedStates = `blocked cloud dynamic dynamic_future dynamic_norm external fail failg failing futr future inval
+	invalid invalid_reg npc perfctrs planned plnd pow_dn pow_up power_down power_up powered_down powering_down
+	powering_up reboot reboot^ reboot_issued reboot_requested unk unknown`
+
+func stateNames() []string {
+	var names []string
+	for _, s := range selectors {
+		names = append(names, strings.Fields(s.names)[0])
+	}
+	return append(names, strings.Fields(unusedStates)...)
+}
+
+// stateTest reports whether a state matches one item of --states.
+type stateTest func(s state, strict bool) bool
+
+// parseStateTest parses states that are joined by "&" or "+", each negated by a leading "~".
+func parseStateTest(text string) (stateTest, error) {
+	var tests []stateTest
+	for word := range strings.SplitSeq(strings.ReplaceAll(strings.ToLower(text), "+", "&"), "&") {
+		word, negated := strings.CutPrefix(strings.TrimSpace(word), "~")
+		at := slices.IndexFunc(selectors[:], func(s selector) bool { return slices.Contains(strings.Fields(s.names), word) })
+		var by selector // matches no node
+		if at >= 0 {
+			by = selectors[at]
+		} else if !slices.Contains(strings.Fields(unusedStates), word) {
+			return nil, fmt.Errorf("%.80q; sinfo --helpstate lists the states", text)
+		}
+		if strings.ContainsAny(text, "&+") {
+			by.exclude = 0 // "idle&drain" asks for the base state
+		}
+		tests = append(tests, func(s state, strict bool) bool {
+			return negated != (s.has(by.include) && s&by.require == by.require && (strict || !s.has(by.exclude)))
+		})
+	}
+	return func(s state, strict bool) bool {
+		return !slices.ContainsFunc(tests, func(holds stateTest) bool { return !holds(s, strict) })
+	}, nil
+}

@@ -1,0 +1,23 @@
+package sinfo
+
+import (
+	"strings"
+	"testing"
+)
+
+func FuzzParseStateTest(f *testing.F) {
+	for _, seed := range []string{"idle", "IDLE&drain", "~mix+resv", "reboot^", "&", "~"} {
+		f.Add(seed, uint16(idle|drain))
+	}
+	f.Fuzz(func(t *testing.T, text string, bits uint16) {
+		holds, err := parseStateTest(text)
+		if err != nil {
+			return
+		}
+		negation, err := parseStateTest("~" + text)
+		single := !strings.ContainsAny(text, "&+")
+		if err == nil && single && holds(state(bits), true) == negation(state(bits), true) {
+			t.Errorf("%q and its negation agree on %b", text, bits)
+		}
+	})
+}

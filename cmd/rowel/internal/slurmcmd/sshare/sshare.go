@@ -1,0 +1,193 @@
+// Package sshare implements Slurm's sshare, which lists the fair-share tree.
+package sshare
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// The default formats, after the columns that name the association.
+const (
+	shortFormat = "RawShares,NormShares,RawUsage,EffectvUsage,FairShare"
+	longFormat  = "RawShares,NormShares,RawUsage,NormUsage,EffectvUsage,FairShare,LevelFS,GrpTRESMins,TRESRunMins"
+)
+
+// Share is one association with the figures of the whole tree that its fields need.
+type Share struct {
+	cluster.FairShare
+	clusterName, parent string
+	totalCost           uint64
+}
+
+// Command returns the command "rowel sshare".
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:     "sshare",
+		Category: command.CategorySlurm,
+		Usage:    "list fair-share values and usage, as Slurm does",
+		Description: command.Manual("Lists the accounts with their shares and usage, and your own usage in each.",
+			`rowel sshare -a
+			rowel sshare -n -P -u alice -o account,fairshare`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(slices.Concat([]cli.Flag{
+			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only these accounts"},
+			&cli.StringSliceFlag{Name: "users", Aliases: []string{"u", "user"}, Usage: "`NAMES` these users instead of you"},
+			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list all users"},
+			&cli.BoolFlag{Name: "Users", Aliases: []string{"U"}, Usage: "omit the lines of whole accounts"},
+			&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "print more fields"},
+			&cli.BoolFlag{Name: "partition", Aliases: []string{"m"}, Usage: "add the Partition field, which is empty"},
+			&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`LIST` of fields, such as account,user%10"},
+			&cli.BoolFlag{Name: "helpformat", Aliases: []string{"e"}, Usage: "list the fields of --format"},
+			command.NoHeaderFlag("n"),
+			slurmcli.VerboseFlag(),
+		}, slurmcli.ReportFlags(), slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
+		Before: command.Args(0, 0),
+		Action: run,
+	}
+}
+
+func run(c *cli.Context) error {
+	if c.Bool("helpformat") {
+		return slurmcli.WriteNames(c, slurmcli.FieldNames(Fields()))
+	}
+	layout, err := slurmcli.ParseReport(c, Fields(), cmp.Or(c.String("format"), defaultFormat(c)))
+	if err != nil {
+		return err
+	}
+	slurmcli.ReportFields(c, layout)
+	return remote.Do(c, func(from *client.Client) error {
+		name, err := slurmcli.CheckClusters(c, from)
+		if err != nil {
+			return err
+		}
+		tree, err := from.Shares(c.Context, false)
+		if err != nil {
+			return err
+		}
+		shares := selectShares(c, annotate(tree, name))
+		if slurmcli.WantsDocument(c) {
+			return slurmcli.WriteDocument(c, name, slurmfmt.Object{"shares": sharesJSON(shares)})
+		}
+		if fields := layout.Fields(); len(fields) == 1 && fields[0].Name == "Account" {
+			// Tools read this as the list of valid accounts, and would take a blank line for one.
+			shares = slices.DeleteFunc(shares, func(s Share) bool { return s.Account == "" && s.User != "" })
+		}
+		return jobflag.WriteRecords(c, layout, shares)
+	})
+}
+
+func defaultFormat(c *cli.Context) string {
+	format := "Account,User,"
+	if c.Bool("partition") {
+		format += "Partition,"
+	}
+	if c.Bool("long") {
+		return format + longFormat
+	}
+	return format + shortFormat
+}
+
+// annotate completes the associations of a tree, which begins with its root and has each account before its members.
+func annotate(tree []cluster.FairShare, clusterName string) []Share {
+	shares := make([]Share, len(tree))
+	lastAtDepth := map[uint32]string{}
+	for i, s := range tree {
+		lastAtDepth[s.Depth] = cmp.Or(s.Account, "root")
+		shares[i] = Share{s, clusterName, lastAtDepth[s.Depth-1], tree[0].Cost}
+	}
+	return shares
+}
+
+func selectShares(c *cli.Context, shares []Share) []Share {
+	users, accounts := slurmcli.UserNames(c.StringSlice("users")), c.StringSlice("accounts")
+	if len(users) == 0 {
+		users = []string{jobflag.UserName()}
+	}
+	return slices.DeleteFunc(shares, func(s Share) bool {
+		switch {
+		case len(accounts) > 0 && !slices.Contains(accounts, cmp.Or(s.Account, "root")):
+			return true
+		case s.User == "":
+			return c.Bool("Users")
+		}
+		return !c.Bool("all") && !slices.Contains(users, s.User)
+	})
+}
+
+func (s Share) normalizedUsage() float64 { return float64(s.Cost) / float64(max(s.totalCost, 1)) }
+
+func (s Share) level() float64 { return min(s.Part/s.PartUsed, math.MaxUint32) }
+
+// Fields returns the output fields of sshare.
+func Fields() []columns.Field[Share] {
+	field := func(name string, width int, value func(Share) string) columns.Field[Share] {
+		return columns.Field[Share]{Name: name, Title: name, Width: width, Value: value}
+	}
+	empty := func(Share) string { return "" }
+	usage := field("RawUsage", 11, func(s Share) string { return strconv.FormatUint(s.Cost/1000, 10) })
+	usage.Overflow = columns.Widen
+	return []columns.Field[Share]{
+		field("Account", -20, func(s Share) string { return view.IndentedAccount(s.FairShare) }),
+		field("Cluster", 10, func(s Share) string { return s.clusterName }),
+		field("EffectvUsage", 13, func(s Share) string { return view.Fraction(s.PartUsed) }),
+		field("FairShare", 10, func(s Share) string {
+			if s.User == "" {
+				return ""
+			}
+			return view.Fraction(s.Factor)
+		}),
+		field("GrpTRESMins", 30, empty),
+		field("GrpTRESRaw", 30, empty),
+		field("ID", 6, func(Share) string { return "0" }),
+		field("LevelFS", 10, func(s Share) string {
+			if s.PartUsed == 0 {
+				return "inf"
+			}
+			return view.Fraction(s.level())
+		}),
+		field("NormShares", 11, func(s Share) string { return view.Fraction(s.Part) }),
+		field("NormUsage", 11, func(s Share) string { return view.Fraction(s.normalizedUsage()) }),
+		field("Partition", 12, empty),
+		field("RawShares", 10, func(s Share) string { return view.Decimal(s.Shares) }),
+		usage,
+		field("TRESRunMins", 30, empty),
+		field("User", 10, func(s Share) string { return s.User }),
+	}
+}
+
+func sharesJSON(shares []Share) slurmfmt.Object {
+	type object = slurmfmt.Object
+	list, total := []object{}, uint64(0)
+	for _, s := range shares {
+		kind, factor, level := "ASSOCIATION", slurmfmt.Unset(), slurmfmt.Infinite()
+		if s.User != "" {
+			kind, factor = "USER", slurmfmt.Number(s.Factor)
+		}
+		if s.PartUsed > 0 {
+			level = slurmfmt.Number(s.level())
+		}
+		total += uint64(s.Shares)
+		list = append(list, object{
+			"id": 0, "cluster": s.clusterName, "name": cmp.Or(s.User, s.Account, "root"), "parent": s.parent,
+			"partition": "", "type": []string{kind}, "usage": s.Cost / 1000,
+			"shares": slurmfmt.Number(s.Shares), "shares_normalized": slurmfmt.Number(s.Part),
+			"effective_usage": slurmfmt.Number(s.PartUsed), "usage_normalized": slurmfmt.Number(s.normalizedUsage()),
+			"fairshare": object{"factor": factor, "level": level},
+			"tres":      object{"run_seconds": []any{}, "group_minutes": []any{}, "usage": []any{}},
+		})
+	}
+	return object{"shares": list, "total_shares": total}
+}

@@ -1,0 +1,254 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// wantOutput compares what a command line prints. Its words are separated by spaces.
+func (f *fakeAPI) wantOutput(t *testing.T, line, want string) {
+	t.Helper()
+	if got := f.run(t, strings.Fields(line)...).ok(t); got != want {
+		t.Errorf("%s:\n got %q\nwant %q", line, got, want)
+	}
+}
+
+// wantJSON compares the values at paths such as "jobs.0.name" in what a command line prints. A missing one is nil.
+func (f *fakeAPI) wantJSON(t *testing.T, line string, want map[string]any) {
+	t.Helper()
+	var document any
+	if err := json.Unmarshal([]byte(f.run(t, strings.Fields(line)...).ok(t)), &document); err != nil {
+		t.Fatalf("%s: %v", line, err)
+	}
+	for path, value := range want {
+		got := document
+		for key := range strings.SplitSeq(path, ".") {
+			list, _ := got.([]any)
+			members, _ := got.(map[string]any)
+			if i, err := strconv.Atoi(key); err == nil && i < len(list) {
+				got = list[i]
+			} else {
+				got = members[key]
+			}
+		}
+		if got != value {
+			t.Errorf("%s: %s is %#v, want %#v", line, path, got, value)
+		}
+	}
+}
+
+// accounted returns a controller with a running job 7, an array 12 and job 20, which its owner cancelled.
+func accounted(t *testing.T) *fakeAPI {
+	f := populated(t)
+	running, cancelled := f.jobs[0], endedJob(core.JobCancelled, 0, 15)
+	running.Placements[0].Gres, running.Placements[1].Gres = "gpu:a100:1", "gpu:a100:2"
+	running.Spec.Terms = &core.Terms{Constraint: "[ib|eth]&nvme", WCKey: "key"}
+	cancelled.ID, cancelled.CancelledBy, cancelled.Spec.UID = 20, "alice", 1234567
+	cancelled.Spec.Name, cancelled.Spec.Comment = "a|b\nc", "x,y\x1b"
+	cancelled.Usage = core.Usage{CPUTime: 2 * time.Hour, MaxRSS: 1 << 30}
+	f.jobs = append(f.jobs, cancelled)
+	f.payload = &core.Payload{Script: []byte("#!/bin/sh\n"), Environment: []string{"A=1", "B=2"}}
+	return f
+}
+
+func TestSacctPrintsFields(t *testing.T) {
+	f := accounted(t)
+	f.wantOutput(t, "sacct -a", `JobID           JobName  Partition    Account  AllocCPUS      State ExitCode 
+------------ ---------- ---------- ---------- ---------- ---------- -------- 
+7                 train       main                     8    RUNNING      0:0 
+20                a|b?c       main                     8 CANCELLED+     0:15 
+12_3              sweep       main                    64     FAILED      0:9 
+12_[4-7%2]        sweep       main                     0    PENDING      0:0 
+`)
+	for options, want := range map[string]string{
+		"-P -j 12_3 -o jobid,state,elapsed":                   "12_3|FAILED|00:00:42\n",
+		"-j 7 --format=jobname%3,state%-9":                    "tr+ RUNNING   \n",
+		"-j 20 -o uid,end%4":                                  "1234567 " + testNow.Local().Format("2006") + " \n",
+		"-b -j 7":                                             "7               RUNNING      0:0 \n",
+		"-P -j 7 -o ntasks,alloctres":                         "4|billing=8,cpu=8,gres/gpu:a100=3,gres/gpu=3,mem=4G,node=2\n",
+		"-P -j 12_5 -o allocnodes,alloctres,planned,resvcpur": "0||00:01:00|3840\n",
+		"-P -j 12_5 --array -o jobid":                         "12_5\n",
+		"-P -j 20 -o jobname,comment,state":                   "a_b?c|x,y?|CANCELLED by 1234567\n",
+		"-p -j 20 --delimiter=, -o jobname,comment":           "a|b?c,x_y?,\n",
+		"-P -j 20 -o maxrss,reqmem,cluster":                   "1048576K|4G|rowel\n",
+		"-P -j 20 -o maxrss,reqmem --units=T":                 "0.00T|0.00T\n",
+		"-P -j 20 -o maxrss,reqmem --noconvert":               "1073741824|4096M\n",
+		"-P -j 20.batch -o jobid,averss":                      "20.batch|1048576K\n",
+		"-P -j 20.extern":                                     "",
+		"-P -j 7 -o stdout":                                   "slurm-%j.out\n",
+		"-P -j 7 -o stdout,stdin --expand-patterns":           "/home/alice/slurm-7.out|/dev/null\n",
+		"-P -j 7 -T -S now-30minutes -E now-60 -o elapsed":    "00:29:00\n",
+		"-B -j 7,20":      "#!/bin/sh\n\nNONE\n",
+		"--env-vars -j 7": "A=1\nB=2\n",
+	} {
+		f.wantOutput(t, "sacct -n "+options, want)
+	}
+	t.Setenv("SLURM_TIME_FORMAT", "%s")
+	t.Setenv("SACCT_FORMAT", "end")
+	f.wantOutput(t, "sacct -P -j 7,20", fmt.Sprintf("End\nUnknown\n%d\n", testNow.Unix()))
+}
+
+func TestSacctSelectsJobs(t *testing.T) {
+	// The fake controller applies no filter, so these are the command's own.
+	for options, want := range map[string][2]string{ // by default, and in strict mode
+		"-s R":                            {"7", "7 20"},
+		"-s F":                            {"13", ""},
+		"-s F -S now-1hour":               {"13", ""},
+		"-s F -S now-1hour -E now":        {"13", "13"},
+		"-s PD -S now-90minutes":          {"12", "7 20"},
+		"-s RESIZING":                     {"", ""},
+		"-S now-3hours -E now-90minutes":  {"7 20 13 12", "7 20"},
+		"-j 7,12 -c":                      {"13", "13"},
+		"-j 7,12,20 -C nvme,ib -W key":    {"7", "7"},
+		"-j 7,12,20 -C nvme,ssd":          {"", ""},
+		"-j 7,12,20 -I 9-1k -R resources": {"12", "12"},
+		"-j 7,12,20 -i 1 -F SchedMain":    {"13", "13"},
+		"-j 7,12,20 -k 60 -K 2:00:00":     {"7 20", "7 20"},
+		"-j 7,12,20 -u 1234567,bob":       {"20 13 12", "20 13 12"},
+		"-j 7,12,20 -g 101":               {"", ""},
+	} {
+		for i, spec := range []string{`{}`, `{"slurm": {"strict": true}}`} {
+			f := accounted(t)
+			f.spec = []byte(spec)
+			out := f.run(t, strings.Fields("sacct -anX -o jobidraw "+options)...).ok(t)
+			if got := strings.Join(strings.Fields(out), " "); got != want[i] {
+				t.Errorf("sacct %s with %s: got %q, want %q", options, spec, got, want[i])
+			}
+		}
+	}
+	f := accounted(t)
+	for options, wantStart := range map[string]bool{"-a": true, "-j 7": false} {
+		f.run(t, strings.Fields("sacct "+options)...).ok(t)
+		if since := f.asked.GetSince(); (since != nil) != wantStart {
+			t.Errorf("sacct %s asks for jobs since %v", options, since)
+		}
+	}
+}
+
+func TestSacctRejectsInvalidOptions(t *testing.T) {
+	for options, message := range map[string]string{
+		"-o colour":           `sacct: error: Invalid field requested: "colour"`,
+		"-o jobid%x":          "invalid width",
+		"-j abc":              "Bad job/step specified",
+		"-s blue":             "invalid job state",
+		"--units=X":           "invalid unit",
+		"-i 4-2":              "invalid range",
+		"-k soon":             "--timelimit-min",
+		"-S now -E now-1hour": "invalid time window",
+		"-B":                  "require --jobs",
+		"-f jobs.log":         "--file is not supported",
+	} {
+		rowel(t, strings.Fields("sacct "+options)...).fails(t, core.ExitUsage, message)
+	}
+	accounted(t).run(t, "sacct", "-M", "other").fails(t, core.ExitFailure, `No cluster "other" known`)
+}
+
+func TestSacctPrintsJSON(t *testing.T) {
+	accounted(t).wantJSON(t, "sacct --json -j 20,12", map[string]any{
+		"jobs.0.name": "a|b\nc", "jobs.0.state.current.0": "CANCELLED", "jobs.0.kill_request_user": "alice",
+		"jobs.0.time.elapsed": 3605.0, "jobs.0.time.limit.number": 90.0, "jobs.0.exit_code.signal.name": "TERM",
+		"jobs.0.steps.0.step.id": "20.batch", "jobs.0.steps.0.tres.requested.max.0.count": float64(1 << 30),
+		"jobs.1.array.task_id.number": 3.0, "jobs.2.array.task": "4-7", "jobs.2.time.start": 0.0,
+	})
+}
+
+// The command lines are those in the tools' sources.
+func TestSacctAnswersTools(t *testing.T) {
+	f := accounted(t)
+	for line, want := range map[string]string{
+		// Snakemake's executor plugin
+		"sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State --starttime 2020-01-01T10:00 " +
+			"--endtime now --name run": "7|RUNNING\n20|CANCELLED by 1234567\n13|FAILED\n12|PENDING\n",
+		"sacct -j 20.0 --format=Reason --noheader": "",
+		// submitit
+		"sacct -o JobID,State,NodeList --parsable2 -j 7 -j 12": "JobID|State|NodeList\n7|RUNNING|n[1-2]\n" +
+			"12_3|FAILED|n1\n12_[4-7%2]|PENDING|None assigned\n",
+		// Toil
+		"sacct -n -j 7,13 --format JobIDRaw,State,ExitCode -P -S 1970-01-01": "7|RUNNING|0:0\n13|FAILED|0:9\n",
+		// Parsl
+		"sacct -X --noheader --format=jobid,state%20 --job 7": "7                         RUNNING \n",
+		// prometheus-slurm-exporter
+		"sacct -a -X --format=Allocgres --state=RUNNING --noheader --parsable2": "gpu:a100:3\n",
+	} {
+		f.wantOutput(t, line, want)
+	}
+
+	// AiiDA asks for every field, and requires as many values as titles.
+	all := strings.Join(strings.Fields(rowel(t, "sacct", "--helpformat").ok(t)), ",") + ","
+	lines := strings.Split(f.run(t, "sacct", "--format="+all, "--parsable", "--jobs=20").ok(t), "\n")
+	titles, values := strings.Split(lines[0], "|"), strings.Split(lines[1], "|")
+	if len(titles) != len(values) || values[slices.Index(titles, "State")] != "CANCELLED by 1234567" {
+		t.Errorf("AiiDA reads %q", lines)
+	}
+	f.wantOutput(t, "sacct -o ALL -p -j 20", strings.Join(lines, "\n"))
+
+	// Open OnDemand
+	out := f.run(t, "sacct", "-P", "--delimiter", "\x1f", "-n", "--units", "G", "--allocations", "-o",
+		"User,Group,JobId,JobName,Elapsed,ReqMem,AllocCPUS,ReqCPUS,Timelimit,State,TotalCPU,MaxRSS,Partition,"+
+			"Submit,Start,End,ReqTRES", "--state", "CA,CD", "-S", "2020-01-01").ok(t)
+	const want = "20 a|b?c 01:00:05 4G 8 8 01:30:00 CANCELLED by 1234567 02:00:00 1G main"
+	if values := strings.Split(out, "\x1f"); len(values) != 17 || strings.Join(values[2:13], " ") != want {
+		t.Errorf("Open OnDemand reads %q", values)
+	}
+}
+
+func TestSeffComparesUsageWithTheAllocation(t *testing.T) {
+	f := accounted(t)
+	f.wantOutput(t, "seff 20", `Job ID: 20
+Cluster: rowel
+User/Group: alice/`+slurmfmt.GroupName(100)+`
+State: CANCELLED (exit code 0)
+Nodes: 2
+Cores per node: 4
+CPU Utilized: 02:00:00
+CPU Efficiency: 24.97% of 08:00:40 core-walltime
+Job Wall-clock time: 01:00:05
+Memory Utilized: 1.00 GB
+Memory Efficiency: 25.00% of 4.00 GB (2.00 GB/node)
+`)
+	for job, want := range map[string]string{
+		"7": "WARNING: the job has not finished", "12_3": "Job ID: 13\nArray Job ID: 12_3\n", "12": "not available",
+	} {
+		if out := f.run(t, "seff", job).ok(t); !strings.Contains(out, want) {
+			t.Errorf("seff %s lacks %q:\n%s", job, want, out)
+		}
+	}
+	f.run(t, "seff", "99").fails(t, 2, "Job not found.")
+}
+
+func TestSdiagHasTheLinesThatExportersParse(t *testing.T) {
+	f := populated(t)
+	f.run(t, "sdiag").fails(t, core.ExitFailure, "upgrade it")
+	f.run(t, "sdiag", "-r").fails(t, core.ExitUsage, "--reset is not supported")
+	f.status.Statistics = &wire.ControllerStatistics{
+		Threads: 9, HistoryLag: 4, JobsEnded: map[string]uint64{"COMPLETED": 5, "FAILED": 1, "NODE_FAIL": 2},
+		Cycles: 2880, LastCycleMicroseconds: 70, TotalCycleMicroseconds: 288_000,
+		Calls: []*wire.CallStatistics{
+			{Method: "JobService/Get", Count: 2, TotalMicroseconds: 900}, {Method: "JobService/List", Count: 5},
+		},
+	}
+	out := f.run(t, "sdiag").ok(t)
+	for _, want := range []string{
+		"\nServer thread count:  9\nAgent queue size:     0\n", "\nDBD Agent queue size: 4\n",
+		"\nJobs completed: 6\nJobs canceled:  0\nJobs failed:    2\n", "\nJobs pending:   2\n",
+		"\n\tLast cycle:   70\n", "\n\tMean cycle:   100\n", "\n\tCycles per minute: 2\n", "\n\tDepth Mean: 0\n",
+		"total_time:0\n\tJobService_Get                          (    0) count:2      ave_time:450    total_time:900\n",
+	} {
+		if !strings.Contains(out, want) {
+			t.Errorf("sdiag lacks %q:\n%s", want, out)
+		}
+	}
+	f.wantJSON(t, "sdiag -t --json", map[string]any{
+		"statistics.schedule_cycle_mean": 100.0, "statistics.req_time.number": float64(testNow.Unix()),
+		"statistics.rpcs_by_message_type.0.count": 2.0,
+	})
+}
