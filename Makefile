@@ -93,10 +93,10 @@ test-short: plugins ## run the quick tests
 
 test: plugins ## run all tests and list the skipped ones; RACE=1 adds the race detector
 	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes \
-		test-ecosystem
+		test-slurm
 
 # The parts of `make test`.
-.PHONY: test-short test-cluster test-packages test-race test-kubernetes test-ecosystem
+.PHONY: test-short test-cluster test-packages test-race test-kubernetes test-slurm test-ecosystem
 test-cluster:
 	@go $(GOTEST) ./test
 
@@ -110,8 +110,11 @@ test-race:
 test-kubernetes:
 	@go -C kubernetes $(GOTEST) ./...
 
-test-ecosystem: plugins ## test with Slurm's recordings, MPI, submitit and Snakemake, as root
+test-slurm:
 	@go $(GOTEST) ./test/ecosystem
+
+test-ecosystem: plugins ## install the tools that drive Slurm from Debian and conda-forge, and test with them, as root
+	CI=true test/tools.sh go $(GOTEST) -parallel 2 -tags ecosystem ./test/ecosystem
 
 torture: plugins ## power cuts, partitions and kills for up to two hours, as root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
@@ -122,8 +125,8 @@ lint: ## run gofumpt, go vet and staticcheck
 	if [ -n "$$unformatted" ]; then \
 		echo "not gofumpt-clean; run: go run mvdan.cc/gofumpt@$(GOFUMPT) -w ."; echo "$$unformatted"; exit 1; \
 	fi
-	go vet -tags compat,install ./...
-	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags compat,install ./...
+	go vet -tags compat,install,ecosystem ./...
+	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags compat,install,ecosystem ./...
 	go -C kubernetes vet ./...
 	cd kubernetes && go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) ./...
 

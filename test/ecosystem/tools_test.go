@@ -1,0 +1,54 @@
+//go:build ecosystem
+
+package ecosystem
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// runTool runs a driver with the Python that test/tools.sh exports in a variable.
+func runTool(t *testing.T, name, variable, want string) {
+	t.Helper()
+	t.Parallel()
+	python := os.Getenv(variable)
+	if python == "" {
+		testenv.Missing(t, "a Python with %s in %s; make test-ecosystem installs it", name, variable)
+	}
+	runClient(t, name, want, append(pythonSettings(t), "PYTHON="+python)...)
+}
+
+// pythonSettings keep a tool on loopback; see testdata/clients/site/sitecustomize.py.
+func pythonSettings(t *testing.T) []string {
+	site, err := filepath.Abs("testdata/clients/site")
+	must(t, err)
+	return []string{
+		"PYTHONPATH=" + site, "PYTHONDONTWRITEBYTECODE=1", "OPENBLAS_NUM_THREADS=1", "AWS_EC2_METADATA_DISABLED=true",
+	}
+}
+
+func TestDask(t *testing.T) {
+	runTool(t, "dask", "ROWEL_TEST_PYTHON_POOLS", "2 jobs\n45\nZeroDivisionError\nno job left\n")
+}
+
+func TestParsl(t *testing.T) {
+	runTool(t, "parsl", "ROWEL_TEST_PYTHON_POOLS",
+		"42\nin a job\nZeroDivisionError\nCOMPLETED FAILED CANCELLED\nno job left\n")
+}
+
+func TestIPyParallel(t *testing.T) {
+	runTool(t, "ipyparallel", "ROWEL_TEST_PYTHON_POOLS", "['n0', 'n1']\n45\nZeroDivisionError\nno job left\n")
+}
+
+func TestAiiDA(t *testing.T) {
+	runTool(t, "aiida", "ROWEL_TEST_PYTHON_AIIDA", "42\nsacct 0 COMPLETED\nqueued held\nkilled True\nno job left\n")
+}
+
+func TestToil(t *testing.T) {
+	t.Parallel()
+	testenv.Program(t, "toil-cwl-runner", "toil")
+	runClient(t, "toil", "polling interval found\nexit 0\n42\nfailure reported\n", pythonSettings(t)...)
+}

@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# tools.sh COMMAND...: installs every tool that test/ecosystem runs, then runs the command with the variables that
+# locate them. .ci/run sources this file and installs only the basic ones. Requires Debian, root and micromamba.
+set -euo pipefail
+
+tools=${XDG_CACHE_HOME:-$HOME/.cache}/rowel-ci
+mkdir -p "$tools"
+
+# install_debian NEED...: installs what is missing. A need is PROGRAM=PACKAGE, /PATTERN=PACKAGE or PACKAGE.
+install_debian() {
+	local need missing=()
+	for need; do
+		case $need in
+		/*) compgen -G "${need%=*}" >/dev/null ;;
+		*=*) command -v "${need%=*}" >/dev/null ;;
+		*) [[ $(dpkg-query -W -f '${db:Status-Status}' "$need" 2>/dev/null) == installed ]] ;;
+		esac || missing+=("${need#*=}")
+	done
+	if ((${#missing[@]})); then
+		apt-get update -q
+		DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}"
+	fi
+}
+
+# install_python VARIABLE PACKAGE=VERSION...: unless the variable is set, exports in it a Python with these packages.
+install_python() {
+	local variable=$1 name="${*:2}"
+	[[ -z ${!variable:-} ]] || return 0
+	local prefix=$tools/${name//[ =]/-}
+	if [[ ! -x $prefix/bin/python ]]; then
+		if ! command -v micromamba >/dev/null; then
+			echo "install micromamba, or set $variable to a Python with $name" >&2
+			return 1
+		fi
+		micromamba create -q -y -p "$prefix" --override-channels -c conda-forge python=3.12 "${@:2}"
+	fi
+	export "$variable=$prefix/bin/python"
+}
+
+# install_basic_tools installs what `make test` uses of the ecosystem.
+install_basic_tools() {
+	# gcc alone has no C headers when recommended packages are left out.
+	install_debian gcc=gcc libc6-dev ip=iproute2 python3=python3 pkg-config=pkgconf mpirun.openmpi=openmpi-bin \
+		mpiexec.mpich=mpich snakemake=snakemake libopenmpi-dev libmpich-dev libpmix-dev libpmi2-0-dev
+	install_python ROWEL_TEST_PYTHON submitit=1.5.4
+}
+
+if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
+	if ((EUID != 0)); then
+		echo "$0: requires root, to install packages and create namespaces" >&2
+		exit 1
+	fi
+	install_basic_tools
+	install_debian toil-cwl-runner=toil
+	install_python ROWEL_TEST_PYTHON_POOLS dask-jobqueue=0.9.0 parsl=2026.4.20 ipyparallel=9.2.0
+	install_python ROWEL_TEST_PYTHON_AIIDA aiida-core=2.7.2
+	exec "$@"
+fi
