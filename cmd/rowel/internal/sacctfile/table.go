@@ -63,6 +63,15 @@ func isFreeText(name string) bool {
 	return false
 }
 
+// isPlausible checks the numeric columns that a trace does not use, to tell alignments apart.
+func isPlausible(name, cell string) bool {
+	switch name {
+	case "systemcpu", "usercpu", "totalcpu", "cputime", "suspended", "exitcode", "derivedexitcode", "gid", "wckeyid":
+		return isUnset(cell) || strings.Trim(cell, "0123456789:-. \r") == ""
+	}
+	return true
+}
+
 func (t *table) wrongWidth(line string) error {
 	return fmt.Errorf("the row has %d columns, and the header %d", strings.Count(line, "|")+1, len(t.columns))
 }
@@ -73,7 +82,7 @@ func (t *table) parse(line string) (row, error) {
 	if len(cells) > len(t.columns) && !slices.ContainsFunc(t.columns, func(c column) bool { return c.freeText }) {
 		return row{}, t.wrongWidth(line)
 	}
-	var a alignment
+	a := alignment{surplus: len(cells) > len(t.columns)}
 	a.try(t.columns, cells, row{})
 	switch {
 	case a.ambiguous || a.tries > maxAlignments:
@@ -89,6 +98,7 @@ func (t *table) parse(line string) (row, error) {
 // alignment is the outcome of trying every way to fit cells to columns.
 type alignment struct {
 	row              row
+	surplus          bool // the row has more cells than columns
 	found, ambiguous bool
 	tries            int
 	err              error // of the attempt that got furthest
@@ -105,7 +115,7 @@ func (a *alignment) try(columns []column, cells []string, r row) {
 			}
 			continue
 		}
-		if strings.Contains(cells[0], "\n") {
+		if strings.Contains(cells[0], "\n") || a.surplus && !isPlausible(c.name, cells[0]) {
 			return
 		}
 		if c.read == nil {

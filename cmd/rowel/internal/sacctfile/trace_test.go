@@ -73,6 +73,7 @@ func TestReadsEveryNotation(t *testing.T) {
 		base + "AllocTRES\n7|9|00:01:00|4|gres/gpu:a100=2,gres/gpu:v100=2,gres/gpumem=80G,mem=2T,node=2": func(j *simulation.Job) {
 			j.Nodes, j.MemoryMiB, j.Gres = 2, 1<<20, "gpu:2"
 		},
+		base + "SubmitLine|User|UserCPU|WorkDir\n7|9|60|4|a|b|ann|00:00.002|/home": func(j *simulation.Job) { j.User = "ann" },
 		"Constraints|JobID|JobName|User|Submit|Elapsed|NCPUS|Comment\na|b|7|x|y|z|ann|9|60|4|c|d": func(j *simulation.Job) {
 			j.User = "ann"
 		},

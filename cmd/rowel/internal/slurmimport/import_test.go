@@ -166,6 +166,7 @@ func TestConversions(t *testing.T) {
 		{conf: partition + "\nPartitionName=p AllowGroups=lab", want: "restriction AllowGroups: an earlier line defines"},
 		{conf: "NextYearsKey=1" + partition, want: "unsupported NextYearsKey: unknown key"},
 		{conf: "AccountingStorageEnforce=limits" + partition, want: "restriction AccountingStorageEnforce: accounts, users"},
+		{conf: "NodeName=m CPUs=5 Sockets=2 CoresPerSocket=3" + partition, want: "cpus = 6"},
 		{conf: "NodeName=m Procs=4 ThreadsPerCore=2 CpuSpecList=0" + partition, want: `cpus = 2 reserved_cpus = "0"`},
 		{
 			conf: partition, dump: "Cluster - c:GrpJobs=9\nParent - root\nAccount - A\nParent - a\nUser - ann",

@@ -77,9 +77,15 @@ func (im *importer) hardware(line settings) (h hardware) {
 	h.sockets *= max(im.number(im.take(line, "boards")), 1)
 	h.cores, h.threads = im.number(im.take(line, "corespersocket")), im.number(im.take(line, "threadspercore"))
 	cores := uint64(max(h.sockets, 1)) * uint64(max(h.cores, 1))
-	cpus := cmp.Or(uint64(im.number(count)), min(cores, core.MaxCPUsPerTask+1)*uint64(max(h.threads, 1)))
-	if h.threads > 1 && h.sockets > 0 && h.cores > 0 && cpus == cores {
+	threads := min(cores, core.MaxCPUsPerTask+1) * uint64(max(h.threads, 1))
+	cpus := cmp.Or(uint64(im.number(count)), threads)
+	switch {
+	case h.sockets == 0 || h.cores == 0 || cpus == threads || cpus == uint64(h.sockets):
+	case cpus == cores:
 		h.threads = 1 // Slurm then schedules cores, not threads
+	case count != nil:
+		cpus = threads
+		im.note(Changed, count, "is not the number of sockets, cores or threads; as in Slurm, the threads count: %d", cpus)
 	}
 	h.cpus = uint32(min(cpus, core.MaxCPUsPerTask+1)) // the check of the agent's file refuses the excess
 	im.reserveCPUs(&h, line)
