@@ -23,7 +23,7 @@ const (
 	JobPreempted   JobState = 10 // made way for another
 	JobOutOfMemory JobState = 11 // used more memory than it had
 	JobDeadline    JobState = 12 // could no longer be over by its deadline
-	JobBootFail    JobState = 13 // its nodes did not start; Rowel starts none
+	JobBootFail    JobState = 13 // a node fault or a failed prolog prevented its launch
 
 	// JobRequeued is how an attempt ended whose job was queued again at somebody's word. Only
 	// records of attempts have it, never a job's own.
