@@ -34,7 +34,7 @@ func Apply() *cli.Command {
 	return &cli.Command{
 		Name:      "apply",
 		Category:  command.CategoryCluster,
-		Usage:     "give the cluster the specification in a file",
+		Usage:     "apply a cluster specification",
 		ArgsUsage: "FILE",
 		Description: command.Manual(`Replaces the cluster's partitions, QOS, accounts, users, licenses, node features, reservations, priorities and
 active plugins with those in FILE; anything that it leaves out is removed. FILE is HCL, or JSON if its name ends in .json;

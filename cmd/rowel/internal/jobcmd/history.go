@@ -33,22 +33,34 @@ func History(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "history",
 		Category: command.CategoryJobs,
-		Usage:    "list jobs of the past and present",
-		Description: command.Manual(`Lists jobs, newest first, live ones included. ExitCode is the job's exit code and the signal that ended it.
---format takes the columns of sacct (docs/slurm.md). Times are 2006-01-02, 2006-01-02T15:04:05, 15:04, today or now-2hours.`,
+		Usage:    "list finished and current jobs",
+		Description: command.Manual(`Lists jobs, newest first. ExitCode is CODE:SIGNAL. --format takes the columns of
+sacct (docs/slurm.md). TIME is 2006-01-02, 2006-01-02T15:04:05, 15:04, today or now-2hours.`,
 			`rowel history -S today -u alice
 			rowel history -s FAILED,TIMEOUT -n 20 --json
 			rowel history -A physics --format jobid,elapsed,totalcpu,maxrss -P`,
 			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
-			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these jobs"},
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs"},
 			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
-			&cli.StringSliceFlag{Name: "states", Aliases: []string{"s", "state"}, Usage: "`STATES` only jobs in these states, names or codes"},
-			&cli.StringFlag{Name: "starttime", Aliases: []string{"S"}, Usage: "`TIME` only jobs that ended, or still ran, at or after it"},
-			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
-			&cli.UintFlag{Name: "limit", Aliases: []string{"n"}, Value: defaultHistoryLimit, Usage: "`N` at most so many, the newest"},
+			&cli.StringSliceFlag{
+				Name: "states", Aliases: []string{"s", "state"},
+				Usage: "`STATES` only jobs in these states, by name or code",
+			},
+			&cli.StringFlag{
+				Name: "starttime", Aliases: []string{"S"},
+				Usage: "`TIME` only jobs that had not ended before this time",
+			},
+			&cli.StringFlag{
+				Name: "endtime", Aliases: []string{"E"},
+				Usage: "`TIME` only jobs that started before this time",
+			},
+			&cli.UintFlag{
+				Name: "limit", Aliases: []string{"n"}, Value: defaultHistoryLimit,
+				Usage: "`N` maximum number of jobs, newest first (default: 1000)",
+			},
 			&cli.BoolFlag{Name: "steps", Usage: "also list the batch script and the steps of each job"},
-			&cli.BoolFlag{Name: "noheader", Usage: "print no header"},
+			&cli.BoolFlag{Name: "noheader", Usage: "omit the header"},
 			remote.StaleFlag(), command.JSONFlag(),
 		)...),
 		Before: command.Args(0, 0),

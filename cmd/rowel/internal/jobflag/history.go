@@ -16,12 +16,15 @@ import (
 func HistoryFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
-		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"r"}, Usage: "`NAMES` only jobs of these partitions"},
-		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs of these QOS"},
-		&cli.StringSliceFlag{Name: "name", Usage: "`NAMES` only jobs called so"},
-		&cli.StringFlag{Name: "nodelist", Aliases: []string{"N"}, Usage: "`NODES` only jobs that had a part of these, such as n[1-4]"},
-		&cli.BoolFlag{Name: "duplicates", Aliases: []string{"D"}, Usage: "each attempt of jobs that were queued again"},
-		&cli.BoolFlag{Name: "archive", Usage: "from the PostgreSQL database, which may keep them longer"},
+		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"r"}, Usage: "`NAMES` only jobs in these partitions"},
+		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS"},
+		&cli.StringSliceFlag{Name: "name", Usage: "`NAMES` only jobs with these names"},
+		&cli.StringFlag{
+			Name: "nodelist", Aliases: []string{"N"},
+			Usage: "`NODES` only jobs that ran on any of these nodes, such as n[1-4]",
+		},
+		&cli.BoolFlag{Name: "duplicates", Aliases: []string{"D"}, Usage: "list every attempt of requeued jobs"},
+		&cli.BoolFlag{Name: "archive", Usage: "read from the PostgreSQL archive instead of the controller's history"},
 	}
 }
 
@@ -62,10 +65,19 @@ func TimeRange(c *cli.Context, from string, now time.Time) (since, until time.Ti
 // FormatFlags returns sacct's flags for columns and delimiters.
 func FormatFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`LIST` columns: jobid,state%20"},
-		&cli.BoolFlag{Name: "parsable", Aliases: []string{"p"}, Usage: "separate with | and end in one"},
-		&cli.BoolFlag{Name: "parsable2", Aliases: []string{"P"}, Usage: "separate with |"},
-		&cli.StringFlag{Name: "delimiter", Value: "|", Usage: "`TEXT` separator instead of |"},
+		&cli.StringFlag{
+			Name: "format", Aliases: []string{"o"},
+			Usage: "`LIST` comma-separated columns with optional widths, such as jobid,state%20",
+		},
+		&cli.BoolFlag{
+			Name: "parsable", Aliases: []string{"p"},
+			Usage: "separate columns with |, and end each line with one",
+		},
+		&cli.BoolFlag{Name: "parsable2", Aliases: []string{"P"}, Usage: "separate columns with |"},
+		&cli.StringFlag{
+			Name: "delimiter", Value: "|",
+			Usage: "`TEXT` column separator for --parsable and --parsable2 (default: |)",
+		},
 	}
 }
 
