@@ -37,7 +37,7 @@ func missingShipped(c *cli.Context, client *api.Client, spec *core.ClusterSpec) 
 // withoutPlugins returns a copy that the leader can check before the named plugins are installed.
 func withoutPlugins(spec *core.ClusterSpec, names []string) *core.ClusterSpec {
 	without := func(uses []core.PluginUse) []core.PluginUse {
-		return slices.DeleteFunc(slices.Clone(uses), func(use core.PluginUse) bool { return slices.Contains(names, use.Name) })
+		return slices.DeleteFunc(slices.Clone(uses), func(u core.PluginUse) bool { return slices.Contains(names, u.Name) })
 	}
 	rest := *spec
 	rest.Plugins, rest.Partitions = without(spec.Plugins), slices.Clone(spec.Partitions)

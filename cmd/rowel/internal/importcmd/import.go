@@ -24,10 +24,11 @@ func Import() *cli.Command {
 			Name:      "slurm",
 			Usage:     "convert a Slurm configuration to a specification and daemon configurations",
 			ArgsUsage: "[SLURM.CONF | DIRECTORY]",
-			Description: command.Manual(`Reads slurm.conf (default: $SLURM_CONF, or /etc/slurm/slurm.conf) with its included files, and
-the gres.conf, topology.conf and cgroup.conf beside it. Writes spec.hcl, controller.hcl and one agent-NODE.hcl for each
-group of equal nodes. Every setting that is not carried over unchanged is printed and saved in report.txt, with its file,
-line and reason. A partition whose users cannot be determined is imported as inactive. No cluster is contacted.`,
+			Description: command.Manual(`Reads slurm.conf (default: $SLURM_CONF, or /etc/slurm/slurm.conf) with its
+included files, and the gres.conf, topology.conf and cgroup.conf beside it. Writes spec.hcl, controller.hcl and one
+agent-NODE.hcl for each group of equal nodes. Every setting that is not carried over unchanged is printed and saved in
+report.txt, with its file, line and reason. A partition whose users cannot be determined is imported as inactive.
+No cluster is contacted.`,
 				`rowel import slurm /etc/slurm/slurm.conf
 				rowel import slurm /etc/slurm --accounts cluster.cfg --qos qos.txt --output imported --port 7817`,
 				"0 the files were written, possibly with settings left out", command.ExitUsage,
@@ -39,7 +40,7 @@ line and reason. A partition whose users cannot be determined is imported as ina
 				&cli.StringFlag{Name: "gres", Usage: "`FILE` gres.conf; default: beside slurm.conf"},
 				&cli.StringFlag{Name: "topology", Usage: "`FILE` topology.conf; default: beside slurm.conf"},
 				&cli.StringFlag{Name: "cgroup", Usage: "`FILE` cgroup.conf; default: beside slurm.conf"},
-				&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: "rowel-import", Usage: "`DIR` directory to write to"},
+				&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: "rowel-import", Usage: "`DIR` output directory"},
 				&cli.IntFlag{Name: "port", Value: 6817, Usage: "`PORT` API port of the controllers; slurmctld also uses 6817"},
 				&cli.BoolFlag{Name: "force", Usage: "replace existing output files"},
 				command.JSONFlag(),

@@ -42,7 +42,8 @@ func (s *workload) readSacct(c *cli.Context, from io.Reader) error {
 		return core.Errorf(core.Invalid, "%s: sacct does not describe the nodes: give --slurm-conf or --nodes", s.title)
 	}
 	if trace.LeftOut > 0 {
-		warnings = append(warnings, fmt.Sprintf("jobs left out because they never started or had not ended: %d", trace.LeftOut))
+		warnings = append(warnings,
+			fmt.Sprintf("jobs left out because they never started or had not ended: %d", trace.LeftOut))
 	}
 	command.WarnAll(c.App.ErrWriter, warnings)
 	s.trace = trace

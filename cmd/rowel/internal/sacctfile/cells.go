@@ -100,7 +100,8 @@ func readID(r *row, cell string) error {
 }
 
 func readName(to *string, cell string) error {
-	if *to = cell; len(cell) > core.MaxNameBytes || !utf8.ValidString(cell) || strings.ContainsFunc(cell, unicode.IsControl) {
+	*to = cell
+	if len(cell) > core.MaxNameBytes || !utf8.ValidString(cell) || strings.ContainsFunc(cell, unicode.IsControl) {
 		return errors.New("expected a name of up to 200 bytes of UTF-8")
 	}
 	return nil
@@ -157,7 +158,8 @@ func readDuration(to *time.Duration, cell string, unit time.Duration) (err error
 		cell = whole
 	}
 	*to, err = notation.ParseTimeLimit(cell)
-	if days, _, found := strings.Cut(cell, "-"); err != nil && found && len(days) > 3 && strings.Trim(days, "0123456789") == "" {
+	days, _, found := strings.Cut(cell, "-")
+	if err != nil && found && len(days) > 3 && strings.Trim(days, "0123456789") == "" {
 		*to, err = core.MaxTimeLimit, nil
 	}
 	if err != nil {

@@ -30,7 +30,8 @@ const (
 func Recognize(start []byte) bool {
 	for line := range bytes.Lines(inputfile.TrimBOM(start)) {
 		line = bytes.ToLower(bytes.TrimSpace(line))
-		if !bytes.HasPrefix(line, []byte(";")) && (bytes.Contains(line, []byte("|")) || bytes.Contains(line, []byte("jobid"))) {
+		if !bytes.HasPrefix(line, []byte(";")) &&
+			(bytes.Contains(line, []byte("|")) || bytes.Contains(line, []byte("jobid"))) {
 			return true
 		}
 	}

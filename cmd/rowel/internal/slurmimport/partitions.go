@@ -167,7 +167,7 @@ func (im *importer) partitionMemory(p *partition, line settings, defaults partit
 	}
 }
 
-// partitionPriority converts the tier and the job factor. Both default to 1 in Slurm, and the old key Priority sets both.
+// partitionPriority converts the tier and the job factor. Both default to 1; the old key Priority sets both.
 func (im *importer) partitionPriority(p *partition, line settings) {
 	both := im.take(line, "priority")
 	p.Tier, p.Priority = 1, 1

@@ -41,7 +41,9 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.count(q.perUser, limitCPUs, im.take(line, "maxcpusperuser", "maxcpuspu"))
 	im.count(q.perUser, limitNodes, im.take(line, "maxnodesperuser", "maxnodespu"))
 	im.tres(q.perUser, im.take(line, "maxtresperuser", "maxtrespu"))
-	q.Limits = core.Limits{Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(q.perUser), PerJob: im.bounds(q.perJob)}
+	q.Limits = core.Limits{
+		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(q.perUser), PerJob: im.bounds(q.perJob),
+	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
 	if s := im.take(line, "flags"); s != nil {
 		for _, flag := range split(s.Value) {

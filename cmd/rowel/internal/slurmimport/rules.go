@@ -22,15 +22,15 @@ func jobRules() []rule {
 func globalRules() []rule {
 	return append(jobRules(), []rule{
 		{Restriction, "maxjobcount", "", "not enforced: use limits.group.submitted of an account or QOS"},
-		{Restriction, "maxstepcount maxtaskspernode maxnodecount vsizefactor", unset, "not enforced: Rowel has no such limit"},
+		{Restriction, "maxstepcount maxtaskspernode maxnodecount vsizefactor", unset, "Rowel has no such limit"},
 		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
 		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},
 		{Restriction, "clifilterplugins", "", admissionReason},
 		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; each has its own TMPDIR"},
 		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
-		{Restriction, "propagateresourcelimits*", "", "jobs get the core, CPU, file size and stack limits of the submitting " +
-			"shell, and the agent's other limits"},
+		{Restriction, "propagateresourcelimits*", "", "jobs get the core, CPU, file size and stack limits of the " +
+			"submitting shell, and the agent's other limits"},
 		{Changed, "enforcepartlimits", "all yes", "Rowel refuses jobs that exceed a partition's limits"},
 		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
 		{Changed, "jobrequeue", "0", "after a node failure, only jobs submitted with --requeue are requeued"},

@@ -139,6 +139,7 @@ func (im *importer) checkUserQOS(a *association, account accountWalk) {
 		im.note(Changed, a.qos, "QOS lists belong to accounts, so %s cannot use %s", a.name, lost)
 	}
 	if a.defaultQOS != nil && lower(a.defaultQOS) != account.defaultQOS {
-		im.note(Changed, a.defaultQOS, "the default QOS belongs to the account, and is %s", cmp.Or(account.defaultQOS, "unset"))
+		im.note(Changed, a.defaultQOS, "the default QOS belongs to the account, and is %s",
+			cmp.Or(account.defaultQOS, "unset"))
 	}
 }
