@@ -27,12 +27,13 @@ install_python() {
 	local variable=$1 name="${*:2}"
 	[[ -z ${!variable:-} ]] || return 0
 	local prefix=$tools/${name//[ =]/-}
-	if [[ ! -x $prefix/bin/python ]]; then
+	if [[ ! -e $prefix/installed ]]; then # an interrupted installation may already have bin/python
 		if ! command -v micromamba >/dev/null; then
 			echo "install micromamba, or set $variable to a Python with $name" >&2
 			return 1
 		fi
 		micromamba create -q -y -p "$prefix" --override-channels -c conda-forge python=3.12 "${@:2}"
+		touch "$prefix/installed"
 	fi
 	export "$variable=$prefix/bin/python"
 }
