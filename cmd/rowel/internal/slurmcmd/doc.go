@@ -1,3 +1,3 @@
-// Package slurmcmd implements squeue, sinfo, sacct, sstat, sprio, sshare, scontrol and the links with Slurm's names. sbatch,
-// srun, salloc and scancel are aliases of native commands.
+// Package slurmcmd implements the links with Slurm's command names and their exit codes. Each query command is a
+// package below it; sbatch, srun and salloc are aliases of native commands.
 package slurmcmd

@@ -25,6 +25,7 @@ func (o *Options) usage() []definition {
 	maxTask := func(u usage) string { return view.Decimal(u.MaxRSSTask) }
 	meanCPU := func(u usage) string { return notation.Duration(u.CPUTime() / time.Duration(u.Tasks)) }
 	meanRSS := func(u usage) string { return o.size(u.TotalRSS / uint64(u.Tasks)) }
+	mean := func(u usage) string { return "cpu=" + meanCPU(u) + ",mem=" + meanRSS(u) }
 	total := func(u usage) string { return "cpu=" + notation.Duration(u.CPUTime()) + ",mem=" + o.size(u.TotalRSS) }
 	jobRSS := func(j job) string {
 		if j.Usage.MaxRSS == 0 {
@@ -41,7 +42,7 @@ func (o *Options) usage() []definition {
 		{"MaxRSSTask", 10, number, nil, measured(maxTask)},
 		{"AveRSS", 10, word, nil, measured(meanRSS)},
 		{"AveCPU", 10, word, nil, measured(meanCPU)},
-		{"TRESUsageInAve", 14, word, nil, measured(func(u usage) string { return "cpu=" + meanCPU(u) + ",mem=" + meanRSS(u) })},
+		{"TRESUsageInAve", 14, word, nil, measured(mean)},
 		{"TRESUsageInMax", 14, word, nil, measured(func(u usage) string { return "mem=" + maxRSS(u) })},
 		{"TRESUsageInMaxNode", 18, word, nil, measured(func(u usage) string { return "mem=" + u.MaxRSSNode })},
 		{"TRESUsageInMaxTask", 18, word, nil, measured(func(u usage) string { return "mem=" + maxTask(u) })},

@@ -88,7 +88,7 @@ func arrayJSON(j *core.Job) object {
 func stepJSON(r view.Record, o *acctfields.Options) object {
 	s := r.Step
 	times := timesJSON(r, o)
-	maps.Copy(times, object{"start": slurmfmt.Timestamp(s.StartedAt), "end": slurmfmt.Timestamp(s.EndedAt), "suspended": 0})
+	times["start"], times["end"], times["suspended"] = slurmfmt.Timestamp(s.StartedAt), slurmfmt.Timestamp(s.EndedAt), 0
 	nodes, _ := core.ExpandHosts(s.Nodes) // the list is empty if the record has none
 	return object{
 		"step":  object{"id": r.Job.ID.String() + "." + s.ID.String(), "name": s.Name},
@@ -100,7 +100,8 @@ func stepJSON(r view.Record, o *acctfields.Options) object {
 		},
 		"statistics": object{"CPU": object{"actual_frequency": 0}, "energy": object{"consumed": slurmfmt.Unset()}},
 		"tres": object{
-			"allocated": acctfields.StepTRES(s).JSON(), "requested": usageJSON(s.Usage), "consumed": usageJSON(core.StepUsage{}),
+			"allocated": acctfields.StepTRES(s).JSON(), "requested": usageJSON(s.Usage),
+			"consumed": usageJSON(core.StepUsage{}),
 		},
 	}
 }
@@ -117,7 +118,8 @@ func usageJSON(u core.StepUsage) object {
 		}
 		peak := memory(u.MaxRSS)
 		peak["task"], peak["node"] = u.MaxRSSTask, u.MaxRSSNode
-		usage["max"], usage["average"], usage["total"] = []object{peak}, both(cpu/tasks, u.TotalRSS/tasks), both(cpu, u.TotalRSS)
+		usage["max"] = []object{peak}
+		usage["average"], usage["total"] = both(cpu/tasks, u.TotalRSS/tasks), both(cpu, u.TotalRSS)
 	}
 	return usage
 }

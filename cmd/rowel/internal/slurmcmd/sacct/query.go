@@ -34,7 +34,7 @@ type query struct {
 func selectionFlags() []cli.Flag {
 	return append(jobflag.HistoryFlags(),
 		&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`LIST` only these jobs or steps: 7,8.0,9.batch"},
-		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u", "uid", "users"}, Usage: "`LIST` only these users or UIDs"},
+		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u", "uid", "users"}, Usage: "`LIST` only these users"},
 		&cli.BoolFlag{Name: "allusers", Aliases: []string{"a"}, Usage: "jobs of all users"},
 		&cli.StringSliceFlag{Name: "state", Aliases: []string{"s", "states"}, Usage: "`STATES` only jobs in these states"},
 		&cli.StringFlag{

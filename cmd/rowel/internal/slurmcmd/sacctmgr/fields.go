@@ -72,7 +72,9 @@ func identityFields() []Field {
 			}
 			return a.parent.account.Name
 		})),
-		field("Share Fairshare Shares", 9, of(associationOf, func(a *association) string { return view.Decimal(a.shares) })),
+		field("Share Fairshare Shares", 9, of(associationOf, func(a *association) string {
+			return view.Decimal(a.shares)
+		})),
 		field("QOS QOSLevel", 20, of(associationOf, func(a *association) string { return sortedList(a.qos) })),
 		field("Descr Description Descriptions", 20, func(r row) string { return r.name }),
 		field("Org Organization Organizations", 20, of(accountOf, organization)),

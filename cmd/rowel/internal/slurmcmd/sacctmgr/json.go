@@ -91,7 +91,9 @@ func associationJSON(rows []row) object {
 					"accruing": slurmfmt.Infinite(), "wall_clock": slurmfmt.Limit(time.Duration(limits.PerJob.Wall)),
 				},
 			},
-			"tres": object{"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": []tres{}}},
+			"tres": object{
+				"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": []tres{}},
+			},
 		},
 	})
 	return o

@@ -112,7 +112,8 @@ func (r *request) namedUsers() []string {
 	if len(names) == 0 {
 		return []string{jobflag.UserName()}
 	}
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool { return name == "" })
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
 // rows returns the selected rows. Without "withassoc", an account or user has one row and no association.

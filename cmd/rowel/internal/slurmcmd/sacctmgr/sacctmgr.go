@@ -54,7 +54,9 @@ func run(c *cli.Context, args []string, now time.Time) error {
 			command.Name(c))
 	}
 	is := func(verbs string) bool {
-		return slices.ContainsFunc(strings.Fields(verbs), func(verb string) bool { return slurmcli.Abbreviates(args[0], verb) })
+		return slices.ContainsFunc(strings.Fields(verbs), func(verb string) bool {
+			return slurmcli.Abbreviates(args[0], verb)
+		})
 	}
 	switch {
 	case is("show list"):
@@ -63,7 +65,8 @@ func run(c *cli.Context, args []string, now time.Time) error {
 		_, err := fmt.Fprintln(c.App.Writer, "slurm", slurmfmt.Version)
 		return err
 	case is(changingVerbs):
-		return command.UsageErrorf("%s: %s is not supported: edit the specification (\"rowel export\") and run \"rowel apply\"",
+		return command.UsageErrorf(
+			"%s: %s is not supported: edit the specification (\"rowel export\") and run \"rowel apply\"",
 			command.Name(c), args[0])
 	case is("dump"):
 		return command.UsageErrorf("%s: dump is not supported: use \"rowel export\"", command.Name(c))

@@ -39,7 +39,9 @@ func report(status *wire.StatusResponse, now time.Time) []line {
 		{"Jobs submitted: ", "jobs_submitted", s.GetJobsSubmitted()},
 		{"Jobs started:   ", "jobs_started", s.GetJobsStarted()},
 		// As in Slurm, a job has failed only if the cluster was at fault.
-		{"Jobs completed: ", "jobs_completed", ended(core.JobCompleted, core.JobFailed, core.JobTimeout, core.JobOutOfMemory)},
+		{"Jobs completed: ", "jobs_completed", ended(
+			core.JobCompleted, core.JobFailed, core.JobTimeout, core.JobOutOfMemory,
+		)},
 		{"Jobs canceled:  ", "jobs_canceled", ended(core.JobCancelled, core.JobPreempted, core.JobDeadline)},
 		{"Jobs failed:    ", "jobs_failed", ended(core.JobNodeFail, core.JobBootFail)},
 		{},

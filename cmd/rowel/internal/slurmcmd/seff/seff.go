@@ -30,8 +30,8 @@ func Command(now command.Clock) *cli.Command {
 		Category:  command.CategorySlurm,
 		Usage:     "show the CPU and memory efficiency of a finished job",
 		ArgsUsage: "JOB",
-		Description: command.Manual(`Compares the CPU time and peak memory of a job with its allocation. The memory is that of
-its batch script or of its largest step, whichever is higher.`,
+		Description: command.Manual(`Compares the CPU time and peak memory of a job with its allocation.
+The memory is that of its batch script or of its largest step, whichever is higher.`,
 			"rowel seff 7", command.ExitDone, "2 the job does not exist", command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "debug", Aliases: []string{"d"}, Usage: "first print the figures in seconds and KiB"},
@@ -137,7 +137,8 @@ CPU Efficiency: %.2f%% of %s core-walltime
 Job Wall-clock time: %s
 Memory Utilized: %s
 Memory Efficiency: %.2f%% of %s (%s)
-`, notation.Duration(e.cpuTime), percent(e.cpuTime, coreTime), notation.Duration(coreTime), notation.Duration(e.elapsed),
+`, notation.Duration(e.cpuTime), percent(e.cpuTime, coreTime), notation.Duration(coreTime),
+		notation.Duration(e.elapsed),
 		size(e.usedMemory), percent(e.usedMemory, e.allocatedMemory), size(e.allocatedMemory), share)
 	if !e.job.State.Terminal() {
 		text += "WARNING: the job has not finished, so its usage is incomplete.\n"

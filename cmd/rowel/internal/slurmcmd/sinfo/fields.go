@@ -132,7 +132,9 @@ func partitionFields() []definition {
 		{"L", "DefaultTime", "DEFAULTTIME", equal, of(func(p partition) string { return limit(p.TimeLimit, "n/a") })},
 		{"s", "Size", "JOB_SIZE", equal, of(jobSize)},
 		{"p", "PriorityTier", "PRIO_TIER", equal, of(func(p partition) string { return view.Decimal(p.Tier) })},
-		{"I", "PriorityJobFactor", "PRIO_JOB_FACTOR", equal, of(func(p partition) string { return view.Decimal(p.Priority) })},
+		{"I", "PriorityJobFactor", "PRIO_JOB_FACTOR", equal, of(func(p partition) string {
+			return view.Decimal(p.Priority)
+		})},
 		{"M", "PreemptMode", "PREEMPT_MODE", equal, of(func(p partition) string {
 			return strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))
 		})},

@@ -30,8 +30,8 @@ const (
 )
 
 // documentFields are those in which the nodes of one object of --json are equal.
-const documentFields = `Partition,StateComplete,CPUs,Memory,Disk,Weight,SocketCoreThread,Features,Gres,GresUsed,AllocMem,
-	Reason,TimeStamp,User,Reservation`
+const documentFields = `Partition,StateComplete,CPUs,Memory,Disk,Weight,SocketCoreThread,Features,Gres,GresUsed,
+	AllocMem,Reason,TimeStamp,User,Reservation`
 
 // Command returns the command "rowel sinfo".
 func Command(now command.Clock) *cli.Command {

@@ -152,7 +152,9 @@ func parseStateTest(text string) (stateTest, error) {
 	var tests []stateTest
 	for word := range strings.SplitSeq(strings.ReplaceAll(strings.ToLower(text), "+", "&"), "&") {
 		word, negated := strings.CutPrefix(strings.TrimSpace(word), "~")
-		at := slices.IndexFunc(selectors[:], func(s selector) bool { return slices.Contains(strings.Fields(s.names), word) })
+		at := slices.IndexFunc(selectors[:], func(s selector) bool {
+			return slices.Contains(strings.Fields(s.names), word)
+		})
 		var by selector // matches no node
 		if at >= 0 {
 			by = selectors[at]
