@@ -31,10 +31,14 @@ func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 	if len(judged.chain) == 0 {
 		return holder, err
 	}
-	if judged.err == nil { // also if it has expired since: agents keep such streams
+	if judged.err == nil || trust.Signed(judged.chain) { // also if it has expired: agents keep such streams
 		if revoked := s.config.View().CheckCertificate(judged.cert); revoked != nil {
 			holder, err = pki.Holder{}, revoked
 		}
+	}
+	if judged.err != nil && time.Now().After(judged.until) && !trust.Signed(judged.chain) { // renewal is no remedy
+		err = core.Errorf(core.Denied, "untrusted certificate: the CA of %q is not in tls.ca; reconnect with a current one",
+			judged.cert.Name)
 	}
 	if core.KindOf(err) != core.Denied {
 		return holder, err

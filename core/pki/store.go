@@ -5,13 +5,12 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"syscall"
-
-	"github.com/google/renameio/v2"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -60,7 +59,7 @@ func (f Files) writeState(name string, text []byte) error {
 	if err := os.MkdirAll(f.State, 0o700); err != nil {
 		return err
 	}
-	return renameio.WriteFile(f.state(name), text, 0o600, renameio.WithTempDir(f.State))
+	return writeAtomically(f.state(name), text, nil)
 }
 
 // configuredCAs returns the contents of the CA file, and the first line of a list that was learned while it had them.
@@ -168,15 +167,24 @@ func replace(path string, cert []byte) (done bool) {
 	if old, err := inputfile.ReadSmall(path); err != nil || bytes.Contains(old, []byte("PRIVATE KEY")) {
 		return false
 	}
-	file, err := renameio.NewPendingFile(path,
-		renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(info.Mode().Perm()))
+	return writeAtomically(path, cert, info) == nil
+}
+
+// writeAtomically writes a file with the mode and owner of like, or a private one if like is nil. It uses only the
+// standard library, because the public client imports this package.
+func writeAtomically(path string, text []byte, like os.FileInfo) error {
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
-		return false
+		return err
 	}
-	defer file.Cleanup()
-	if owner, ok := info.Sys().(*syscall.Stat_t); ok && file.Chown(int(owner.Uid), int(owner.Gid)) != nil {
-		return false
+	defer os.Remove(file.Name()) // gone after the rename
+	if like != nil {
+		owner := like.Sys().(*syscall.Stat_t)
+		err = errors.Join(file.Chown(int(owner.Uid), int(owner.Gid)), file.Chmod(like.Mode().Perm()))
 	}
-	_, err = file.Write(cert)
-	return err == nil && file.CloseAtomicallyReplace() == nil
+	_, written := file.Write(text)
+	if err := errors.Join(err, written, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
 }
