@@ -55,6 +55,8 @@ func TestSubmitSendsAScriptWithItsArguments(t *testing.T) {
 		Name: "train.sh", User: jobflag.UserName(), UID: uint32(os.Getuid()), GID: uint32(os.Getgid()),
 		Nodes: 1, MaxNodes: 2, Tasks: 2, CPUsPerTask: 4, MemoryMiB: 1024, TimeLimit: 10 * time.Minute, WorkDir: dir, Output: "slurm-%j.out",
 	}
+	host, _ := os.Hostname()
+	want.Origin = &core.Origin{Command: script, Host: strings.Split(host, ".")[0]}
 	if diff := cmp.Diff(want, got.Spec); diff != "" {
 		t.Error(diff)
 	}
@@ -125,7 +127,7 @@ func TestSubmitRefusesBadScriptsWith65(t *testing.T) {
 		file("none", "echo hello\n"):                               "none: the script does not start with #!",
 		file("nul", "#!/bin/sh\n\x00\n"):                           "nul: the script has a NUL byte at offset 10",
 		file("empty", ""):                                          "empty: the script is empty",
-		file("hint", "#!/bin/sh\n#SBATCH --core-spec=2\n"):         "hint: line 2: --core-spec is not supported: jobs cannot reserve cores",
+		file("hint", "#!/bin/sh\n#SBATCH --bb=2\n"):                "hint: line 2: --bb is not supported: there are no burst buffers",
 		file("time", "#!/bin/sh\n#SBATCH --time=-1\n"):             `time: --time: "-1" is negative`,
 		file("large", "#!/bin/sh\n"+strings.Repeat("#", 4<<20)):    "large: the script is larger than 4 MiB",
 		file("cpus", "#!/bin/sh\n#SBATCH -n60000 -c60000\n"):       "the job asks for 3600000000 CPUs",
@@ -151,7 +153,7 @@ func TestSubmitRefusesBadOptionsWith64(t *testing.T) {
 		`submit: job name is 10000 bytes long`:       {"-J", strings.Repeat("x", 10000), "--wrap", "true"},
 		`submit: argument "\xff" is not valid UTF-8`: {"--", "echo", "\xff"},
 		`--mem and --mem-per-cpu exclude each`:       {"--mem=1", "--mem-per-cpu=1", "--wrap", "true"},
-		`submit: --core-spec is not supported: jobs`: {"--core-spec=2", "--wrap", "true"},
+		`submit: --bb is not supported: there`:       {"--bb=2", "--wrap", "true"},
 		`submit: "--mem-per" may mean --mem-per-cpu`: {"--mem-per=1", "--wrap", "true"},
 	} {
 		rowel(t, append([]string{"submit"}, words...)...).fails(t, 64, want)
