@@ -1,9 +1,8 @@
-// Package sdk is what the author of a plugin imports. It is compiled into the guest, so
-// it depends on the standard library only and keeps clear of encoding/json and reflection-heavy
-// packages, which would double a guest's size and start-up time.
+// Package sdk is the Go SDK for Rowel plugins. It is compiled into the plugin, so it depends only on the standard
+// library and avoids encoding/json and other reflection-heavy packages, which increase size and start-up time.
 //
-// A plugin registers itself once: a Policy is then called for each scheduling cycle, a Check
-// now and then on each node, an Admission for each submission.
+// A plugin calls [Register] once. The host then calls a [Policy] in each scheduling cycle, a [Check] (health check)
+// periodically on each node, and an [Admission] rule for each submission.
 //
 //	package main
 //
@@ -22,6 +21,6 @@
 //
 //	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -o mine.wasm .
 //
-// The same schedule function runs natively under go test: see Run and package sdktest.
-// The files named _wasip1 are the guest's side of the ABI; the rest is ordinary Go.
+// The same code runs natively under go test: see [Run] and package sdktest. Only the _wasip1 files are specific to
+// WebAssembly.
 package sdk

@@ -1,17 +1,15 @@
-// Package abi is the line between a host and a guest: the names, records and versions
-// that cross it. Host and SDK both build on it; it knows neither.
+// Package abi defines the interface between the host and a plugin: export names, records and versions. Both the host
+// and the SDK import it. docs/plugins/abi.md is the specification.
 //
-// A plugin is a WASI preview 1 reactor that exports the functions named here, and of the
-// three that do its work the one of its kind. To pass something the host asks for a
-// buffer with ExportAlloc, writes into it and calls a function with the size; the function
-// returns where the guest put its answer. A policy is called once for each scheduling
-// cycle with one Picture and answers with one Plan, in flat records whose numbers are
-// little-endian. Everything else, which is rare, is JSON: UTF-8, the field names of the
-// structs here. A guest ignores the fields that it does not know; the host refuses an answer with such.
+// A plugin is a WASI preview 1 reactor. To pass input, the host requests a buffer with [ExportAlloc], fills it, and
+// calls the function for the plugin's kind with the size. That function returns the location of its answer.
 //
-// A new column or a new record kind is a minor version: guests skip the columns they do
-// not know. Anything else is a new major version with export names of its own, so that
-// a mismatch fails before the first call.
+// In each scheduling cycle a policy receives a [Picture], the scheduling input, and returns a [Plan]. Both are flat
+// little-endian records. All other messages are UTF-8 JSON with the field names of the structs here. A guest ignores
+// unknown fields, and the host rejects them.
+//
+// A new column or record kind raises the minor version, and guests skip columns that they do not know. Any other
+// change is a new major version with its own export names, so that a mismatch fails before the first call.
 package abi
 
 // The version of this contract. A guest is refused when its major differs, or when its

@@ -1,5 +1,5 @@
-// Package cycle is one scheduling cycle as a policy sees it: the picture, what is still
-// free, and the methods that propose. Package sdk calls its type sdk.Cycle.
+// Package cycle is a policy's view of one scheduling cycle: the input, the remaining free resources, and the methods
+// that add proposals to the plan. Package sdk exposes its type as sdk.Cycle.
 package cycle
 
 import (

@@ -1,7 +1,6 @@
-// Package json reads and writes JSON without reflection: encoding/json would make a guest
-// half as large again. It is for what a plugin reads rarely and which its host has checked
-// already, such as its configuration. What is absent, or of another type, reads as the
-// default that the caller gives.
+// Package json reads and writes JSON without reflection, because encoding/json would make a plugin about 50% larger.
+// It is meant for small inputs that the host has already validated, such as a configuration. A value that is missing
+// or has another type reads as the caller's default.
 package json
 
 import (
