@@ -92,7 +92,7 @@ func TestNodeShowTellsWhatChecksSay(t *testing.T) {
 
 func TestNodeDrainNeedsAReason(t *testing.T) {
 	rowel(t, "node", "drain", "n1").fails(t, 64, "node drain: --reason is missing")
-	rowel(t, "node", "drain", "--reason", "x").fails(t, 64, "node drain: NODE... is missing")
+	rowel(t, "node", "drain", "--reason", "x").fails(t, 64, "node drain: NODES... is missing")
 	rowel(t, "node", "resume", "no spaces").fails(t, 64, "node name")
 
 	f := newFakeAPI(t)

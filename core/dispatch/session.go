@@ -204,7 +204,7 @@ func (s *session) checkRemoved() error {
 	before := s.removed
 	s.removed = s.welcomed.Load() && s.tenure.view().Node(s.node) == nil
 	if before && s.removed {
-		return core.Errorf(core.Conflict, "node %s was removed from the cluster", s.node)
+		return core.Errorf(core.Unavailable, "node %s was removed from the cluster", s.node)
 	}
 	return nil
 }
