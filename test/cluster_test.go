@@ -126,7 +126,10 @@ func (c *cluster) addresses() []string {
 // addAgent starts an agent that says it has so many CPUs, with more settings of its block.
 func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	c.t.Helper()
-	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  socket = \"none\"\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n  kill_wait = \"1s\"\n%s\n}\n",
+	if c.binary == "" { // the released version lacks the key
+		settings = append(settings, `socket = "none"`)
+	}
+	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n  kill_wait = \"1s\"\n%s\n}\n",
 		name, filepath.Join(c.dir, name), c.secure.settings("agent", name), hclList(c.addresses()), cpus, strings.Join(settings, "\n"))
 	config := writeFile(c.t, c.dir, name+".hcl", text, 0o644)
 	agent := startVersion(c.t, cmp.Or(c.binary, rowel), name, "agent", "-config", config)

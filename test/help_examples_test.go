@@ -81,7 +81,9 @@ var exampleSteps = []exampleStep{
 	{command: "tls issue"},
 	{command: "tls renew"},
 	{command: "tls inspect"},
-	{command: "tls revoke"},
+	{command: "tls revoke", before: `test -e "$certificates/n007.pem" || rowel tls issue agent n007 --dir "$certificates"`, replace: []string{
+		"tls/n007", "$certificates/n007",
+	}},
 	{command: "tls revoked"},
 
 	{command: "snapshot save", after: `rowel snapshot save saved; mv saved backup/rowel-2026-12-01.snap`},
