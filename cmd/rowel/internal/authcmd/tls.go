@@ -40,7 +40,7 @@ func TLS(now command.Clock) *cli.Command {
 }
 
 func caDirFlag() cli.Flag {
-	return &cli.StringFlag{Name: "dir", Value: "tls", Usage: "`DIR` with the CA's ca.pem and ca.key"}
+	return &cli.StringFlag{Name: "dir", Value: "tls", Usage: "`DIR` directory of the CA's ca.pem and ca.key (default: tls)"}
 }
 
 func daysFlag(days int) cli.Flag {
@@ -48,7 +48,7 @@ func daysFlag(days int) cli.Flag {
 }
 
 func lifetimeFlag() cli.Flag {
-	return &cli.DurationFlag{Name: "for", Usage: "`TIME` until the certificate expires, such as 12h (default: --days)"}
+	return &cli.DurationFlag{Name: "for", Usage: "`TIME` lifetime of the certificate, such as 12h (default: --days)"}
 }
 
 // validity returns the certificate lifetime given by --days or --for.
@@ -124,7 +124,7 @@ controller or agent names, or comma-separated users. A certificate is valid for 
 		Flags: []cli.Flag{
 			caDirFlag(), daysFlag(365), lifetimeFlag(),
 			&cli.StringFlag{Name: "host", Usage: "`LIST` comma-separated host names and addresses, which only clients such as curl verify (default: none)"},
-			&cli.StringFlag{Name: "cluster", Usage: "`NAME` of the cluster (default: the CA's cluster)"},
+			&cli.StringFlag{Name: "cluster", Usage: "`NAME` cluster name in the certificate (default: the CA's cluster)"},
 			command.JSONFlag(),
 		},
 		Before: command.Args(2, 2),
