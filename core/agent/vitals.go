@@ -132,7 +132,7 @@ func (a *Agent) heartbeat(now time.Time) *wire.Heartbeat {
 	beat := &wire.Heartbeat{
 		SentAt: timestamppb.New(now), LoadAverage: loadAverage(), Lacks: a.lacks, Checks: wire.FromCheckReports(reports, now),
 		FreeMemoryMib: freeMemoryMiB(),
-		Facts: v.forLeader, AskTime: now.Sub(v.offsetAt) >= clockInterval,
+		Facts:         v.forLeader, AskTime: now.Sub(v.offsetAt) >= clockInterval,
 	}
 	v.forLeader = nil
 	return beat
