@@ -79,6 +79,7 @@ func TestSubmit(t *testing.T) {
 		{``, `j.account = "art"; j.nice = slurm.NICE_OFFSET + 5`, `{"account":"art","qos":"","nice":5}`},
 		{`"mem_per_cpu_mib":5`, `j.pn_min_memory = 2048`, `{"mem_mib":2048,"mem_per_cpu_mib":0}`},
 		{``, `j.shared = 0; j.gres = "gres/gpu=2"; j.req_switch = 1`, `{"exclusive":true,"gres":"gpu:2","hints":["switches=1"]}`},
+		{``, `j.shared = 2`, `{"exclusive_user":true}`},
 		{``, `j.bitflags = j.bitflags | slurm.SPREAD_JOB; j.priority = 0; j.mail_type = 4`, `{"spread_job":true,"hold":true,"mail_type":"FAIL"}`},
 		{`"environment":["A=1"]`, `j.environment.B = j.environment.A; j.environment.A = nil`, `{"environment":["B=1","A"]}`},
 		{`"partition":"main","partition_list":"main,gpu"`, `show(j.partition)`, "main,gpu"},
@@ -108,7 +109,7 @@ func TestErrorsNameTheFieldAndLine(t *testing.T) {
 	}{
 		{`j.burst_buffer = "x"`, rejected + "unsupported field: cannot set job_desc.burst_buffer", nil},
 		{`j.user_id = 0`, rejected + "unsupported field: cannot set job_desc.user_id", nil},
-		{`j.shared = 2`, rejected + `unsupported value "2" for job_desc.shared`, nil},
+		{`j.shared = 3`, rejected + `unsupported value "3" for job_desc.shared`, nil},
 		{`pairs(slurm.jobs)`, rejected + "unsupported field slurm.jobs", nil},
 		{`io.popen("sinfo")`, rejected + `unsupported call io.popen("sinfo")`, nil},
 		{`show(j.typo)`, rejected + "unsupported field job_desc.typo", map[string]any{"strict": true}},
