@@ -134,6 +134,8 @@ func FuzzParseSerial(f *testing.F) {
 		if again, _ := ParseSerial(serial); err == nil && again != serial {
 			t.Errorf("%q gives %q, then %q", text, serial, again)
 		}
-		KeyOfSerial(serial)
+		if key := KeyOfSerial(serial); key != "" && len(key) != 2*keyIDBytes {
+			t.Errorf("%q names the key %q", serial, key)
+		}
 	})
 }
