@@ -56,7 +56,7 @@ type History struct {
 	logger hclog.Logger
 	index  atomic.Uint64 // written by Run's goroutine
 	hole   hole
-	ended  endCounts
+	ended  *endCounts // a pointer keeps History comparable
 
 	patience time.Duration // a longer time between two views may have hidden a job's end
 	whole    followed      // as it was when the file was opened
@@ -77,7 +77,9 @@ func Open(path string, logger hclog.Logger) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &History{db: db, logger: logger, patience: keptAtLeast, hole: hole{found: make(chan struct{}, 1)}}
+	h := &History{
+		db: db, logger: logger, patience: keptAtLeast, hole: hole{found: make(chan struct{}, 1)}, ended: &endCounts{},
+	}
 	if err := db.Update(h.prepare); err != nil {
 		_ = db.Close()
 		return nil, fmt.Errorf("open job history %q: %w", path, err)

@@ -32,9 +32,9 @@ type Credentials struct {
 	holder  Holder // for good
 	current atomic.Pointer[material]
 
-	reading   sync.Mutex                   // held while current is replaced
-	automatic atomic.Bool                  // see SetAutomatic
-	revoked   func(core.Certificate) error // see RefuseRevoked; may be nil
+	reading   sync.Mutex                    // held while current is replaced
+	automatic atomic.Bool                   // see SetAutomatic
+	revoked   *func(core.Certificate) error // see RefuseRevoked; may be nil. A pointer keeps Credentials comparable
 }
 
 // material is what the files said at one time.
@@ -80,14 +80,14 @@ func (c *Credentials) SetAutomatic(automatic bool) { c.automatic.Store(automatic
 
 // RefuseRevoked makes the configurations of Client and Peers refuse the controllers for which check returns an error.
 // Call it before either is used.
-func (c *Credentials) RefuseRevoked(check func(core.Certificate) error) { c.revoked = check }
+func (c *Credentials) RefuseRevoked(check func(core.Certificate) error) { c.revoked = &check }
 
 // CheckRevoked applies the check of RefuseRevoked to a certificate.
 func (c *Credentials) CheckRevoked(cert *x509.Certificate) error {
-	if c.revoked == nil {
+	if c.revoked == nil || *c.revoked == nil {
 		return nil
 	}
-	return c.revoked(Describe(cert))
+	return (*c.revoked)(Describe(cert))
 }
 
 // Trust returns by whom others are known now: another one after the files were read again.
