@@ -83,10 +83,12 @@ func TestCommandsFlagsAndKeys(t *testing.T) {
 	}
 }
 
-// keptBy reports whether one current option has all of o's names, and takes a value if o does.
+// keptBy reports whether one current option has all of o's names, and takes a value if o does. A switch may gain an
+// optional value, which never consumes the next word.
 func (o option) keptBy(current option) bool {
 	missing := func(name string) bool { return !slices.Contains(current.Names, name) }
-	return o.TakesValue == current.TakesValue && !slices.ContainsFunc(o.Names, missing)
+	optional := strings.HasSuffix(current.Type, ".optionalValueFlag")
+	return (o.TakesValue == current.TakesValue || optional) && !slices.ContainsFunc(o.Names, missing)
 }
 
 // parses checks that the parser accepts the flags. With --help it reads them all and runs nothing.
