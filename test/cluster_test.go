@@ -127,7 +127,7 @@ func (c *cluster) addresses() []string {
 func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	c.t.Helper()
 	if c.binary == "" { // the released version lacks the key
-		settings = append(settings, `socket = "none"`)
+		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
 	}
 	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n  kill_wait = \"1s\"\n%s\n}\n",
 		name, filepath.Join(c.dir, name), c.secure.settings("agent", name), hclList(c.addresses()), cpus, strings.Join(settings, "\n"))

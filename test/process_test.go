@@ -125,7 +125,12 @@ func alive(pid int) bool {
 		return false
 	}
 	_, rest, _ := bytes.Cut(stat, []byte(") "))
-	return !bytes.HasPrefix(rest, []byte("Z")) && !bytes.HasPrefix(rest, []byte("X"))
+	if !bytes.HasPrefix(rest, []byte("Z")) && !bytes.HasPrefix(rest, []byte("X")) {
+		return true
+	}
+	// The first thread is a zombie while the others still exit, and they keep the sockets open.
+	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	return len(threads) > 1
 }
 
 // stop asks the process to end and returns its exit code.
