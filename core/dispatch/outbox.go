@@ -28,7 +28,7 @@ type outbox struct {
 
 func newOutbox() *outbox { return &outbox{ready: make(chan struct{}, 1)} }
 
-// begin adds the first message and sets begun, as one step: whoever sees the message sent also sees begun.
+// begin adds the first message and sets begun, atomically: begun is true before the message is sent.
 func (o *outbox) begin(message *wire.ControllerMessage, begun *atomic.Bool) {
 	o.mu.Lock()
 	o.waiting = append(o.waiting, message)
