@@ -73,7 +73,7 @@ func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 		if stopping && g.crew != nil {
 			g.crew.end()
 		}
-		done := g.started && !g.holds && g.left == 0 && g.link.Flushed()
+		done := g.started && !g.holds && g.left == 0 && (g.link.Flushed() || stopping && !g.lostAt.IsZero())
 		if done && g.doneAt.IsZero() {
 			g.doneAt = now
 			g.link.Close()
@@ -144,7 +144,7 @@ func (h *Host) miss(g *guest, now time.Time, exited bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
-	case g.left == 0 && !g.holds: // it has all it wants
+	case g.left == 0 && !g.holds && (exited || g.link.Flushed()): // otherwise it may return for the tasks' results
 		g.link.Close()
 	case !exited && g.lostAt.IsZero():
 		g.lostAt = now

@@ -190,8 +190,7 @@ func (m *Manager) finish(s *step, result *wire.StepResult) {
 // miss notes that a transport found no caller. One that has exited, or stays away, loses its step.
 func (m *Manager) miss(s *step, exited bool) {
 	switch {
-	case !s.finishedAt.IsZero():
-		s.link.Close()
+	case !s.finishedAt.IsZero(): // a caller that returns may still need its refusal
 		if exited {
 			delete(m.callers, s.caller)
 		}
