@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 )
 
 // Fleet speaks for every Kubernetes node that is labelled to run jobs, ready or lately so.
@@ -27,6 +28,11 @@ type Fleet struct {
 	Version     string
 	Logger      hclog.Logger
 	Interval    time.Duration // between looks at nodes and pods; 0: a second
+
+	// ScheduleTimeout is how long a pod may be refused or unschedulable, or its node NotReady; 0: one minute.
+	ScheduleTimeout time.Duration
+	// StartTimeout is how long a pod may wait for its image, volumes and Secrets; 0: five minutes.
+	StartTimeout time.Duration
 
 	incarnation string // random, told to the cluster: one process, one name
 }
@@ -121,6 +127,10 @@ func (f *Fleet) registration(ctx context.Context, name string) (core.RegisterNod
 	if err := f.Kubernetes.List(ctx, &pods, client.MatchingFields{NodeIndex: name}); err != nil {
 		return core.RegisterNode{}, fmt.Errorf("list the pods on node %s: %w", name, err)
 	}
+	var jobs v1alpha1.RowelJobList
+	if err := f.Kubernetes.List(ctx, &jobs); err != nil {
+		return core.RegisterNode{}, fmt.Errorf("list RowelJobs: %w", err)
+	}
 	free := node.Status.Allocatable.DeepCopy()
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; pod.Labels[labelJob] == "" && !isOver(pod) {
@@ -146,7 +156,7 @@ func (f *Fleet) registration(ctx context.Context, name string) (core.RegisterNod
 		capacity.Gres = gres
 	}
 	return core.RegisterNode{
-		Name: name, Labels: node.Labels, Capacity: capacity,
+		Name: name, Labels: nodeLabels(&node, tolerationSets(jobs.Items, f.GPU)), Capacity: capacity,
 		BootID:  string(node.UID), // jobs outlive the operator, and a reboot shows in their pods
 		Version: f.Version, OS: node.Status.NodeInfo.OSImage + " (pods)",
 	}, nil

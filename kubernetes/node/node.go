@@ -88,7 +88,7 @@ func (n *node) ends(ctx context.Context, now time.Time) ([]core.JobReport, error
 	for this, pods := range attempts {
 		report, decided := n.verdict(this)
 		if !decided && len(pods) > 0 {
-			report, decided = judge(pods, now)
+			report, decided = n.judge(pods, now)
 		}
 		if !decided {
 			continue

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -20,7 +21,7 @@ const (
 // judge returns how an attempt ends, as far as its pods show that by now: because somebody
 // said so, one of them failed, cannot start or is gone, or all are done. Nobody but its
 // agent changes the set of pods.
-func judge(pods []*corev1.Pod, now time.Time) (report core.JobReport, decided bool) {
+func (f *Fleet) judge(pods []*corev1.Pod, now time.Time) (report core.JobReport, decided bool) {
 	for _, pod := range pods {
 		if text := pod.Annotations[annotationVerdict]; text != "" && json.Unmarshal([]byte(text), &report) == nil {
 			return report, true
@@ -34,7 +35,7 @@ func judge(pods []*corev1.Pod, now time.Time) (report core.JobReport, decided bo
 		case pod.Status.Phase == corev1.PodFailed:
 			return failure(pod), true
 		default:
-			if report, stuck := hindrance(pod, now); stuck {
+			if report, stuck := f.hindrance(pod, now); stuck {
 				return report, true
 			}
 		}
@@ -70,15 +71,15 @@ func failure(pod *corev1.Pod) core.JobReport {
 }
 
 // hindrance returns what has kept a pod from starting for too long, if anything has.
-func hindrance(pod *corev1.Pod, now time.Time) (core.JobReport, bool) {
+func (f *Fleet) hindrance(pod *corev1.Pod, now time.Time) (core.JobReport, bool) {
 	waited := now.Sub(pod.CreationTimestamp.Time)
-	if pod.Spec.NodeName == "" && waited > placePatience {
+	if pod.Spec.NodeName == "" && waited > cmp.Or(f.ScheduleTimeout, placePatience) {
 		why := fmt.Sprintf("Kubernetes places no pods there: %s", unscheduled(pod))
 		return core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: why, Unstarted: true, Drain: why}, true
 	}
 	for _, container := range pod.Status.ContainerStatuses {
 		waiting := container.State.Waiting
-		if waiting == nil || waited < startPatience || waiting.Reason == "ContainerCreating" || waiting.Reason == "PodInitializing" {
+		if waiting == nil || waited < cmp.Or(f.StartTimeout, startPatience) || waiting.Reason == "ContainerCreating" || waiting.Reason == "PodInitializing" {
 			continue
 		}
 		return core.JobReport{
