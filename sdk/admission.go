@@ -7,7 +7,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
-// Admission looks at a submission before it is queued.
+// Admission is an admission rule: a plugin that accepts, rejects or amends a job before it is queued.
 type Admission struct {
 	Info
 	Configure Configure
@@ -15,15 +15,15 @@ type Admission struct {
 	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
 	Inputs []string
 
-	// OnFailure says what becomes of a submission about which the rule itself fails:
-	// abi.OnFailureAllow or abi.OnFailureDeny. There is no default.
+	// OnFailure is the fallback if the rule itself fails: abi.OnFailureAllow or abi.OnFailureDeny. It is
+	// required.
 	OnFailure string
 
 	// Judge answers with Accept, Warn, Reject or Amend.
 	Judge func(r *abi.AdmissionRequest) abi.AdmissionAnswer
 }
 
-// Accept lets a submission in as it is.
+// Accept accepts a submission unchanged.
 func Accept() abi.AdmissionAnswer { return abi.AdmissionAnswer{Verdict: abi.VerdictAccept} }
 
 // Warn accepts a submission unchanged and shows a message to the submitter.
@@ -36,8 +36,8 @@ func Reject(why string) abi.AdmissionAnswer {
 	return abi.AdmissionAnswer{Verdict: abi.VerdictReject, Message: why}
 }
 
-// Amend lets a submission in with changes and tells who submits; a change of nothing is
-// Accept.
+// Amend accepts a submission with changes, and shows the note to the submitter. An empty amendment is the
+// same as Accept.
 func Amend(set abi.Amendment, note string) abi.AdmissionAnswer {
 	if set == (abi.Amendment{}) {
 		return Accept()

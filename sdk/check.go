@@ -5,8 +5,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
-// Check looks at one node and says whether it is fit for work. It runs on the node's agent,
-// now and then.
+// Check is a health check: a plugin that reports whether a node can run jobs. The node's agent calls it
+// periodically.
 type Check struct {
 	Info
 	Configure Configure
@@ -14,16 +14,16 @@ type Check struct {
 	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
 	Inputs []string
 
-	// Grants is what it needs to read besides the facts, such as "read:/proc"; an operator
-	// gives it, or the check is not used. The operator can grant more.
+	// Grants lists the permissions that the check needs beyond the facts, such as "read:/proc". The check
+	// cannot be activated unless the operator grants them. The operator can grant more.
 	Grants []string
 
-	// OnFailure says what becomes of a node on which the check itself fails:
-	// abi.OnFailureKeep or abi.OnFailureDrain. There is no default.
+	// OnFailure is the fallback if the check itself fails: abi.OnFailureKeep or abi.OnFailureDrain. It is
+	// required.
 	OnFailure string
 
-	// Judge returns why the node should take no jobs, in a sentence with figures, or nothing
-	// if it is fit.
+	// Judge returns "" for a healthy node. Otherwise it returns the reason: one sentence, with the measured
+	// values.
 	Judge func(node *abi.CheckRequest) (unfit string)
 }
 

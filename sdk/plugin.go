@@ -7,21 +7,21 @@ import (
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
-// Info is how a plugin describes itself to the controller.
+// Info describes a plugin to the controller.
 type Info struct {
 	Name        string // lower-case letters, digits and '-', at most 63
 	Version     string // semantic version, without a leading v
-	Description string // one sentence for people
+	Description string // one sentence
 
-	// ConfigSchema is the JSON Schema of the plugin's configuration, written out without
-	// "$ref"; go:embed reads it from a file. The host refuses what does not satisfy it.
-	// Empty: the plugin takes no configuration.
+	// ConfigSchema is the JSON Schema of the plugin's configuration, without "$ref"; use go:embed to keep it
+	// in a file. The host rejects a configuration that does not satisfy it. Empty: the plugin takes no
+	// configuration.
 	ConfigSchema string
 }
 
-// Configure takes the plugin's configuration, once, before an instance does anything else:
-// {} where the operator gave none. It keeps what it needs in variables of the package. An
-// error refuses what the schema allowed, in a sentence for the operator.
+// Configure receives the plugin's configuration, {} by default, once per instance and before any other call.
+// It stores the values in package variables. An error rejects a configuration that the schema allows, and is
+// shown to the operator.
 type Configure func(config json.Value) error
 
 // Plugin is a Policy, a Check or an Admission.
@@ -36,7 +36,7 @@ type Plugin interface {
 // after.
 var registered Plugin
 
-// Register makes this guest the plugin. Call it once, in init; a second call panics.
+// Register sets the plugin that this module implements. Call it once, in init; a second call panics.
 func Register(p Plugin) {
 	if registered != nil {
 		panic("sdk.Register was called twice: a guest is one plugin")
@@ -47,8 +47,7 @@ func Register(p Plugin) {
 // Describe returns the plugin's abi.Manifest as JSON.
 func Describe(p Plugin) []byte { return p.describe() }
 
-// SetUp gives a plugin its configuration, as the host does once it has held it against the
-// schema.
+// SetUp configures a plugin, as the host does after validating the configuration against the schema.
 func SetUp(p Plugin, config []byte) error {
 	take := p.configure()
 	if take == nil {
@@ -61,11 +60,10 @@ func SetUp(p Plugin, config []byte) error {
 	return take(value)
 }
 
-// Work makes one call of the plugin's kind: a policy's with an encoded picture, a check's
-// or an admission rule's with the JSON of its request. It is what the guest's export does, and
-// panics where a guest would.
+// Work calls the plugin once: a policy with an encoded scheduling input, a health check or an admission rule
+// with its JSON request. It implements the guest's export, and panics where a guest would.
 func Work(p Plugin, request []byte) []byte { return p.work(request, nil) }
 
-// Log writes one line to the log of who hosts the plugin, at one of the levels of package
-// abi. The host keeps a bounded number of lines a call and drops the rest.
+// Log writes one line to the host's log, at one of the log levels of package abi. The host keeps a limited
+// number of lines per call and drops the rest.
 func Log(level int32, line string) { cycle.Log(level, line) }

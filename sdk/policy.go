@@ -6,16 +6,16 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Cycle is one scheduling cycle: the picture, what is still free, and the methods that
-// propose.
+// Cycle is one scheduling cycle: the scheduling input, the remaining free resources, and the methods that add
+// proposals to the plan.
 type Cycle = cycle.Cycle
 
-// Schedule decides one cycle: it reads the cycle's picture and proposes through the
-// cycle's methods. It keeps nothing between calls; equal pictures must give equal plans.
+// Schedule schedules one cycle: it reads the cycle's input and makes proposals through the cycle's methods.
+// It must keep nothing in memory between calls, and return equal plans for equal inputs.
 type Schedule = func(*Cycle)
 
-// Policy orders the queue and proposes placements. Everything but Info is optional: what is
-// left out, package backfill does. Jobs and nodes are rows of the picture's columns.
+// Policy is a scheduling policy: it orders the queue and chooses nodes. Only Info is required; package
+// backfill supplies the defaults. Jobs and nodes are identified by their rows in the scheduling input.
 type Policy struct {
 	Info
 	Configure Configure
@@ -27,8 +27,8 @@ type Policy struct {
 	// A deferred job gets no reservation and blocks no other job.
 	Defer func(c *Cycle, job uint32) (reason string)
 
-	// Priority says which job is considered first: the one with the most, and of equal ones
-	// the one with the lowest ID. By default it is the priority in the picture.
+	// Priority orders the queue: highest first, then lowest ID. The default is the priority in the scheduling
+	// input.
 	Priority func(c *Cycle, job uint32) int64
 
 	// BackfillPriority orders the jobs behind the reservation, highest first. By default they keep their order.
@@ -37,30 +37,29 @@ type Policy struct {
 	// Estimate returns a job's expected run time in seconds, for backfill. By default it is the time limit.
 	Estimate func(c *Cycle, job uint32) uint32
 
-	// Filter reports whether the job may run on the node. It is asked about nodes of the
-	// job's set that have room for it. By default it may run on all of them.
+	// Filter reports whether the job may run on the node. It is called for eligible nodes that have enough
+	// free resources. By default all of them are allowed.
 	Filter func(c *Cycle, job, node uint32) bool
 
-	// Score says which of the nodes that have room are used first: those with the most. By
-	// default it is best fit.
+	// Score ranks the nodes that have enough free resources, highest first. The default is best fit.
 	Score func(c *Cycle, job, node uint32) int64
 
 	// Select chooses the node set of a multi-node job. By default it gets the nodes with the best scores.
 	Select func(c *Cycle, job uint32, from *backfill.Candidates) backfill.Selection
 
-	// Victims says which running jobs make way for one that waits, and on which nodes it then
-	// starts. By default it is backfill.Victims: the fewest that suffice.
+	// Victims chooses the running jobs to preempt for a pending job, and the nodes on which that job then
+	// starts. The default is backfill.Victims, which preempts as few as possible.
 	Victims func(c *Cycle, job uint32) (nodes, victims []uint32)
 
 	// PeerVictims is Victims for jobs of the same partition. It requires abi.InputPeers.
 	PeerVictims func(c *Cycle, job uint32, search backfill.VictimSearch) (nodes, victims []uint32)
 
-	// Schedule replaces all of it; the others are then not used. backfill.Schedule takes
-	// them among its options, with what this type does not offer.
+	// Schedule replaces the whole algorithm; the other scheduling functions are then ignored. It can call
+	// backfill.Schedule, whose Options have those functions and more.
 	Schedule Schedule
 }
 
-// Run decides one cycle natively, as a guest would. The picture is not changed.
+// Run runs one cycle natively, with the same result as in a guest. It does not modify the input.
 func (p Policy) Run(picture *abi.Picture) *abi.Plan {
 	picture = picture.Select(p.Inputs)
 	if p.Schedule != nil {
@@ -74,8 +73,7 @@ func (p Policy) Run(picture *abi.Picture) *abi.Plan {
 	}, picture)
 }
 
-// Run runs a schedule function natively on a picture, as a guest would run it. The
-// picture is not changed.
+// Run runs a schedule function natively, with the same result as in a guest. It does not modify the input.
 func Run(schedule Schedule, picture *abi.Picture) *abi.Plan {
 	c := cycle.New(picture)
 	schedule(c)

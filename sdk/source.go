@@ -4,8 +4,8 @@ package sdk
 
 import "embed"
 
-// Source is the SDK itself, tests and all, by paths below this directory: so that a module
-// that uses it can be made where no copy can be fetched. Guests do not have it.
+// Source holds the SDK's source and tests, with paths relative to this directory, so that a plugin module can
+// be created offline. It is not compiled into guests.
 //
 //go:embed *.go abi/*.go backfill/*.go cycle/*.go json/*.go plancheck/*.go sdktest/*.go synthetic/*.go
 //go:embed parts/*.go parts/*/*.go

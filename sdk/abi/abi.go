@@ -12,34 +12,33 @@
 // change is a new major version with its own export names, so that a mismatch fails before the first call.
 package abi
 
-// The version of this contract. A guest is refused when its major differs, or when its
-// minor is above the host's.
+// The ABI version. The host rejects a guest with a different major version or a higher minor version.
 const (
 	Major = 1
 	Minor = 3
 )
 
-// The functions that a guest exports. Pointers and lengths are u32 in guest memory; a
-// Result packs both. "JSON in" was written at the last alloc and has size bytes.
+// The functions that a guest exports. Pointers and lengths are u32 in guest memory, and a Result packs both.
+// An input has size bytes and is in the buffer from the last call of ExportAlloc.
 const (
 	ExportMemory      = "memory"
 	ExportInitialize  = "_initialize"        // () run once, before anything else
 	ExportVersion     = "rowel_abi_v1"       // () -> i32, the guest's minor version
-	ExportAlloc       = "rowel_alloc"        // (size i32) -> i32, 8-aligned; valid until the next call of it
+	ExportAlloc       = "rowel_alloc"        // (size i32) -> i32, an 8-aligned buffer, valid until the next call
 	ExportDescribe    = "rowel_describe"     // () -> i64, a Result that holds a Manifest as JSON
-	ExportConfigure   = "rowel_configure"    // (size i32) -> i64, JSON in: the configuration; Result: an error text, empty when taken
-	ExportPolicyCycle = "rowel_policy_cycle" // (size i32) -> i64, a Picture was written there; Result: a Plan
+	ExportConfigure   = "rowel_configure"    // (size i32) -> i64, JSON in: the configuration; Result: an error message, empty on success
+	ExportPolicyCycle = "rowel_policy_cycle" // (size i32) -> i64, in: a Picture; Result: a Plan
 	ExportCheck       = "rowel_check"        // (size i32) -> i64, JSON in: a CheckRequest; Result: a CheckAnswer
 	ExportAdmit       = "rowel_admit"        // (size i32) -> i64, JSON in: an AdmissionRequest; Result: an AdmissionAnswer
 )
 
-// The functions that the host offers.
+// The host functions that a guest can import.
 const (
 	ImportModule = "rowel"
 	ImportLog    = "log" // (level i32, pointer i32, size i32), one line of UTF-8
 )
 
-// The levels of ImportLog.
+// The log levels of ImportLog.
 const (
 	LogDebug = 0
 	LogInfo  = 1
@@ -47,8 +46,8 @@ const (
 	LogError = 3
 )
 
-// Result is where a guest put an answer: a pointer in the upper half, a length in the
-// lower. It stays valid until the next call into the guest.
+// Result locates an answer in guest memory: a pointer in the upper 32 bits and a length in the lower. It
+// stays valid until the next call into the guest.
 type Result uint64
 
 // NewResult packs a pointer and a length.
@@ -60,9 +59,8 @@ func (r Result) Pointer() uint32 { return uint32(r >> 32) }
 // Size returns the answer's length in bytes.
 func (r Result) Size() uint32 { return uint32(r) }
 
-// NoLimit is the time limit of a job that may run for ever, and the count that no
-// cluster reaches.
+// NoLimit is the time limit of an unlimited job. As a count, it means unlimited.
 const NoLimit = ^uint32(0)
 
-// Never is the time of an end that is not known, in milliseconds.
+// Never stands for an unknown end time, in Unix milliseconds.
 const Never = int64(1)<<62 - 1

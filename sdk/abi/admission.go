@@ -19,7 +19,7 @@ func AdmissionInputs() []string {
 // MaxMessage is the longest message of an admission rule, in bytes.
 const MaxMessage = 8 << 10
 
-// AdmissionRequest asks a rule about one submission or update, as JSON.
+// AdmissionRequest is the JSON input of an admission rule: one submission or update.
 type AdmissionRequest struct {
 	Now        int64       `json:"now"`  // Unix milliseconds; the guest's own clock is not real
 	User       string      `json:"user"` // the job's owner
@@ -50,25 +50,25 @@ type Update struct {
 	Old       Submission `json:"old"`       // without script, arguments and environment, which do not change
 	Fields    []string   `json:"fields"`    // JSON names of the fields that the update sets
 
-	User     string `json:"user"` // who asks for the update
+	User     string `json:"user"` // the user who requests the update
 	UID      uint32 `json:"uid"`
 	Operator bool   `json:"operator"` // that user has the operator or admin role
 }
 
-// Partition is a set of nodes that a job may name.
+// Partition describes a partition of the cluster.
 type Partition struct {
 	Name      string `json:"name"`
-	Nodes     uint32 `json:"nodes"`      // in it
-	InService uint32 `json:"in_service"` // that take jobs now
+	Nodes     uint32 `json:"nodes"`      // total
+	InService uint32 `json:"in_service"` // nodes that accept jobs now
 	CPUs      uint32 `json:"max_cpus"`   // of its largest node
 	Memory    uint64 `json:"max_memory_mib"`
 
 	// Since ABI 1.3. A limit of 0 means none.
 	Default            bool    `json:"default,omitempty"`
 	State              string  `json:"state,omitempty"`    // up, down, drain or inactive
-	NodeList           string  `json:"nodelist,omitempty"` // as the specification has it
+	NodeList           string  `json:"nodelist,omitempty"` // as written in the specification
 	TotalCPUs          uint64  `json:"total_cpus,omitempty"`
-	Gres               string  `json:"max_gres,omitempty"` // the most of each resource on one node
+	Gres               string  `json:"max_gres,omitempty"` // the per-node maximum of each resource
 	MaxTimeSeconds     uint64  `json:"max_time_seconds,omitempty"`
 	DefaultTimeSeconds uint64  `json:"default_time_seconds,omitempty"`
 	MinNodes           uint32  `json:"min_nodes,omitempty"` // per job
@@ -106,9 +106,9 @@ const (
 	VerdictAmend  = "amend"
 )
 
-// AdmissionAnswer is what a rule says of a submission, as JSON.
+// AdmissionAnswer is the JSON answer of an admission rule.
 type AdmissionAnswer struct {
 	Verdict string     `json:"verdict"`
 	Message string     `json:"message,omitempty"` // lines for the submitter; required with reject; at most MaxMessage bytes
-	Set     *Amendment `json:"set,omitempty"`     // of an amend
+	Set     *Amendment `json:"set,omitempty"`     // the changes, if the verdict is amend
 }

@@ -7,21 +7,20 @@ const (
 	KindAdmission = "admission" // exports ExportAdmit
 )
 
-// What stands in for the answer of a check or an admission rule that fails: its author
-// says so in the manifest, so that a failure is never a surprise.
+// The fallbacks for a health check or an admission rule that fails. The manifest must choose one.
 const (
-	OnFailureKeep  = "keep"  // check: the node stays as it was
-	OnFailureDrain = "drain" // check: the node counts as unfit
-	OnFailureAllow = "allow" // admission: the submission goes on as it is
-	OnFailureDeny  = "deny"  // admission: the submission is refused
+	OnFailureKeep  = "keep"  // health check: the node keeps its state
+	OnFailureDrain = "drain" // health check: the node counts as unhealthy
+	OnFailureAllow = "allow" // admission rule: the submission is accepted unchanged
+	OnFailureDeny  = "deny"  // admission rule: the submission is rejected
 )
 
-// GrantReadPrefix begins the grant to read the files below a directory: "read:/proc". A
-// check may ask for it; the path is absolute and clean. What is granted appears to the
-// guest at the same path, read only, and only the links of sysfs lead out of it.
+// GrantReadPrefix begins the grant that lets a health check read a directory tree: "read:/proc". The path
+// must be absolute and clean. The guest sees the tree read-only at the same path. Only symbolic links in
+// sysfs may lead out of it.
 const GrantReadPrefix = "read:"
 
-// Manifest is how a plugin describes itself, as JSON.
+// Manifest is a plugin's JSON description of itself.
 type Manifest struct {
 	ABI          int      `json:"abi"` // major version
 	Kind         string   `json:"kind"`
@@ -29,7 +28,7 @@ type Manifest struct {
 	Version      string   `json:"version"` // semantic version
 	Description  string   `json:"description,omitempty"`
 	ConfigSchema string   `json:"config_schema,omitempty"` // a JSON Schema, as text; empty: takes no configuration
-	Grants       []string `json:"grants,omitempty"`        // what it needs, such as "read:/proc"; only a check may ask
-	OnFailure    string   `json:"on_failure,omitempty"`    // of a check: keep or drain; of an admission: allow or deny
+	Grants       []string `json:"grants,omitempty"`        // required permissions, such as "read:/proc"; for health checks only
+	OnFailure    string   `json:"on_failure,omitempty"`    // health check: keep or drain; admission rule: allow or deny
 	Inputs       []string `json:"inputs,omitempty"`        // the optional inputs that it reads, such as InputLabels
 }

@@ -1,6 +1,6 @@
 package abi
 
-// PictureMagic opens a picture: "RWLP".
+// PictureMagic is the first four bytes of an encoded Picture: "RWLP".
 const PictureMagic = 0x504c5752
 
 // Picture layout, in bytes.
@@ -9,17 +9,15 @@ const (
 	ColumnEntrySize   = 16
 )
 
-// Picture is everything that a policy may know in one cycle, as parallel columns. It is
-// complete: what matters of earlier cycles is in it. Times are Unix milliseconds,
-// memory is MiB, CPUs are whole. Row numbers stand for nodes and jobs within one
-// picture only.
+// Picture is the scheduling input of one cycle, as parallel columns. It is self-contained, so a policy need
+// not remember earlier cycles. Times are Unix milliseconds, memory is in MiB, and CPUs are integers. Row
+// numbers identify nodes and jobs only within one Picture.
 //
-// The layout: a header of 64 bytes {magic u32, major u16, minor u16, size u32,
-// columns u32, cycle u64, now i64, seed u64, nodes u32, jobs u32, running u32, sets u32,
-// strings u32, reserved u32}, a directory of 16 bytes a column {id u16, type u8,
-// reserved u8, offset u32 from the picture's start, count u32 of elements,
-// reserved u32}, then the columns, each 8-aligned. A column may be left out where it says that all its
-// elements are 0, or that it has none; Complete puts such columns back.
+// The encoding has a 64-byte header {magic u32, major u16, minor u16, size u32, columns u32, cycle u64, now
+// i64, seed u64, nodes u32, jobs u32, running u32, sets u32, strings u32, reserved u32}, a directory with 16
+// bytes per column {id u16, type u8, reserved u8, offset u32 from the start, element count u32, reserved
+// u32}, and the columns, each 8-aligned. Some columns are omitted when they are empty or all zero; Complete
+// restores them.
 type Picture struct {
 	Cycle uint64
 	Now   int64
@@ -42,8 +40,8 @@ type Picture struct {
 	// Data holds the state and the feeds. It is not encoded: a guest reads it through host functions.
 	Data *Data
 
-	// Sets holds the node sets one after another, each of SetWords words: bit n of a
-	// set is word n/64, bit n%64. A job may run on the nodes of its set.
+	// Sets holds the node sets consecutively, each as a bitmap of SetWords words: node n is bit n%64 of word
+	// n/64. A job's set contains its eligible nodes.
 	Sets []uint64
 
 	// Strings is the dictionary: string i is StringBytes[StringEnds[i-1]:StringEnds[i]].
@@ -51,8 +49,7 @@ type Picture struct {
 	StringBytes []byte
 }
 
-// NodeColumns has a row for each node, schedulable or not: the sets leave out those
-// that take no jobs.
+// NodeColumns has a row for every node. A node that accepts no jobs is in no node set.
 type NodeColumns struct {
 	CPUs       []uint32
 	Memory     []uint32
@@ -75,15 +72,15 @@ type JobColumns struct {
 	ID        []uint64
 	Priority  []uint32 // within a tier: higher goes first; equal: lower ID first
 	Submitted []int64
-	Nodes     []uint32 // how many it needs at once
-	CPUs      []uint32 // on each node; for a job that wants whole ones the fewest that one of its set has
-	Memory    []uint32 // on each node
+	Nodes     []uint32 // node count
+	CPUs      []uint32 // per node; for an exclusive job, the CPUs of the smallest node in its set
+	Memory    []uint32 // MiB per node
 	Limit     []uint32 // seconds; NoLimit
 	Set       []uint32 // its node set
-	Count     []uint32 // 1, or what of an array may start now
+	Count     []uint32 // starts allowed now: 1, or more for an array
 	User      []uint32 // string
-	Demand    []uint32 // what else it needs on each node: a row of Demands
-	Takes     []uint32 // what a start takes of limits: a list of Limits
+	Demand    []uint32 // other requirements per node: a row of Demands
+	Takes     []uint32 // the limit usage of one start: a list of Limits
 	Level     []uint32
 
 	JobDetails // with InputJobs
@@ -94,7 +91,7 @@ type JobColumns struct {
 // Len returns the number of jobs.
 func (c *JobColumns) Len() int { return len(c.ID) }
 
-// RunningColumns has a row for each placement that holds resources on a node.
+// RunningColumns has a row for each placement: one job's allocation on one node.
 type RunningColumns struct {
 	Job      []uint64 // ID
 	Node     []uint32 // row
@@ -102,9 +99,9 @@ type RunningColumns struct {
 	Memory   []uint32
 	End      []int64 // when its time limit is reached; Never
 	Priority []uint32
-	Demand   []uint32 // what else it holds there: a row of Demands
+	Demand   []uint32 // other allocated resources: a row of Demands
 	Level    []uint32
-	Ending   []uint8 // 1: it was told to end, and what it holds is free soon
+	Ending   []uint8 // 1: the job is being terminated, so its resources will soon be free
 
 	// With InputRunning.
 	JobDetails
@@ -117,7 +114,7 @@ type RunningColumns struct {
 // Len returns the number of placements.
 func (c *RunningColumns) Len() int { return len(c.Node) }
 
-// SetWords returns the words of one node set.
+// SetWords returns the length of one node set, in 64-bit words.
 func (p *Picture) SetWords() int { return (p.Nodes.Len() + 63) / 64 }
 
 // Set returns node set i.
@@ -137,7 +134,7 @@ func (p *Picture) stringBytes(i uint32) []byte {
 	return p.StringBytes[start:p.StringEnds[i]]
 }
 
-// The columns of a picture. Numbers are never reused.
+// The column numbers of a Picture. They are never reused.
 const (
 	columnNodeCPUs        = 1
 	columnNodeMemory      = 2

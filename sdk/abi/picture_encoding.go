@@ -18,7 +18,7 @@ func (p *Picture) ownColumns() []column {
 	return slices.DeleteFunc(all, func(c column) bool { return c.omissible && c.len() == 0 })
 }
 
-// Size returns the bytes that Encode writes.
+// Size returns the length of the encoded Picture in bytes.
 func (p *Picture) Size() int {
 	columns := p.ownColumns()
 	size := PictureHeaderSize + ColumnEntrySize*len(columns)
@@ -28,8 +28,8 @@ func (p *Picture) Size() int {
 	return align8(size)
 }
 
-// Encode writes the picture into dst, which must have exactly Size bytes. It panics if
-// the columns of one table differ in length: that is a defect of the host.
+// Encode writes p into dst, which must have exactly Size bytes. It panics if the columns of one table differ
+// in length, which is a bug in the host.
 func (p *Picture) Encode(dst []byte) {
 	columns := p.ownColumns()
 	le := binary.LittleEndian
@@ -71,10 +71,9 @@ func (p *Picture) Encode(dst []byte) {
 	}
 }
 
-// OpenPicture reads the picture in src. Where the machine is little-endian and src is
-// 8-aligned, as guest memory is, the columns share src's memory. A malformed picture is
-// an error; a column that this version does not know is skipped, one that is missing is
-// an error unless it may be left out: see Complete.
+// OpenPicture decodes src. If the machine is little-endian and src is 8-aligned, as guest memory is, the
+// columns share src's memory. Unknown columns are skipped. Malformed input or a missing required column is an
+// error; see Complete for the optional ones.
 func OpenPicture(src []byte) (*Picture, error) {
 	le := binary.LittleEndian
 	if len(src) < PictureHeaderSize || le.Uint32(src) != PictureMagic {

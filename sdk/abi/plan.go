@@ -2,7 +2,7 @@ package abi
 
 import "encoding/binary"
 
-// PlanMagic opens a plan: "RWLR".
+// PlanMagic is the first four bytes of an encoded Plan: "RWLR".
 const PlanMagic = 0x524c5752
 
 // Plan layout, in bytes.
@@ -11,35 +11,34 @@ const (
 	RecordSize     = 32
 )
 
-// ProposalKind says what a record of a plan proposes.
+// ProposalKind is the action that a Proposal requests.
 type ProposalKind uint8
 
 // The kinds of proposal.
 const (
 	Start   ProposalKind = 1 // run the job on these nodes now
-	Reserve ProposalKind = 2 // expected to start on these nodes at that time; nothing is held
-	Preempt ProposalKind = 3 // jobs that run on these nodes make way, then it starts there
-	Skip    ProposalKind = 4 // not now, for this reason
+	Reserve ProposalKind = 2 // backfill reservation: an expected start time and nodes; holds no resources
+	Preempt ProposalKind = 3 // preempt jobs on these nodes, then start the job there
+	Skip    ProposalKind = 4 // leave the job pending, with a reason
 )
 
-// SkipReason says why a job was passed over.
+// SkipReason is the reason why a job stays pending.
 type SkipReason uint8
 
 // The reasons that a policy can give.
 const (
-	BecauseResources SkipReason = 1 // it is its turn, but it does not fit now
-	BecausePriority  SkipReason = 2 // jobs ahead of it need what it could use
-	BecauseLimit     SkipReason = 3 // what starts ahead of it leaves too little under a limit
+	BecauseResources SkipReason = 1 // the job is next, but does not fit now
+	BecausePriority  SkipReason = 2 // jobs of higher priority need the resources
+	BecauseLimit     SkipReason = 3 // earlier starts in the plan have used up a limit
 	BecausePolicy    SkipReason = 4 // the policy defers it; Proposal.Text says why
 )
 
-// Proposal is one record of a plan, of 32 bytes: {kind u8, reason u8, text u16,
-// job row u32, first u32 and count u32 in the plan's node list, at i64, first u32 and count
-// u32 in the plan's list of victims}.
+// Proposal is one 32-byte record of a plan: {kind u8, reason u8, text u16, job row u32, first u32 and count
+// u32 in the plan's node list, at i64, first u32 and count u32 in the plan's victim list}.
 type Proposal struct {
 	Kind      ProposalKind
 	Reason    SkipReason // of a Skip or Reserve
-	Text      uint16     // of BecausePolicy: its place in Plan.Reasons, from 1; 0: none
+	Text      uint16     // with BecausePolicy: an index into Plan.Reasons, from 1; 0: none
 	Job       uint32     // row
 	FirstNode uint32     // in Plan.Nodes
 	NodeCount uint32
@@ -49,16 +48,15 @@ type Proposal struct {
 	VictimCount uint32
 }
 
-// Plan is a policy's answer to one picture: proposals in the order in which they are
-// to be admitted. The layout: a header of 32 bytes {magic u32, major u16, minor u16,
-// size u32, proposals u32, nodes u32, victims u32, cycle u64}, the proposals, then the
-// node list and the list of victims as u32 rows, then any sections.
+// Plan is a policy's answer to one Picture: proposals, in the order in which to apply them. The encoding has
+// a 32-byte header {magic u32, major u16, minor u16, size u32, proposals u32, nodes u32, victims u32, cycle
+// u64}, the proposals, the node list and the victim list as u32 rows, and then any sections.
 type Plan struct {
 	Cycle     uint64
 	Proposals []Proposal
 	Nodes     []uint32 // rows, shared by the proposals
-	Victims   []uint32 // rows of RunningColumns, any of each job; shared by the proposals
-	Reasons   []string // pending reasons in words, shared by the proposals
+	Victims   []uint32 // rows of RunningColumns, any one row per job; shared by the proposals
+	Reasons   []string // texts of pending reasons, shared by the proposals
 
 	// State holds the changes made through Picture.Data, sorted by key. It is not encoded.
 	State []Entry
@@ -74,7 +72,7 @@ func (p *Plan) VictimsOf(proposal Proposal) []uint32 {
 	return p.Victims[proposal.FirstVictim : proposal.FirstVictim+proposal.VictimCount]
 }
 
-// ReasonOf returns a proposal's pending reason in words, or "".
+// ReasonOf returns the text of a proposal's pending reason, or "".
 func (p *Plan) ReasonOf(proposal Proposal) string {
 	if proposal.Text == 0 || int(proposal.Text) > len(p.Reasons) {
 		return ""
@@ -89,7 +87,7 @@ func (p *Plan) Add(proposal Proposal, nodes ...uint32) {
 	p.Proposals = append(p.Proposals, proposal)
 }
 
-// Size returns the bytes that Encode writes.
+// Size returns the length of the encoded Plan in bytes.
 func (p *Plan) Size() int {
 	return PlanHeaderSize + RecordSize*len(p.Proposals) + 4*(len(p.Nodes)+len(p.Victims)) + p.sectionsSize()
 }
@@ -126,9 +124,8 @@ func (p *Plan) Encode(dst []byte) {
 	p.encodeSections(dst[at:])
 }
 
-// DecodePlan reads a plan that answers a picture. It copies what it keeps. It checks
-// everything that can be checked without the state: a plan that names a row that does not
-// exist, or an unknown kind, is an error.
+// DecodePlan decodes the plan for a scheduling input, and keeps no reference to src. It makes every check
+// that needs no cluster state: an out-of-range row or an unknown kind, for example, is an error.
 func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 	cycle, nodes, jobs := picture.Cycle, picture.Nodes.Len(), picture.Jobs.Len()
 	le := binary.LittleEndian

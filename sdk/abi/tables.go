@@ -1,29 +1,29 @@
 package abi
 
-// GresColumns has a row for each kind of generic resource that nodes have: "gpu" for all of a
-// name together, "gpu:a100" for those of one type.
+// GresColumns has a row for each kind of generic resource (GRES) on the nodes: "gpu" for all GPUs, and
+// "gpu:a100" for those of one type.
 type GresColumns struct {
 	Kind  []uint32 // string
-	Of    []uint32 // the row of the same name without a type, which may be its own
-	Total []uint32 // what nodes have: row of the node x Len + row of the kind
-	Free  []uint32 // what is free of it, likewise
+	Of    []uint32 // the row of the untyped kind with this name; its own row if untyped
+	Total []uint32 // count per node and kind, at node*Len + kind
+	Free  []uint32 // free count, indexed like Total
 }
 
 // Len returns the number of kinds.
 func (c *GresColumns) Len() int { return len(c.Kind) }
 
-// DemandColumns has a row for everything different that a job needs of each node, or holds
-// on one, besides CPUs and memory. Row 0 is nothing.
+// DemandColumns has a row for each distinct per-node request or allocation, apart from CPUs and memory. Row 0
+// is the empty demand.
 type DemandColumns struct {
-	// Whole is 1 for jobs that share no node: they need one on which nothing runs, and get all that it has.
+	// Whole is 1 for exclusive jobs, which need an idle node and get all its resources.
 	Whole []uint8
-	// Gres is how many of each kind: row of the demand x Gres.Len + row of the kind. Who needs
-	// some of a type needs as many of all types together.
+	// Gres is the count per demand and kind, at demand*Gres.Len + kind. A demand for a typed kind also counts
+	// as a demand for the untyped kind.
 	Gres []uint32
 }
 
-// LimitColumns is what the cluster's limits leave, and lists of what a start takes of them.
-// List i is of the elements of Limit and Amount from TakesEnd[i-1] to TakesEnd[i]; list 0 is empty.
+// LimitColumns holds the remainder of each limit, and lists of the amounts that one start uses. List i is the
+// elements of Limit and Amount from TakesEnd[i-1] to TakesEnd[i]; list 0 is empty.
 type LimitColumns struct {
 	Left     []uint64 // by limit
 	TakesEnd []uint32
@@ -31,7 +31,7 @@ type LimitColumns struct {
 	Amount   []uint64
 }
 
-// Takes returns the limits of which a list takes something, and how much.
+// Takes returns the limits in a list and the amount used of each.
 func (c *LimitColumns) Takes(list uint32) (limits []uint32, amounts []uint64) {
 	if list == 0 {
 		return nil, nil
@@ -40,32 +40,32 @@ func (c *LimitColumns) Takes(list uint32) (limits []uint32, amounts []uint64) {
 	return c.Limit[first:end], c.Amount[first:end]
 }
 
-// LevelColumns has a row for each level: jobs that may take the place of the same others, and make way for
-// the same.
+// LevelColumns has a row for each level, or preemption class: a group of jobs that can preempt the same jobs
+// and be preempted by the same jobs.
 type LevelColumns struct {
-	Tier    []uint32 // of the partition: higher goes first, whatever the priorities
-	Preempt []uint8  // what becomes of its jobs that make way
-	// Over has a set of levels for each, of (Len + 63) / 64 words: those whose jobs make way for its own.
+	Tier    []uint32 // partition tier: higher goes first, regardless of priority
+	Preempt []uint8  // the preemption mode of its jobs
+	// Over holds a bitmap of (Len + 63) / 64 words per level: the levels that it can preempt.
 	Over []uint64
 }
 
 // Len returns the number of levels.
 func (c *LevelColumns) Len() int { return len(c.Tier) }
 
-// PromiseColumns has a row for each job that waits and that the policy's last plan expected to start at some
-// time, in the order of that plan. The nodes of row i are the elements of Node from End[i-1] to End[i]; those
-// that are gone are missing.
+// PromiseColumns has a row for each pending job with a backfill reservation in the policy's last plan, in
+// that plan's order. The nodes of row i are the elements of Node from End[i-1] to End[i], without nodes that
+// have been removed since.
 type PromiseColumns struct {
-	Job  []uint32 // row; none stands twice
+	Job  []uint32 // row; each appears at most once
 	At   []int64
 	End  []uint32
 	Node []uint32 // row
 }
 
-// Len returns the number of promises.
+// Len returns the number of backfill reservations.
 func (c *PromiseColumns) Len() int { return len(c.Job) }
 
-// Nodes returns where the job of promise i was expected to start.
+// Nodes returns the node rows of backfill reservation i.
 func (c *PromiseColumns) Nodes(i int) []uint32 {
 	first := uint32(0)
 	if i > 0 {
@@ -74,21 +74,21 @@ func (c *PromiseColumns) Nodes(i int) []uint32 {
 	return c.Node[first:c.End[i]]
 }
 
-// May reports whether a job of one level may take the place of one of another.
+// May reports whether jobs of a level may preempt jobs of the other level.
 func (c *LevelColumns) May(level, other uint32) bool {
 	words := (c.Len() + 63) / 64
 	return c.Over[int(level)*words+int(other/64)]>>(other%64)&1 != 0
 }
 
-// What becomes of a job that makes way for another.
+// The preemption modes, which determine what happens to a preempted job.
 const (
-	PreemptNever   = 0 // it does not
+	PreemptNever   = 0 // the job is never preempted
 	PreemptCancel  = 1
 	PreemptRequeue = 2
 	PreemptSuspend = 3 // it keeps its memory and generic resources
 )
 
-// Complete returns the picture with the columns that were left out. What p has is shared.
+// Complete returns a Picture in which the omitted columns are filled in. It shares p's other columns.
 func (p *Picture) Complete() *Picture {
 	full, jobs, running := *p, p.Jobs.Len(), p.Running.Len()
 	full.Jobs.Demand, full.Running.Demand = zeros(full.Jobs.Demand, jobs), zeros(full.Running.Demand, running)

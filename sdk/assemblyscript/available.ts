@@ -1,4 +1,4 @@
-// Available is a check in AssemblyScript: a node is unfit while too little memory is available.
+// Available is a health check in AssemblyScript: a node is unhealthy while too little memory is available.
 import { alloc, number, text } from "./rowel";
 
 export function rowel_abi_v1(): i32 { return 0; }

@@ -1,9 +1,9 @@
-// What a plugin in AssemblyScript needs; docs/plugins/abi.md says what the records mean.
+// The AssemblyScript SDK for Rowel plugins. docs/plugins/abi.md specifies the records.
 //
 //   asc strict.ts -O3 --runtime stub --use abort=rowel/failed -o strict.wasm
 //
-// The stub runtime frees nothing. What a large answer needs is kept in a Room; the host replaces an instance before the
-// rest of it fills its memory.
+// The stub runtime frees nothing. Large answers reuse a Room; the host replaces an instance before other
+// allocations fill its memory.
 
 // @ts-ignore: decorator
 @external("rowel", "log")
@@ -32,17 +32,17 @@ export enum Level { Debug, Info, Warn, Error }
 export enum Because { Resources = 1, Priority = 2, Limit = 3, Policy = 4 }
 export enum Preempt { Never, Cancel, Requeue, Suspend }
 
-export const NO_LIMIT: u32 = u32.MAX_VALUE; // of a job's time limit
-export const NEVER: i64 = (1 << 62) - 1;    // of a running job's end
-export const UNMEASURED: u32 = u32.MAX_VALUE; // of a node's load
+export const NO_LIMIT: u32 = u32.MAX_VALUE; // an unlimited job's time limit
+export const NEVER: i64 = (1 << 62) - 1;    // an unlimited job's end time
+export const UNMEASURED: u32 = u32.MAX_VALUE; // a node load that is unknown
 
-/** One line for the host's log. */
+/** Writes one line to the host's log. */
 export function log(level: Level, line: string): void {
   const bytes = String.UTF8.encode(line);
   hostLog(level, changetype<usize>(bytes), bytes.byteLength);
 }
 
-/** Memory that grows and is kept from call to call. */
+/** A growable buffer that is reused across calls. */
 export class Room {
   at: usize = 0;
   size: usize = 0;
@@ -61,17 +61,17 @@ export class Room {
 const input = new Room();
 const answer = new Room();
 
-/** What rowel_alloc does. */
+/** Implements rowel_alloc. */
 export function alloc(size: u32): usize {
   return input.atLeast(size);
 }
 
-/** A result of so many bytes there; it must stay until the next call. */
+/** Packs a pointer and a size into a result. The bytes must stay valid until the next call. */
 export function result(at: usize, size: u32): u64 {
   return (<u64>at << 32) | size;
 }
 
-/** A result of text. */
+/** Returns text as a result. */
 export function text(said: string): u64 {
   const size = String.UTF8.byteLength(said);
   const at = answer.atLeast(size);
@@ -107,7 +107,7 @@ export class Longs {
   }
 }
 
-/** The picture. Its columns lie in the input: nothing is copied. */
+/** The scheduling input. Its columns point into the input buffer; nothing is copied. */
 export class Picture {
   cycle: u64 = load<u64>(input.at, 16);
   now: i64 = load<i64>(input.at, 24);
@@ -243,7 +243,7 @@ export class Picture {
 function words(id: u16): Words { return changetype<Words>(column(id)); }
 function longs(id: u16): Longs { return changetype<Longs>(column(id)); }
 
-/** Where the directory has a column; 0 if it was left out. */
+/** The address of a column's directory entry; 0 if the column is omitted. */
 function entry(id: u16): usize {
   const count = load<u32>(input.at, 12);
   for (let i: u32 = 0; i < count; i++) {
@@ -253,7 +253,7 @@ function entry(id: u16): usize {
   return 0;
 }
 
-/** Where a column begins. */
+/** The address of a column's first element. */
 function column(id: u16): usize {
   const at = entry(id);
   if (at) return input.at + load<u32>(at, 4);
@@ -261,7 +261,7 @@ function column(id: u16): usize {
   return unreachable();
 }
 
-/** A column that may be left out: its rows are 0 then. */
+/** An optional column. If it is omitted, its rows read as 0. */
 export class Rows<T> {
   length: u32 = 0;
   private at: usize = 0;
@@ -281,13 +281,13 @@ export class Rows<T> {
   }
 }
 
-/** Opens what was written for a call of that size. */
+/** Decodes the current call's input of that size. */
 export function open(size: u32): Picture {
   if (size < 64 || load<u32>(input.at) != 0x504c5752 || load<u16>(input.at, 4) != 1) unreachable();
   return new Picture();
 }
 
-/** The plan: proposals in the order in which they are to be admitted. */
+/** The plan: proposals in the order in which to apply them. */
 export class Plan {
   private proposals: Room = new Room();
   private list: Room = new Room();
@@ -303,13 +303,13 @@ export class Plan {
     this.count = this.listed = this.going = this.reasons = this.sectionsSize = 0;
   }
 
-  /** Run the job now, on as many different nodes of its set as it asks for. */
+  /** Starts the job now, on the requested number of distinct nodes from its set. */
   start(job: u32, nodes: Words, count: u32): void { this.propose(1, 0, job, 0, nodes, count); }
 
-  /** The job waits, and is expected to start then and there; nothing is held. */
+  /** Records a backfill reservation: the job's expected start time and nodes. It holds no resources. */
   reserve(job: u32, at: i64, nodes: Words, count: u32): void { this.propose(2, Because.Resources, job, at, nodes, count); }
 
-  /** Running jobs make way for the job, which then starts on the nodes. Each victim is a row of running, any one of its job. */
+  /** Preempts running jobs so that the job can start on the nodes. Each victim is any one running row of its job. */
   preempt(job: u32, nodes: Words, count: u32, victims: Words, going: u32): void {
     this.propose(3, 0, job, 0, nodes, count);
     const record = this.proposals.at + 32 * (<usize>this.count - 1);
@@ -320,7 +320,7 @@ export class Plan {
     this.going += going;
   }
 
-  /** The job waits, for that reason. */
+  /** Leaves the job pending, with that reason. */
   skip(job: u32, because: Because): void { this.propose(4, because, job, 0, changetype<Words>(0), 0); }
 
   /** Keeps the job pending, with a reason for rowel queue and rowel explain. The reason is cut to 256 bytes. */
@@ -376,7 +376,7 @@ export class Plan {
   }
 }
 
-/** The first field of that name, at any depth, whose value is a number that is whole and not negative; or what is given. */
+/** The first field of that name, at any depth, whose value is a non-negative integer, or the default. */
 export function number(size: u32, name: string, or: u64): u64 {
   const json = String.UTF8.decodeUnsafe(input.at, size);
   let at = 0;
@@ -403,7 +403,7 @@ function blanks(json: string, at: i32): i32 {
   return at;
 }
 
-/** What AssemblyScript calls when a program cannot go on: compile with --use abort=rowel/failed. */
+/** The abort handler: compile with --use abort=rowel/failed. */
 export function failed(message: string | null, file: string | null, line: u32, column: u32): void {
   log(Level.Error, (message ? message : "abort") + " at " + (file ? file : "") + ":" + line.toString());
   unreachable();

@@ -1,4 +1,4 @@
-// Strict is a policy in AssemblyScript: jobs start in the order of their priority, and nobody overtakes one that waits.
+// Strict is a policy in AssemblyScript: jobs start in priority order, and none overtakes a blocked job.
 // A job with the hint wait-for is deferred.
 import { alloc, text, open, Because, MINOR, Picture, Plan, Room, Words } from "./rowel";
 

@@ -2,10 +2,9 @@ package backfill
 
 import "github.com/rowelhq/rowel/sdk/json"
 
-// FromConfig reads the options that a policy can leave to its operator: placement
-// ("best-fit", "worst-fit", "least-waste"), backfill ("easy", "conservative", "none") and
-// reservations. What is absent, or is none of these, is the default: the policy's schema refuses it
-// before.
+// FromConfig reads the standard configuration keys of a policy: placement ("best-fit", "worst-fit",
+// "least-waste"), backfill ("easy", "conservative", "none") and reservations. A missing or invalid value
+// selects the default; rejecting invalid values is the job of the policy's schema.
 func FromConfig(v json.Value) Options {
 	var o Options
 	switch v.Get("placement").Text("") {

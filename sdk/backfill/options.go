@@ -6,18 +6,17 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Options is what a policy replaces. The zero value replaces nothing: the queue's order,
-// every node of a job's set, best fit, EASY backfill.
+// Options holds a policy's overrides. The zero value selects the order of Queue, all eligible nodes, best fit
+// and EASY backfill.
 //
-// The functions must answer equal questions equally within a cycle. They are asked about the
-// cycle as it stands, also when a place is sought for later.
+// Within a cycle, each function must return equal results for equal arguments. The functions see the current
+// state of the cycle, even during the search for a future start time.
 type Options struct {
 	// Defer keeps a job pending in this cycle by returning the reason, which users see; "" lets it be scheduled.
 	// A deferred job gets no reservation and blocks no other job.
 	Defer func(c *cycle.Cycle, job uint32) (reason string)
 
-	// Priority says which job is considered first: the one with the most, and of equal ones
-	// the one with the lowest ID. nil: Queue's order.
+	// Priority orders the queue: highest first, then lowest ID. nil: the order of Queue.
 	Priority func(c *cycle.Cycle, job uint32) int64
 
 	// Order is for an order that depends on which jobs start, such as a fair share. It gets the jobs of one tier by
@@ -37,13 +36,12 @@ type Options struct {
 	// whether the job ends before the reservation starts. A job that runs longer delays the reservation.
 	Estimate func(c *cycle.Cycle, job uint32) uint32
 
-	// Filter reports whether the job may run on the node. It is asked about nodes of the
-	// job's set that have room for it. nil: on all of them.
+	// Filter reports whether the job may run on the node. It is called for eligible nodes that have enough
+	// free resources. nil: all of them are allowed.
 	Filter func(c *cycle.Cycle, job, node uint32) bool
 
-	// Score says which nodes are used first: those with the most, and of equal ones the one of
-	// lowest weight, then of lowest row. It replaces Placement, and is asked about every node
-	// that could be used, which makes a cycle slower.
+	// Score ranks the nodes for a job: highest score first, then lowest weight, then lowest row. It replaces
+	// Placement. It is called for every usable node, which slows the cycle down.
 	Score func(c *cycle.Cycle, job, node uint32) int64
 
 	// NodeScore is a much faster Score for a ranking that is the same for all jobs. It is called again for a node only
@@ -54,8 +52,9 @@ type Options struct {
 	// nil: Candidates.Best of all candidates.
 	Select func(c *cycle.Cycle, job uint32, from *Candidates) Selection
 
-	// Victims says which running jobs make way for one that waits, and on which nodes it then starts. It is
-	// asked about jobs for which any may; without nodes the job waits. nil: the function Victims.
+	// Victims chooses the running jobs to preempt for a pending job, and the nodes on which that job then
+	// starts. It is called only for jobs that may preempt some running job. If it returns no nodes, the job
+	// stays pending. nil: the function Victims.
 	Victims func(c *cycle.Cycle, job uint32) (nodes, victims []uint32)
 
 	// PeerVictims is Victims for jobs of the same partition; it requires abi.InputPeers. It is called for a job that
@@ -65,31 +64,31 @@ type Options struct {
 	Placement Placement
 	Mode      Mode
 
-	// Reservations is to how many waiting jobs Conservative promises a place; 0 means
+	// Reservations is the number of pending jobs that get a backfill reservation in ModeConservative; 0 means
 	// DefaultReservations.
 	Reservations int
 }
 
-// Placement says which of the nodes that have room are used first.
+// Placement is the strategy for choosing among nodes with enough free resources.
 type Placement uint8
 
-// The placements. Of equal nodes the one of lowest weight is used, then of lowest row.
+// The placement strategies. Ties go to the lowest weight, then the lowest row.
 const (
-	BestFit    Placement = iota // that has the fewest CPUs free, then the least memory
-	WorstFit                    // that has the most CPUs free, then the most memory
-	LeastWaste                  // on which the smallest share of CPUs and memory, added, stays free
+	BestFit    Placement = iota // fewest free CPUs, then least free memory
+	WorstFit                    // most free CPUs, then most free memory
+	LeastWaste                  // smallest sum of the fractions of CPUs and memory left free
 )
 
-// Mode says who may overtake a job that waits.
+// Mode is the backfill mode, which determines when a job may overtake a blocked job.
 type Mode uint8
 
-// The modes.
+// The backfill modes.
 const (
-	ModeEASY         Mode = iota // who does not delay the first job that waits
-	ModeConservative             // who delays none of the first that wait, and keeps what earlier plans promised them
-	ModeStrict                   // who can use none of its nodes
+	ModeEASY         Mode = iota // if it does not delay the first blocked job
+	ModeConservative             // if it delays none of the first blocked jobs; earlier plans' reservations are kept
+	ModeStrict                   // only if it can use none of the blocked job's nodes
 )
 
-// DefaultReservations is to how many waiting jobs a place is promised in ModeConservative.
-// Those behind them start only where they delay none of these.
+// DefaultReservations is the default number of backfill reservations in ModeConservative. Jobs further back
+// in the queue start only if they delay none of the reserved jobs.
 const DefaultReservations = 100

@@ -5,8 +5,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Queue returns the rows of the pending jobs in the order in which they are considered:
-// those of a higher tier first, then higher priority, then lower ID.
+// Queue returns the rows of the pending jobs in scheduling order: highest tier, then highest priority, then
+// lowest ID.
 func Queue(p *abi.Picture) []uint32 {
 	return byTier(p, byPriority(p))
 }

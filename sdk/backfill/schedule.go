@@ -10,11 +10,11 @@ import (
 // EASY schedules one cycle without options.
 func EASY(c *cycle.Cycle) { Schedule(c, Options{}) }
 
-// Schedule schedules one cycle. Jobs are taken in order and start on the nodes that
-// fit best. One that does not fit gets a reservation where and when it will, if every job runs
-// to its limit, and the mode says who may start behind it. A job that no amount of waiting
-// would make fit holds nobody up. Every job that does not start is given a reason. Jobs that the
-// policy has already started or deferred in this cycle are left out.
+// Schedule schedules one cycle. It takes the jobs in order and starts each on the best-fitting nodes. A job
+// that does not fit gets a backfill reservation, which assumes that every running job reaches its time limit;
+// the Mode determines which jobs may overtake it. A job that can never fit blocks no other job. Every job
+// that stays pending gets a reason. Jobs that the policy has already started or deferred in this cycle are
+// skipped.
 func Schedule(c *cycle.Cycle, o Options) {
 	order := withoutDeferred(c, o, orderOf(c, o))
 	if c.Nodes.Len() == 0 {

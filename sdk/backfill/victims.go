@@ -6,12 +6,12 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Victims chooses nodes for a job that waits, and the jobs that make way for it there: the fewest that
-// suffice, and of equally few those of lowest priority. There are none, and no nodes, if all that may make
-// way would not be enough. Nodes without victims mean that it will have room when those are gone that are ending. Each
-// victim is one of its rows in the picture.
+// Victims chooses nodes for a pending job and the running jobs to preempt there: as few as possible, and
+// among equally small sets, those of lowest priority. Each victim is one of that job's running rows. It
+// returns no nodes if preempting every candidate would not free enough. It returns nodes without victims if
+// jobs that are already ending will free enough.
 //
-// For a job over several nodes each node is looked at by itself, so another choice of nodes might do with fewer.
+// For a multi-node job, each node is evaluated separately, so other nodes might need fewer victims.
 func Victims(c *cycle.Cycle, job uint32) (nodes, victims []uint32) {
 	return victimsIn(c, job, c.Set(c.Jobs.Set[job]))
 }

@@ -1,4 +1,4 @@
-/* Available is a check in C: a node is unfit while too little memory is available. */
+/* Available is a health check in C: a node is unhealthy while too little memory is available. */
 #include "rowel.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
-/* rowel.h: a Rowel plugin in C. docs/plugins/abi.md says what the records mean; this file reads and
- * writes them. Include it in one file only, and write ROWEL_PLUGIN(manifest) there once.
+/* rowel.h: the C SDK for Rowel plugins. It reads and writes the records that docs/plugins/abi.md specifies.
+ * Include it in exactly one source file, and use ROWEL_PLUGIN(manifest) there once.
  *
  *   clang --target=wasm32-wasi -O2 -mexec-model=reactor -Wl,--strip-all -I path/to/sdk/c -o mine.wasm mine.c
  *
- * Memory comes from malloc and is kept for the next call: a call that traps costs the instance anyway.
+ * Memory comes from malloc and is reused across calls. A trap leaks nothing, as the host discards the instance.
  */
 #ifndef ROWEL_H
 #define ROWEL_H
@@ -19,15 +19,15 @@
 #define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))
 #define ROWEL_EXPORT(name) __attribute__((export_name(#name)))
 
-#define ROWEL_NO_LIMIT UINT32_MAX                 /* of a job's time limit */
-#define ROWEL_NEVER ((INT64_C(1) << 62) - 1)      /* of a running job's end */
-#define ROWEL_UNMEASURED UINT32_MAX               /* of a node's load */
+#define ROWEL_NO_LIMIT UINT32_MAX                 /* an unlimited job's time limit */
+#define ROWEL_NEVER ((INT64_C(1) << 62) - 1)      /* an unlimited job's end time */
+#define ROWEL_UNMEASURED UINT32_MAX               /* a node load that is unknown */
 
 enum { ROWEL_DEBUG, ROWEL_INFO, ROWEL_WARN, ROWEL_ERROR };
 enum { ROWEL_BECAUSE_RESOURCES = 1, ROWEL_BECAUSE_PRIORITY = 2, ROWEL_BECAUSE_LIMIT = 3, ROWEL_BECAUSE_POLICY = 4 };
 enum { ROWEL_PREEMPT_NEVER, ROWEL_PREEMPT_CANCEL, ROWEL_PREEMPT_REQUEUE, ROWEL_PREEMPT_SUSPEND };
 
-/* One line for the host's log. */
+/* Writes one line to the host's log. */
 ROWEL_IMPORT(log) void rowel_log(int32_t level, const char *line, uint32_t size);
 
 /* State and feeds: see docs/plugins/data.md. */
@@ -42,16 +42,16 @@ ROWEL_IMPORT(state_keys) uint32_t rowel_state_keys(const char *prefix, uint32_t 
 ROWEL_IMPORT(state_set) void rowel_state_set(const char *key, uint32_t size, const void *value, uint32_t value_size);
 ROWEL_IMPORT(state_free) uint32_t rowel_state_free(void);
 
-/* ---- what every plugin exports ---- */
+/* ---- the exports of every plugin ---- */
 
 static void *rowel_input;
 static uint32_t rowel_input_size;
 
-/* A result of so many bytes there; it must stay until the next call. */
+/* Packs a pointer and a size into a result. The bytes must stay valid until the next call. */
 static inline uint64_t rowel_result(const void *at, uint32_t size) { return (uint64_t)(uintptr_t)at << 32 | size; }
 static inline uint64_t rowel_text(const char *text) { return rowel_result(text, (uint32_t)strlen(text)); }
 
-/* Memory that cannot be had is a trap, which the host tells as such. */
+/* Like realloc, but traps when out of memory. The host reports the fault. */
 static inline void *rowel_grow(void *old, size_t size) {
 	void *grown = realloc(old, size);
 	if (!grown)
@@ -70,7 +70,7 @@ static inline void *rowel_grow(void *old, size_t size) {
 	}                                                                             \
 	ROWEL_EXPORT(rowel_describe) uint64_t rowel_exported_describe(void) { return rowel_text(manifest); }
 
-/* ---- the picture: parallel columns, a row for each node, job or running placement ---- */
+/* ---- the scheduling input: parallel columns, with a row per node, pending job or running placement ---- */
 
 typedef struct {
 	uint64_t cycle, seed;
@@ -187,7 +187,7 @@ typedef struct {
 	/* END GENERATED */
 } rowel_picture;
 
-/* Opens what was written for a call of that size. The columns lie in the input: nothing is copied. */
+/* Decodes the current call's input of that size. The columns point into the input buffer; nothing is copied. */
 static inline void rowel_open(rowel_picture *p, uint32_t size) {
 	const char *base = rowel_input;
 	uint32_t word[16];
@@ -311,7 +311,7 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 	}
 }
 
-/* A row of a column that may be left out. */
+/* Reads a row of an optional column; 0 if the column is omitted. */
 static inline uint32_t rowel_at(const uint32_t *column, uint32_t row) { return column ? column[row] : 0; }
 
 /* Whether the job may run on the node. */
@@ -319,7 +319,7 @@ static inline int rowel_may(const rowel_picture *p, uint32_t job, uint32_t node)
 	return p->set_bits[(size_t)p->job_set[job] * p->set_words + node / 64] >> (node % 64) & 1;
 }
 
-/* Text in the picture, without a terminating NUL. */
+/* A string in the scheduling input, without a terminating NUL. */
 typedef struct {
 	const char *at;
 	uint32_t size;
@@ -342,7 +342,7 @@ static inline rowel_str rowel_lookup(const rowel_picture *p, uint32_t list, cons
 	return (rowel_str){NULL, 0};
 }
 
-/* ---- the plan: proposals in the order in which they are to be admitted ---- */
+/* ---- the plan: proposals in the order in which to apply them ---- */
 
 typedef struct {
 	uint8_t kind, reason;
@@ -380,15 +380,15 @@ static inline void rowel_propose(uint8_t kind, uint8_t reason, uint32_t job, int
 	rowel_plan.listed += count;
 }
 
-/* Run the job now, on as many different nodes of its set as it asks for. */
+/* Starts the job now, on the requested number of distinct nodes from its set. */
 static inline void rowel_start(uint32_t job, const uint32_t *nodes, uint32_t count) { rowel_propose(1, 0, job, 0, nodes, count); }
 
-/* The job waits, and is expected to start then and there; nothing is held. */
+/* Records a backfill reservation: the job's expected start time and nodes. It holds no resources. */
 static inline void rowel_reserve(uint32_t job, int64_t at, const uint32_t *nodes, uint32_t count) {
 	rowel_propose(2, ROWEL_BECAUSE_RESOURCES, job, at, nodes, count);
 }
 
-/* Running jobs make way for the job, which then starts on the nodes. Each victim is a row of running, any one of its job. */
+/* Preempts running jobs so that the job can start on the nodes. Each victim is any one running row of its job. */
 static inline void rowel_preempt(uint32_t job, const uint32_t *nodes, uint32_t count, const uint32_t *victims, uint32_t going) {
 	if (rowel_plan.going + going > rowel_plan.going_room) {
 		rowel_plan.going_room = 2 * rowel_plan.going_room + going + 64;
@@ -401,7 +401,7 @@ static inline void rowel_preempt(uint32_t job, const uint32_t *nodes, uint32_t c
 	rowel_plan.going += going;
 }
 
-/* The job waits, for that reason. */
+/* Leaves the job pending, with that reason. */
 static inline void rowel_skip(uint32_t job, uint8_t reason) { rowel_propose(4, reason, job, 0, NULL, 0); }
 
 /* Keeps the job pending, with a reason for rowel queue and rowel explain. The reason is cut to 256 bytes. */
@@ -439,9 +439,9 @@ static inline uint64_t rowel_plan_end(const rowel_picture *p) {
 	return rowel_result(rowel_plan.answer, size);
 }
 
-/* ---- JSON, as far as a check or a rule needs it ---- */
+/* ---- minimal JSON support for health checks and admission rules ---- */
 
-/* Finds the first field of that name, at any depth, whose value is a number that is whole and not negative. 0: there is none. */
+/* Finds the first field of that name, at any depth, whose value is a non-negative integer. Returns 0 if there is none. */
 static inline int rowel_json_uint(uint32_t size, const char *name, uint64_t *value) {
 	const char *at = rowel_input, *end = at + size;
 	size_t length = strlen(name);

@@ -1,4 +1,4 @@
-/* Strict is a policy in C: jobs start in the order of their priority, and nobody overtakes one that waits.
+/* Strict is a policy in C: jobs start in priority order, and none overtakes a blocked job.
  * A job with the hint wait-for is deferred. */
 #include "rowel.h"
 

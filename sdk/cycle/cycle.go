@@ -8,16 +8,16 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Cycle is one scheduling cycle: the picture to read, what is still free, and the
-// methods that propose. Rows number nodes and jobs as the picture's columns do.
+// Cycle is one scheduling cycle: the scheduling input, the remaining free resources, and the methods that add
+// proposals to the plan. Nodes and jobs are identified by their rows in the input.
 //
-// A loop over nodes should take the columns that it reads into local variables first: a
-// method call for each pair of job and node doubles the cost of a cycle.
+// A loop over nodes should first copy the columns that it reads into local variables: one method call per
+// pair of job and node doubles the cost of a cycle.
 type Cycle struct {
 	*abi.Picture
 
-	// Free is what nodes and limits have left. It shrinks as Start takes from it; the picture's
-	// own columns keep what was free when the cycle began. Read only.
+	// Free holds the remaining node resources and limits. Start reduces it, while the input's own columns
+	// keep their values from the start of the cycle. Read only.
 	Free Free
 
 	left   []uint32 // starts that each job may still make
@@ -31,8 +31,7 @@ type Cycle struct {
 	deferred []bool            // by job; nil: none is
 }
 
-// New opens a cycle over a picture, which is not changed. Columns that it leaves out are there in
-// the cycle.
+// New starts a cycle on a scheduling input, which it does not modify. The cycle fills in omitted columns.
 func New(p *abi.Picture) *Cycle {
 	p = p.Complete()
 	p.Data = p.Data.Clone()
@@ -49,7 +48,7 @@ func New(p *abi.Picture) *Cycle {
 	}
 }
 
-// Plan returns what has been proposed so far.
+// Plan returns the proposals made so far.
 func (c *Cycle) Plan() *abi.Plan {
 	c.plan.State = c.Data.Changes()
 	return &c.plan
@@ -59,10 +58,9 @@ func (c *Cycle) Plan() *abi.Plan {
 // more for an array.
 func (c *Cycle) Left(job uint32) uint32 { return c.left[job] }
 
-// Start proposes to run the job on the nodes now and takes what it needs from Free. It
-// reports false, and proposes nothing, when the core would refuse it: nothing of the job is left to
-// start, a limit is in the way, the nodes are not as many as it asks for or one is named twice,
-// lies outside the job's set or has too little free.
+// Start proposes to start the job on the nodes now, and subtracts its request from Free. It returns false and
+// proposes nothing if the controller would reject the start: the job has no starts left or exceeds a limit,
+// the node count is wrong, or a node is repeated, ineligible or short of resources.
 func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 	if int(job) >= len(c.left) || c.left[job] == 0 || uint64(len(nodes)) != uint64(c.Jobs.Nodes[job]) || len(nodes) == 0 ||
 		!c.Permits(job) {
@@ -95,13 +93,13 @@ func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 	return true
 }
 
-// Reserve says that the job waits for resources and is expected to start on the nodes at
-// that time, in Unix milliseconds. It informs; it holds nothing.
+// Reserve records a backfill reservation: the job is waiting for resources and is expected to start on the
+// nodes at that time, in Unix milliseconds. It is informational and holds no resources.
 func (c *Cycle) Reserve(job uint32, at int64, nodes ...uint32) {
 	c.plan.Add(abi.Proposal{Kind: abi.Reserve, Reason: abi.BecauseResources, Job: job, At: at}, nodes...)
 }
 
-// Skip says why the job, or what is left of an array, does not start now.
+// Skip gives the reason why the job, or the rest of an array, stays pending.
 func (c *Cycle) Skip(job uint32, reason abi.SkipReason) {
 	c.propose(abi.Skip, job).Reason = reason
 }
@@ -115,7 +113,7 @@ func (c *Cycle) propose(kind abi.ProposalKind, job uint32) *abi.Proposal {
 	return p
 }
 
-// SkipAll says of each of the jobs what Skip says of one.
+// SkipAll calls Skip for each of the jobs.
 func (c *Cycle) SkipAll(jobs []uint32, reason abi.SkipReason) {
 	before := len(c.plan.Proposals)
 	c.plan.Proposals = slices.Grow(c.plan.Proposals, len(jobs))[:before+len(jobs)]
@@ -126,6 +124,6 @@ func (c *Cycle) SkipAll(jobs []uint32, reason abi.SkipReason) {
 	}
 }
 
-// Log writes one line to the controller's log, at one of the levels of package abi. The
-// controller keeps a bounded number of lines a cycle and drops the rest.
+// Log writes one line to the controller's log, at one of the log levels of package abi. The controller keeps
+// a limited number of lines per cycle and drops the rest.
 func (c *Cycle) Log(level int32, line string) { Log(level, line) }

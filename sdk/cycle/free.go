@@ -6,7 +6,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Free is what is left: on each node, by row, and under each limit.
+// Free holds the free resources of each node, by row, and the remainder of each limit.
 type Free struct {
 	CPUs   []uint32
 	Memory []uint32 // MiB
@@ -33,7 +33,7 @@ func busyIn(p *abi.Picture) []bool {
 	return busy
 }
 
-// Permits reports whether the limits leave room to start the job once more.
+// Permits reports whether the limits allow one more start of the job.
 func (c *Cycle) Permits(job uint32) bool { return c.Jobs.Takes[job] == 0 || c.leaveRoom(job) }
 
 func (c *Cycle) leaveRoom(job uint32) bool {
@@ -46,11 +46,10 @@ func (c *Cycle) leaveRoom(job uint32) bool {
 	return true
 }
 
-// Whole reports whether a demand is for nodes on which nothing else runs.
+// Whole reports whether a demand is exclusive, and so needs idle nodes.
 func (c *Cycle) Whole(demand uint32) bool { return demand != 0 && c.Demands.Whole[demand] != 0 }
 
-// Suits reports whether a node has free what a demand asks for, which is all but CPUs and
-// memory.
+// Suits reports whether a node can satisfy a demand now. A demand covers everything except CPUs and memory.
 func (c *Cycle) Suits(node, demand uint32) bool {
 	if demand == 0 {
 		return true
@@ -67,9 +66,9 @@ func (c *Cycle) Suits(node, demand uint32) bool {
 	return true
 }
 
-// Needs returns how much of a kind of generic resource a demand takes on a node. Who asks for no
-// type gets the type that the node has; where it has several, the core decides which, and
-// only what they have together is counted.
+// Needs returns the count of one kind of generic resource that a demand uses on a node. An untyped demand
+// uses the node's type. If the node has several types, the controller chooses among them, and only the
+// untyped total is counted.
 func (c *Cycle) Needs(demand, node uint32, kind int) uint32 {
 	kinds, of := c.Gres.Len(), int(c.Gres.Of[kind])
 	if total := c.Gres.Total[int(node)*kinds:]; total[kind] == total[of] {

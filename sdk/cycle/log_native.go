@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// Log writes one line to the log of who hosts the guest, at one of the levels of package abi.
+// Log writes one line to the host's log, at one of the log levels of package abi.
 func Log(level int32, line string) { fmt.Fprintf(os.Stderr, "plugin log %d: %s\n", level, line) }

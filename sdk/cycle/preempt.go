@@ -13,7 +13,7 @@ type making struct {
 	going []bool     // by row: this plan preempts its job
 }
 
-// Amounts is the length of a list of amounts: CPUs, MiB, then each kind of generic resource.
+// Amounts returns the length of a resource vector: CPUs, MiB of memory, then each kind of generic resource.
 func (c *Cycle) Amounts() int { return 2 + c.Gres.Len() }
 
 func (c *Cycle) makeWay() *making {
@@ -39,11 +39,11 @@ func (c *Cycle) makeWay() *making {
 	return m
 }
 
-// On returns the rows of Running that hold something on a node. They are shared: do not change them.
+// On returns the rows of Running on a node. The caller must not change them.
 func (c *Cycle) On(node uint32) []uint32 { return c.makeWay().on[node] }
 
-// MayPreempt reports whether the job of a running row would make way for one that waits. None
-// does that is ending already, or makes way for another.
+// MayPreempt reports whether a pending job may preempt the job of a running row. It is false if that job is
+// already ending or being preempted.
 func (c *Cycle) MayPreempt(job, row uint32) bool {
 	return !c.Leaving(row) && c.Levels.May(c.Jobs.Level[job], c.Running.Level[row])
 }
@@ -58,8 +58,8 @@ func (c *Cycle) Leaving(row uint32) bool {
 	return c.Running.Ending[row] != 0 || c.making != nil && c.making.going[row]
 }
 
-// Soon appends what a node has free once those are gone that are ending or make way, less what
-// is kept there for others.
+// Soon appends the resource vector that will be free on a node once ending and preempted jobs have exited,
+// less the resources set aside there for preempting jobs.
 func (c *Cycle) Soon(node uint32, to []uint64) []uint64 {
 	soon, kinds := c.makeWay().soon[int(node)*c.Amounts():], c.Gres.Len()
 	to = append(to, uint64(c.Free.CPUs[node])+soon[0], uint64(c.Free.Memory[node])+soon[1])
@@ -72,7 +72,8 @@ func (c *Cycle) Soon(node uint32, to []uint64) []uint64 {
 // Releasing returns what Soon adds to Free: Amounts values for each node. It is shared: do not change it.
 func (c *Cycle) Releasing() []uint64 { return c.makeWay().soon }
 
-// Asked appends what a job needs of a node: all CPUs and memory of one that it wants for itself.
+// Asked appends the resource vector that a job needs on a node. An exclusive job needs all its CPUs and
+// memory.
 func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
 	if c.Whole(c.Jobs.Demand[job]) {
 		to = append(to, uint64(c.Nodes.CPUs[node]), uint64(c.Nodes.Memory[node]))
@@ -85,8 +86,7 @@ func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
 	return to
 }
 
-// Given appends what a running row gives to its node when its job makes way: one that is suspended keeps
-// all but its CPUs.
+// Given appends the resource vector that preempting a running row frees. A suspended job frees only its CPUs.
 func (c *Cycle) Given(row uint32, to []uint64) []uint64 {
 	return c.held(row, c.Levels.Preempt[c.Running.Level[row]] != abi.PreemptSuspend, to)
 }
@@ -112,10 +112,10 @@ func (c *Cycle) give(row uint32, all bool) {
 	}
 }
 
-// Preempt proposes that running jobs make way for one that waits, each named by one of its rows, and that it
-// then starts on the nodes. What it needs there is kept for it: nobody else gets it in this cycle. Without victims the
-// job is expected to start there when those are gone that are ending. It reports false, and proposes nothing, when the
-// core would refuse it, or when that would not make room enough.
+// Preempt proposes to preempt running jobs, each identified by one of its rows, and then to start the pending
+// job on the nodes. The resources that it needs there are set aside for the rest of the cycle. Without
+// victims, the job waits for jobs that are already ending. Preempt returns false and proposes nothing if the
+// controller would reject the proposal or it would not free enough.
 func (c *Cycle) Preempt(job uint32, nodes, victims []uint32) bool {
 	if c.left[job] == 0 || len(nodes) != int(c.Jobs.Nodes[job]) || len(nodes) == 0 || !c.Permits(job) ||
 		slices.ContainsFunc(victims, func(row uint32) bool { return !c.MayPreempt(job, row) && !c.MayPreemptPeer(job, row) }) {

@@ -2,7 +2,7 @@ package json
 
 import "unicode/utf8"
 
-// AppendString appends s, quoted. What is not UTF-8 becomes U+FFFD.
+// AppendString appends s as a JSON string. Invalid UTF-8 becomes U+FFFD.
 func AppendString(out []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	out = append(out, '"')

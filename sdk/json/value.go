@@ -19,7 +19,7 @@ const (
 	object
 )
 
-// Value is one JSON value. The zero Value is one that is not there.
+// Value is one JSON value. The zero Value is a missing value.
 type Value struct {
 	kind  kind
 	plain string // a string's text, a number's or boolean's literal
@@ -27,7 +27,7 @@ type Value struct {
 	items []Value
 }
 
-// Exists reports whether the value is there and is not null.
+// Exists reports whether the value is present and not null.
 func (v Value) Exists() bool { return v.kind != absent }
 
 // Get returns a field of an object.
@@ -42,7 +42,7 @@ func (v Value) Get(key string) Value {
 	return Value{}
 }
 
-// Keys returns the names of an object's fields in the order in which they stand.
+// Keys returns the names of an object's fields in document order.
 func (v Value) Keys() []string { return v.keys }
 
 // Fields yields the names and values of an object's fields in order. Unlike Get, it suits large objects.
@@ -89,8 +89,8 @@ func (v Value) Bool(or bool) bool {
 	return v.plain == "true"
 }
 
-// Int returns a whole number; one that is too large for an int64, or has a fraction, is as if it
-// were absent. 2.0 and 2e3 are whole.
+// Int returns an integer, which may be written as 2.0 or 2e3. A fraction or a number outside int64 counts as
+// missing.
 func (v Value) Int(or int64) int64 {
 	if v.kind != number {
 		return or
@@ -105,7 +105,7 @@ func (v Value) Int(or int64) int64 {
 	return or
 }
 
-// Uint returns a whole number that is not negative, as Int does.
+// Uint is like Int for non-negative integers.
 func (v Value) Uint(or uint64) uint64 {
 	if v.kind != number {
 		return or

@@ -8,9 +8,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Stranded returns the rows of the jobs that a valid plan leaves pending, without a reason in words, although each
-// could start on idle nodes. Nodes do not count as idle if the plan may be keeping them: for a job that it mentions
-// and that does not fit yet, or that it explains and reserves.
+// Stranded returns the rows of the jobs that a valid plan leaves pending, without a reason text, although
+// each could start on idle nodes. Nodes do not count as idle if the plan may be keeping them: for a job that
+// it mentions and that does not fit yet, or that it explains and reserves.
 func Stranded(p *abi.Picture, plan *abi.Plan) (jobs []uint32) {
 	a := aftermath{idle: idleNodes(p, plan), fitting: map[request]bool{}}
 	if !slices.ContainsFunc(a.idle, func(word uint64) bool { return word != 0 }) {

@@ -12,16 +12,16 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// HostVariable is the environment variable in which `rowel plugin test` says where it listens: the URL of
-// the host that a controller has, with the plugin as it was compiled. While it is set that plugin
-// answers, and not the one that a test names.
+// HostVariable is the environment variable through which `rowel plugin test` passes the URL of a real plugin
+// host running the compiled plugin. If it is set, that plugin answers instead of the one that the test
+// passes.
 const HostVariable = "ROWEL_PLUGIN_HOST"
 
-// Question is what the host is asked then, as JSON. The answer is the plugin's own, or an error in
-// words with another status than 200.
+// Question is a JSON request to the host at HostVariable. The response is the plugin's answer, or an error
+// message with a status other than 200.
 type Question struct {
-	Config  string `json:"config"`  // empty: it keeps the one that it has
-	Request []byte `json:"request"` // as it crosses the line to a guest
+	Config  string `json:"config"`  // empty: keep the current configuration
+	Request []byte `json:"request"` // encoded as for a guest
 
 	// Data holds the state and the feeds. If it is set, the host answers with a Reply.
 	Data *QuestionData `json:"data,omitempty"`

@@ -8,8 +8,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Judge gives a check its configuration, "" for none, and asks it about one node. What is
-// asked and answered crosses the line to the host as it does in a cluster.
+// Judge configures a health check, with "" for no configuration, and calls it for one node. The request and
+// the answer are encoded and decoded as in a real cluster.
 func Judge(t testing.TB, check sdk.Check, config string, node abi.CheckRequest) abi.CheckAnswer {
 	t.Helper()
 	var answer abi.CheckAnswer
@@ -17,8 +17,8 @@ func Judge(t testing.TB, check sdk.Check, config string, node abi.CheckRequest) 
 	return answer
 }
 
-// Admit gives an admission rule its configuration, "" for none, and asks it about one
-// submission, as Judge does. Unless the rule rejects it, state changes are committed to its Data.
+// Admit is like Judge for an admission rule and one submission. Unless the rule rejects the submission, state
+// changes are committed to its Data.
 func Admit(t testing.TB, rule sdk.Admission, config string, submission abi.AdmissionRequest) abi.AdmissionAnswer {
 	t.Helper()
 	var answer abi.AdmissionAnswer

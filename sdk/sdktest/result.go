@@ -11,8 +11,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Result is what a policy proposed for a cluster. Its methods assert, and return it so
-// that calls chain. Jobs are named by ID, nodes by row.
+// Result is a policy's plan for a cluster. Its assertion methods return it, so that calls chain. Jobs are
+// identified by ID, and nodes by row.
 type Result struct {
 	Picture *abi.Picture
 	Plan    *abi.Plan
@@ -20,15 +20,15 @@ type Result struct {
 	t testing.TB
 }
 
-// Schedule runs the function once on the cluster. It fails the test at once if the plan
-// breaks a rule of Check, or starts what the core would leave waiting.
+// Schedule runs the function once on the cluster. It fails the test immediately if the plan fails Check or
+// has a start that the controller would drop.
 func Schedule(t testing.TB, c *Cluster, schedule sdk.Schedule) *Result {
 	t.Helper()
 	return Propose(t, c, sdk.Policy{Schedule: schedule}, "")
 }
 
-// Propose gives a policy its configuration, "" for none, and runs one cycle of it on the
-// cluster, as Schedule does. Picture and plan cross the line to the host as they do in a cluster.
+// Propose configures a policy, with "" for no configuration, and runs one cycle as Schedule does. The input
+// and the plan are encoded and decoded as in a real cluster.
 func Propose(t testing.TB, c *Cluster, policy sdk.Policy, config string) *Result {
 	t.Helper()
 	return propose(t, c.Picture(), policy, config)
@@ -57,8 +57,7 @@ func propose(t testing.TB, p *abi.Picture, policy sdk.Policy, config string) *Re
 	return &Result{Picture: p, Plan: plan, t: t}
 }
 
-// Started returns the IDs of the started jobs, in the plan's order; an array as often as
-// it is started.
+// Started returns the IDs of the started jobs in plan order. An array appears once per start.
 func (r *Result) Started() []uint64 {
 	ids := []uint64{}
 	for _, proposal := range r.proposals(abi.Start) {
@@ -104,7 +103,7 @@ func (r *Result) Defers(id uint64, text string) *Result {
 	return r
 }
 
-// Reserves asserts that the job is expected to start so much later on these nodes.
+// Reserves asserts that the job has a backfill reservation on these nodes, starting after this duration.
 func (r *Result) Reserves(id uint64, after time.Duration, nodes ...uint32) *Result {
 	r.t.Helper()
 	found := r.of(abi.Reserve, id)
@@ -120,7 +119,7 @@ func (r *Result) Reserves(id uint64, after time.Duration, nodes ...uint32) *Resu
 	return r
 }
 
-// Preempts asserts that these running jobs, in any order, make way for the job on these nodes.
+// Preempts asserts that the job preempts these running jobs, in any order, to start on these nodes.
 func (r *Result) Preempts(id uint64, victims []uint64, nodes ...uint32) *Result {
 	r.t.Helper()
 	found := r.of(abi.Preempt, id)

@@ -32,21 +32,21 @@ type Job struct {
 	ID       uint64
 	Priority uint32
 	Nodes    uint32        // default 1
-	CPUs     uint32        // on each node, default 1
-	Memory   uint32        // MiB on each node
-	Limit    time.Duration // default: none; of a running job, what is left of it
+	CPUs     uint32        // per node, default 1
+	Memory   uint32        // MiB per node
+	Limit    time.Duration // time limit, default none; for a running job, the time remaining
 	On       []int         // the nodes that it may use, default all
 	Count    uint32        // default 1; more for an array
 	User     string
 	Waited   time.Duration // since it was submitted, default 0
 
-	Gres      string            // on each node, such as "gpu:2" or "gpu:a100:1,nic:1"
-	Exclusive bool              // it wants its nodes for itself; of a running job: it has them
-	Takes     map[string]uint64 // of limits, by their names
-	Tier      uint32            // of its partition; jobs of a higher one may take the place of those that Preempt lets
-	Preempt   uint8             // what becomes of it then: one of abi.PreemptNever (the default) to abi.PreemptSuspend
+	Gres      string            // per node, such as "gpu:2" or "gpu:a100:1,nic:1"
+	Exclusive bool              // the job shares its nodes with no other job
+	Takes     map[string]uint64 // the amount that it uses of each limit, by name
+	Tier      uint32            // partition tier; it can preempt jobs of a lower tier if their Preempt allows
+	Preempt   uint8             // preemption mode, from abi.PreemptNever (the default) to abi.PreemptSuspend
 	Peers     uint32            // jobs with the same number, other than 0, are in a partition that sets preempt_peers
-	Ending    bool              // of a running job: it was told to end
+	Ending    bool              // the running job is being terminated
 
 	Account, QOS, Partition, Name, Comment string
 
@@ -108,7 +108,7 @@ func (c *Cluster) hold(j Job, n int) {
 	c.running = append(c.running, j)
 }
 
-// Queue adds pending jobs, in rows on from the last.
+// Queue appends pending jobs, in new rows.
 func (c *Cluster) Queue(pending ...Job) *Cluster {
 	jobs := &c.picture.Jobs
 	for _, j := range pending {
@@ -128,8 +128,8 @@ func (c *Cluster) Queue(pending ...Job) *Cluster {
 	return c
 }
 
-// Promise says that the policy's last plan expected a pending job to start so long from now on the nodes. Calls are in the
-// order of that plan.
+// Promise gives a pending job a backfill reservation from the policy's last plan, on the nodes and starting
+// after the duration. Call it in the order of that plan.
 func (c *Cluster) Promise(id uint64, in time.Duration, nodes ...int) *Cluster {
 	row := slices.Index(c.picture.Jobs.ID, id)
 	if row < 0 {

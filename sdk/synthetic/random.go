@@ -8,9 +8,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Random returns a busy cluster to measure with, the same for equal arguments: nodes
-// of 64 CPUs in three sizes of memory, of which load, from 0 to 1, is in use by jobs of mixed
-// shape and limit, and a queue of jobs of which one in twenty spans several nodes.
+// Random returns a busy cluster for benchmarks, the same for equal arguments. Its nodes have 64 CPUs and one
+// of three memory sizes. Running jobs of mixed sizes and time limits use the fraction load, from 0 to 1. One
+// pending job in twenty needs several nodes.
 func Random(seed uint64, nodes, jobs int, load float64) *abi.Picture {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	c := New()

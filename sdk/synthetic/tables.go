@@ -30,7 +30,7 @@ func items(list string) []item {
 	return all
 }
 
-// Offer gives nodes generic resources, such as "gpu:a100:4", each of one type.
+// Offer adds generic resources to nodes, such as "gpu:a100:4", with one type per resource.
 func (c *Cluster) Offer(gres string, nodes ...int) *Cluster {
 	for _, n := range nodes {
 		c.offers[n] = append(c.offers[n], items(gres)...)
