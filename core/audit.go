@@ -2,35 +2,35 @@ package core
 
 import "time"
 
-// How many events the state keeps. Denials have their own bound, so that nobody can push out
-// what was done by asking for what they may not.
+// The numbers of audit events that the state keeps. Denials have a separate limit, so that a flood of denied
+// requests cannot evict the record of real changes.
 const (
 	MaxAuditEvents  = 10_000
 	MaxAuditDenials = 2_000
 )
 
-// AuditEvent is something that somebody did to the cluster, or was kept from doing. It has no
+// AuditEvent is an entry of the audit log: a request that was applied, failed or was denied. It contains no
 // secrets.
 type AuditEvent struct {
-	Number  uint64    // counts up, denials by themselves; set when it is applied
-	At      time.Time // of the last one, if there were several; zero: when it is applied
+	Number  uint64    // sequence number, set when it is applied; denials are numbered separately
+	At      time.Time // of the last occurrence; zero: the time at which it is applied
 	User    string
-	From    string // address of the machine, or "socket"
+	From    string // the client's address, or "socket"
 	Call    string // "NodeService.Drain"
-	Target  string // in words; empty: the call says it
-	Refused string // why it was not done; empty: it was
-	Denied  bool   // refused because they may not
-	Times   uint32 // how often, of equal denials that came close together
+	Target  string // a description of the target; empty if Call implies it
+	Refused string // why the request failed; empty if it succeeded
+	Denied  bool   // refused with permission denied
+	Times   uint32 // the number of identical denials merged into this event
 }
 
-// Audited is a command with the event that it is. Both are applied as one change, and the
-// event says what came of the command. Result: the command's.
+// Audited is a command with its audit event. Both are applied atomically, and the event records the command's
+// outcome. Result: the command's.
 type Audited struct {
 	Command
 	Event AuditEvent
 }
 
-// RecordEvents adds events that changed nothing in the state. Result: nil.
+// RecordEvents adds audit events for requests that did not change the state. Result: nil.
 type RecordEvents struct{ Events []AuditEvent }
 
 func (RecordEvents) command() {}

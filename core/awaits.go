@@ -6,21 +6,20 @@ import (
 	"time"
 )
 
-// Awaits is what a pending job still waits for of its dependencies. It never changes: a
-// record gets another one when something that it depends on starts or ends, so that
-// nothing is missed when that is forgotten.
+// Awaits holds the unmet dependencies of a pending job. It is immutable: the record gets a new one when a job
+// that it depends on starts or ends, so the outcome is kept after that job leaves the state.
 type Awaits struct {
-	List  []Awaited // all of them, or one if the terms say so
+	List  []Awaited // all must be met, or any one with Terms.AnyOf
 	Never bool      // they can no longer be met
 }
 
 // Awaited is a dependency that is not met yet.
 type Awaited struct {
 	Dependency
-	From time.Time // met from then on; zero: it is not known when
+	From time.Time // the time from which it is met; zero: not known yet
 }
 
-// String returns the dependency as --dependency has it: "afterok:12_3", "after:7+10".
+// String returns the dependency in the syntax of --dependency: "afterok:12_3", "after:7+10".
 func (d Dependency) String() string {
 	text := d.Kind
 	if d.On.ID > 0 {
@@ -43,8 +42,7 @@ func (r JobRef) String() string {
 // toldDependencies bounds how many dependencies one sentence repeats.
 const toldDependencies = 8
 
-// Verdict returns why a job with these dependencies waits, in Slurm's word and in a
-// sentence.
+// Verdict returns Slurm's reason code and a message for a job with these unmet dependencies.
 func (a *Awaits) Verdict() (Reason, string) {
 	var list []string
 	for _, awaited := range a.List {
@@ -60,8 +58,8 @@ func (a *Awaits) Verdict() (Reason, string) {
 	return ReasonDependency, "depends on " + strings.Join(list, ", ")
 }
 
-// Earliest returns the time before which a pending job must not start, zero if it may
-// start at once, and false while it depends on something that has not happened.
+// Earliest returns the earliest start time of a pending job, or zero if it may start now. It returns false
+// while the job depends on an event that has not happened.
 func (j *Job) Earliest() (time.Time, bool) {
 	begin := j.Spec.On().Begin
 	if j.Awaits == nil {
@@ -88,16 +86,16 @@ func (a *Awaits) from(anyOf bool) (from time.Time, known bool) {
 	return from, known
 }
 
-// TooEarly returns why a job waits that must not start before a time.
+// TooEarly returns the pending reason and message for a job that must not start before a time.
 func TooEarly(before time.Time) (Reason, string) {
 	return ReasonBeginTime, "must not start before " + before.UTC().Format(time.RFC3339)
 }
 
-// LimitAt returns the time limit that the job gets if it starts at a time: with a deadline,
-// no more than is left until then.
+// LimitAt returns the job's time limit if it starts at the given time. A deadline shortens it to the time
+// remaining.
 func (j *Job) LimitAt(at time.Time) time.Duration { return j.Spec.LimitAt(at) }
 
-// LimitAt is that of a job that asks for it.
+// LimitAt is like Job.LimitAt for a job with this request.
 func (s *JobSpec) LimitAt(at time.Time) time.Duration {
 	end := s.On().End
 	if end.IsZero() {
@@ -110,8 +108,8 @@ func (s *JobSpec) LimitAt(at time.Time) time.Duration {
 	return left
 }
 
-// Latest returns when a pending job must have started to be over by its deadline, and
-// false if it has none.
+// Latest returns the latest start time at which a pending job can finish by its deadline, and false if it has
+// no deadline.
 func (j *Job) Latest() (time.Time, bool) {
 	on := j.Spec.On()
 	if on.End.IsZero() {

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Routine is when and where a check is asked, and how often in a row it must say the same
-// before that counts. What is zero has the default.
+// Routine is the schedule of a health check: when and where it runs, and how many consecutive verdicts change
+// a node's state. Zero fields select the defaults.
 type Routine struct {
 	Interval     Duration `json:"interval,omitempty"`      // whole seconds; 0: a minute, or a day where When is CheckIdle
-	FailAfter    uint32   `json:"fail_after,omitempty"`    // times unfit, until the node takes no more jobs; 0: 3
-	RecoverAfter uint32   `json:"recover_after,omitempty"` // times fit, until it takes them again; 0: 3
-	When         string   `json:"when,omitempty"`          // CheckIdle; empty: whatever the node does
+	FailAfter    uint32   `json:"fail_after,omitempty"`    // consecutive failures that drain the node; 0: 3
+	RecoverAfter uint32   `json:"recover_after,omitempty"` // consecutive passes that resume it; 0: 3
+	When         string   `json:"when,omitempty"`          // CheckIdle; empty: also on busy nodes
 	On           string   `json:"on,omitempty"`            // CheckOnLeader; empty: on the node
 
-	// MaxUnavailable is how many nodes a check that wants idle ones has to itself at a time; 0: 1.
+	// MaxUnavailable is how many idle nodes a CheckIdle check may claim at a time; 0: 1.
 	MaxUnavailable uint32 `json:"max_unavailable,omitempty"`
 
 	// Partitions and Select are the check's scope. A node must match both; empty matches every node.
@@ -22,16 +22,16 @@ type Routine struct {
 	Select     string `json:"select,omitempty"`     // labels and features, as in Partition.Select
 }
 
-// What a Routine can say beside its defaults.
+// The non-default values of Routine.When and Routine.On.
 const (
-	CheckIdle     = "idle"   // only while the node runs no job, and takes none meanwhile
-	CheckOnLeader = "leader" // asked by the leading controller, about what agents have measured
+	CheckIdle     = "idle"   // run only on an idle node, which accepts no jobs meanwhile
+	CheckOnLeader = "leader" // run on the leader, with the agents' measurements
 )
 
-// MaxCheckInterval is the longest time between two answers of a check.
+// MaxCheckInterval is the longest allowed Routine.Interval.
 const MaxCheckInterval = 30 * 24 * time.Hour
 
-// WithDefaults returns the routine with every default written out.
+// WithDefaults returns the schedule with all defaults filled in.
 func (r Routine) WithDefaults() Routine {
 	if r.Interval == 0 {
 		r.Interval = Duration(time.Minute)
@@ -48,7 +48,7 @@ func (r Routine) WithDefaults() Routine {
 	return r
 }
 
-// Validate returns an Invalid error for a routine that cannot be kept.
+// Validate returns an Invalid error if the schedule is not valid.
 func (r Routine) Validate() error {
 	interval := time.Duration(r.Interval)
 	switch {
@@ -73,32 +73,31 @@ func (r Routine) Validate() error {
 	return nil
 }
 
-// Verdict is what a check says of a node. Empty is none: the check failed, and the node
-// stays as it was.
+// Verdict is a health check's result for a node. It is empty if the check itself failed and the node keeps
+// its state.
 type Verdict string
 
-// The verdicts.
+// The verdicts: healthy (fit) and unhealthy (unfit).
 const (
 	VerdictFit   Verdict = "fit"
 	VerdictUnfit Verdict = "unfit"
 )
 
-// CheckReport is the last word of one check about one node. Who asks the check has it, and
-// the leader; it is not in the replicated state.
+// CheckReport is the latest result of one health check for one node. The process that runs the check and the
+// leader hold it; it is not replicated.
 type CheckReport struct {
 	Check   string
-	Index   uint64 // of the activation that was asked
+	Index   uint64 // log index of the activation that ran
 	Verdict Verdict
-	Reason  string // of an unfit node
-	Fault   string // why the check itself failed, where its on_failure decided or it cannot be asked
-	InARow  uint32 // how often it has said so now
+	Reason  string // why the node is unhealthy
+	Fault   string // why the check itself failed or cannot run
+	InARow  uint32 // consecutive runs with this verdict
 	At      time.Time
 	Took    time.Duration
-	Claim   uint64 // under which it had the node to itself; 0: it had not
+	Claim   uint64 // index of the Claim under which it ran; 0: none
 }
 
-// CountFrom counts how often the check has given its verdict in a row. before is the report
-// before this one, the zero value if there is none.
+// CountFrom sets InARow from the previous report, which is the zero value if there is none.
 func (r *CheckReport) CountFrom(before CheckReport) {
 	r.InARow = 1
 	if before.Index == r.Index && before.Verdict == r.Verdict {
@@ -106,36 +105,34 @@ func (r *CheckReport) CountFrom(before CheckReport) {
 	}
 }
 
-// Objection is what a check holds against a node.
+// Objection records that a health check found a node unhealthy.
 type Objection struct {
 	Check  string
 	Reason string
 	At     time.Time
 }
 
-// Claim says that a check has a node to itself.
+// Claim reserves an idle node for a health check.
 type Claim struct {
-	Check string // empty: none has
+	Check string // empty: the node is not claimed
 	At    time.Time
-	Index uint64 // of the log entry that made it: no two are the same
+	Index uint64 // log index of the claim, which identifies it
 }
 
-// JudgeNodes says what follows from the verdicts of checks. What is said of a check that
-// is not active changes nothing. Result: nil.
+// JudgeNodes applies the verdicts of health checks. Verdicts of inactive checks are ignored. Result: nil.
 type JudgeNodes struct{ Judgements []Judgement }
 
-// Judgement is what one check changes about one node.
+// Judgement is one health check's change to one node.
 type Judgement struct {
 	Node    string
 	Check   string
-	Verdict Verdict // fit: the check holds nothing against the node any more
-	Reason  string  // of an unfit node
-	Release bool    // the check no longer has the node to itself
+	Verdict Verdict // fit: removes the check's objection
+	Reason  string  // why the node is unhealthy
+	Release bool    // ends the check's claim on the node
 }
 
-// ClaimNodes gives a check that wants idle nodes those of the list that are, up to its
-// routine's MaxUnavailable with those that it has. They take no jobs until they are released.
-// Result: nil.
+// ClaimNodes claims the idle nodes of a list for a CheckIdle check, until the check holds
+// Routine.MaxUnavailable nodes in total. They accept no jobs until they are released. Result: nil.
 type ClaimNodes struct {
 	Check string
 	Nodes []string
@@ -144,7 +141,7 @@ type ClaimNodes struct {
 func (JudgeNodes) command() {}
 func (ClaimNodes) command() {}
 
-// Objection returns what a check holds against the node, or nil.
+// Objection returns a health check's objection to the node, or nil.
 func (n *Node) Objection(check string) *Objection {
 	at := slices.IndexFunc(n.Objections, func(o Objection) bool { return o.Check == check })
 	if at < 0 {

@@ -1,19 +1,18 @@
 package core
 
-// Choice picks the nodes of a job that needs so many of each of several kinds and takes
-// any for the rest. Each node serves one of the counts, whichever is best for the others.
-// Offer the nodes that must be among them first, then the better before the worse: what is
-// taken is then the best that there is.
+// Choice picks nodes for a job whose constraint needs a number of nodes of each of several kinds, and accepts
+// any nodes for the rest. Each node counts toward only one kind. Offer the required nodes first, then the
+// others from best to worst: the result is then optimal.
 //
-// What can be taken together forms a matroid (a transversal one), for which taking whatever
-// still fits is optimal. By Hall's theorem, nodes can all serve if of no set of kinds more
-// are taken that are of these kinds only than these kinds and the rest have places.
+// The feasible sets form a transversal matroid, for which the greedy choice is optimal. By Hall's theorem, a
+// set is feasible if, for every subset of kinds, the nodes that have only those kinds do not outnumber the
+// places of those kinds plus the unconstrained places.
 type Choice struct {
 	left   []uint32 // by set of kinds: places for nodes of no other kind
 	places uint32   // altogether
 }
 
-// NewChoice returns a choice of that many nodes, at least as many as the counts add up to.
+// NewChoice returns a choice of that many nodes, which must be at least the sum of the counts.
 func NewChoice(nodes uint32, counts []FeatureCount) *Choice {
 	rest := nodes
 	for _, c := range counts {
@@ -31,7 +30,8 @@ func NewChoice(nodes uint32, counts []FeatureCount) *Choice {
 	return &Choice{left: left, places: nodes}
 }
 
-// Take offers a node of these kinds, bit i for the count i, and returns whether it is taken.
+// Take offers a node and reports whether it is chosen. Bit i of kinds is set if the node passes the test of
+// count i.
 func (c *Choice) Take(kinds uint) bool {
 	for set, left := range c.left {
 		if kinds&^uint(set) == 0 && left == 0 {
@@ -47,5 +47,5 @@ func (c *Choice) Take(kinds uint) bool {
 	return true
 }
 
-// Complete reports whether all nodes are taken.
+// Complete reports whether enough nodes have been chosen.
 func (c *Choice) Complete() bool { return c.places == 0 }

@@ -8,10 +8,9 @@ import (
 	"time"
 )
 
-// ClusterSpec is the declarative description of a cluster, replicated as a whole: `rowel
-// apply` replaces it, and nothing else changes it but what is active of Plugins. Files
-// write it with the names of the json tags, and lists as blocks with those of the hcl
-// tags. Normalize gives equal specs one form.
+// ClusterSpec is the declarative specification of a cluster, replicated as one value. `rowel apply` replaces
+// it; otherwise only plugin activations change it, in Plugins. Files use the names in the json tags, and
+// write lists as blocks with the names in the hcl tags. Normalize converts it to a canonical form.
 type ClusterSpec struct {
 	Partitions   []Partition   `json:"partitions,omitempty" hcl:"partition"`
 	QOS          []QOS         `json:"qos,omitempty"`
@@ -19,36 +18,36 @@ type ClusterSpec struct {
 	Users        []User        `json:"users,omitempty" hcl:"user"`
 	Rights       Rights        `json:"rights,omitzero"`
 	Licenses     Gres          `json:"licenses,omitempty"`
-	Nodes        []NodeSpec    `json:"nodes,omitempty" hcl:"node"` // in their order
+	Nodes        []NodeSpec    `json:"nodes,omitempty" hcl:"node"` // order matters
 	Reservations []Reservation `json:"reservations,omitempty" hcl:"reservation"`
 	Priority     PriorityRules `json:"priority,omitzero"`
-	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // of the whole cluster, in their order
+	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // cluster-wide plugins, in call order
 	Slurm        SlurmSettings `json:"slurm,omitzero"`
 }
 
 // Partition is a named set of nodes with its own rules.
 type Partition struct {
 	Name    string `json:"name" hcl:"name,label"`
-	Default bool   `json:"default,omitempty"` // where jobs go that name none; one partition is
+	Default bool   `json:"default,omitempty"` // used by jobs that name no partition; true for exactly one
 
-	// Its nodes: those that Nodes names and those that pass Select. Both empty: all.
+	// The partition's nodes are those in Nodes and those that match Select. Both empty: all nodes.
 	Nodes  string `json:"nodes,omitempty"`  // host list
-	Select string `json:"select,omitempty"` // a constraint that each node can pass by itself
+	Select string `json:"select,omitempty"` // a feature constraint, tested on each node separately
 
 	State     string   `json:"state,omitempty"`           // PartitionUp when empty
 	MaxTime   Duration `json:"max_time,omitempty"`        // 0: unlimited
-	TimeLimit Duration `json:"time_limit,omitempty"`      // of jobs that name none; 0: MaxTime
-	MinNodes  uint32   `json:"min_nodes,omitempty"`       // of one job
-	MaxNodes  uint32   `json:"max_nodes,omitempty"`       // of one job; 0: no limit
-	MemPerCPU uint64   `json:"mem_per_cpu_mib,omitempty"` // of jobs that name no memory; 0: not constrained
+	TimeLimit Duration `json:"time_limit,omitempty"`      // default time limit; 0: MaxTime
+	MinNodes  uint32   `json:"min_nodes,omitempty"`       // per job
+	MaxNodes  uint32   `json:"max_nodes,omitempty"`       // per job; 0: no limit
+	MemPerCPU uint64   `json:"mem_per_cpu_mib,omitempty"` // default for jobs that request no memory; 0: not constrained
 
 	Allow Access `json:"allow,omitzero"`
 	Deny  Access `json:"deny,omitzero"`
 
-	Tier     uint32 `json:"tier,omitempty"`     // higher ones are looked at first, and may preempt lower ones
+	Tier     uint32 `json:"tier,omitempty"`     // higher tiers are scheduled first, and may preempt lower ones
 	Priority uint32 `json:"priority,omitempty"` // factor of the multifactor priority, relative to the highest
-	Preempt  string `json:"preempt,omitempty"`  // what becomes of its jobs if a higher tier needs their place: see PreemptOff
-	QOS      string `json:"qos,omitempty"`      // whose limits hold for the whole partition
+	Preempt  string `json:"preempt,omitempty"`  // preemption mode of its jobs; see PreemptOff
+	QOS      string `json:"qos,omitempty"`      // a QOS whose limits apply to the whole partition
 
 	// PreemptPeers lets a policy that declares the input "peers" preempt one job of the partition for another.
 	PreemptPeers bool `json:"preempt_peers,omitempty"`
@@ -58,13 +57,13 @@ type Partition struct {
 
 // The states of a partition, with Slurm's meaning.
 const (
-	PartitionUp       = "up"       // takes jobs and starts them
-	PartitionDown     = "down"     // takes jobs, starts none
-	PartitionDrain    = "drain"    // takes none, starts those it has
-	PartitionInactive = "inactive" // neither
+	PartitionUp       = "up"       // accepts and starts jobs
+	PartitionDown     = "down"     // accepts jobs, starts none
+	PartitionDrain    = "drain"    // accepts no jobs, starts queued ones
+	PartitionInactive = "inactive" // neither accepts nor starts jobs
 )
 
-// What becomes of a job that is preempted.
+// The preemption modes, which determine what happens to a preempted job.
 const (
 	PreemptOff     = "off" // its jobs are never preempted; also when empty
 	PreemptCancel  = "cancel"
@@ -72,50 +71,50 @@ const (
 	PreemptSuspend = "suspend"
 )
 
-// Access lists whose jobs are meant. In Allow they must be in every list that is not
-// empty, in Deny in none. An account stands for those below it too.
+// Access is an access control list. As Allow, it requires a job to match every non-empty list; as Deny, to
+// match none. An account includes its sub-accounts.
 type Access struct {
 	Accounts []string `json:"accounts,omitempty"`
 	Users    []string `json:"users,omitempty"`
 	QOS      []string `json:"qos,omitempty"`
 }
 
-// QOS is a quality of service: limits and a priority that jobs ask for by name.
+// QOS is a quality of service: a named set of limits and a priority that jobs can request.
 type QOS struct {
 	Name        string   `json:"name" hcl:"name,label"`
 	Priority    uint32   `json:"priority,omitempty"` // factor, relative to the highest
 	Limits      Limits   `json:"limits,omitzero"`
-	Preempts    []string `json:"preempts,omitempty"`             // QOS whose jobs make way for its own
-	Preempt     string   `json:"preempt,omitempty"`              // what becomes of its own jobs then; empty: the partition's
-	UsageFactor uint32   `json:"usage_factor_percent,omitempty"` // of what fair share counts; 0: 100
+	Preempts    []string `json:"preempts,omitempty"`             // the QOS whose jobs it may preempt
+	Preempt     string   `json:"preempt,omitempty"`              // preemption mode of its own jobs; empty: the partition's
+	UsageFactor uint32   `json:"usage_factor_percent,omitempty"` // scales fair-share usage, in percent; 0: 100
 }
 
-// Account is who pays: a group of users, or of accounts. Its limits hold for all that is
-// below it together.
+// Account is a group of users or sub-accounts that usage is charged to. Its limits apply to the total of its
+// subtree.
 type Account struct {
 	Name         string   `json:"name" hcl:"name,label"`
 	Parent       string   `json:"parent,omitempty"` // empty: the root
-	Shares       uint32   `json:"shares,omitempty"` // of what its parent has, beside its siblings; 0: 1
+	Shares       uint32   `json:"shares,omitempty"` // fair-share weight, relative to its siblings; 0: 1
 	Limits       Limits   `json:"limits,omitzero"`
-	QOS          []string `json:"qos,omitempty"`         // that its jobs may ask for; empty: the parent's, all at the root
+	QOS          []string `json:"qos,omitempty"`         // allowed QOS; empty: the parent's, or all at the root
 	DefaultQOS   string   `json:"default_qos,omitempty"` // empty: the parent's, none at the root
 	Coordinators []string `json:"coordinators,omitempty"`
 }
 
-// User is a person in the accounts that may pay for their jobs, the default first. With
-// any user in the spec, others may not submit.
+// User lists the accounts that a user may charge, the default first. If the specification has any users, only
+// they may submit jobs.
 type User struct {
 	Name     string       `json:"name" hcl:"name,label"`
 	Accounts []Membership `json:"accounts" hcl:"account"`
 }
 
-// Rights says what people may do who are neither root nor the controller's own user on its
-// machine. Who is in no list has RoleUser.
+// Rights configures role-based access control (RBAC). It applies to everyone except root and the controller's
+// own user on the controller's machine. A user in no list has RoleUser.
 type Rights struct {
 	Admins     []string `json:"admins,omitempty"`
 	Operators  []string `json:"operators,omitempty"`
 	Viewers    []string `json:"viewers,omitempty"`
-	OthersJobs string   `json:"others_jobs,omitempty"` // what users see of others' jobs; OthersFull when empty
+	OthersJobs string   `json:"others_jobs,omitempty"` // visibility of other users' jobs; OthersFull when empty
 
 	FeedWriters []FeedWriter `json:"feed_writers,omitempty" hcl:"feed_writer"`
 
@@ -125,66 +124,66 @@ type Rights struct {
 	AdminNodes string `json:"admin_nodes,omitempty"`
 }
 
-// What viewers and users see of jobs that are not theirs.
+// The visibility of other users' jobs to the viewer and user roles.
 const (
-	OthersFull     = "full"     // all but script, environment and output
-	OthersRedacted = "redacted" // that they are there, and what they take
+	OthersFull     = "full"     // everything except script, environment and output
+	OthersRedacted = "redacted" // only their existence and resources
 	OthersHidden   = "hidden"   // nothing
 )
 
-// Membership is what a user has in one account. Its limits are about the user's jobs in
-// that account alone.
+// Membership is a user's association with one account. Its limits apply only to the user's jobs in that
+// account.
 type Membership struct {
 	Account string `json:"account" hcl:"account,label"`
 	Shares  uint32 `json:"shares,omitempty"` // 0: 1
 	Limits  Limits `json:"limits,omitzero"`
 }
 
-// Limits bound jobs. Of one that a job comes under in several ways, each holds.
+// Limits holds resource limits (quotas). A job must satisfy every limit that applies to it.
 type Limits struct {
 	Group   Bounds `json:"group,omitzero"`    // all its jobs together: Slurm's Grp…
 	PerUser Bounds `json:"per_user,omitzero"` // one user's jobs together: Max…PerUser
 	PerJob  Bounds `json:"per_job,omitzero"`  // each job: Max…PerJob, MaxWall
 }
 
-// Bounds are the most of each; nil: no bound. Jobs and Submitted mean nothing of one job,
-// Wall nothing of several.
+// Bounds holds the maximum of each resource; nil means unlimited. Jobs and Submitted do not apply per job,
+// and Wall applies only per job.
 type Bounds struct {
-	Jobs      *uint32  `json:"jobs,omitempty"`      // that run
-	Submitted *uint32  `json:"submitted,omitempty"` // that run or wait; elements of arrays count
+	Jobs      *uint32  `json:"jobs,omitempty"`      // running jobs
+	Submitted *uint32  `json:"submitted,omitempty"` // running and pending jobs, counting array elements
 	Nodes     *uint32  `json:"nodes,omitempty"`     // counted once for each job on them
 	CPUs      *uint32  `json:"cpus,omitempty"`
 	MemoryMiB *uint64  `json:"memory_mib,omitempty"`
 	GPUs      *uint32  `json:"gpus,omitempty"` // of any type
-	Gres      Gres     `json:"gres,omitempty"` // a name without a type bounds all types together
-	Wall      Duration `json:"wall,omitempty"` // time limit of one job; 0: no bound
+	Gres      Gres     `json:"gres,omitempty"` // an untyped name limits all types together
+	Wall      Duration `json:"wall,omitempty"` // longest time limit of one job; 0: unlimited
 }
 
-// NodeSpec is what the cluster's operator says of nodes, whether they have registered or
-// not. Of several for one node all features count, and the last weight.
+// NodeSpec sets attributes of nodes, which need not have registered yet. If several match a node, it gets all
+// their features and the last weight.
 type NodeSpec struct {
 	Nodes    string   `json:"nodes" hcl:"nodes,label"` // host list
-	Features []string `json:"features,omitempty"`      // beside those that the agent's labels give
+	Features []string `json:"features,omitempty"`      // in addition to those from the agent's labels
 	Weight   uint32   `json:"weight,omitempty"`        // lower is used first; 0: 1
 }
 
-// Reservation keeps nodes for some, or for nobody, during a time.
+// Reservation sets nodes aside during a period, for some users and accounts or for maintenance.
 type Reservation struct {
 	Name        string    `json:"name" hcl:"name,label"`
 	Start       time.Time `json:"start"`
 	End         time.Time `json:"end"`
 	Nodes       string    `json:"nodes"`                 // host list, or AllNodes
-	Users       []string  `json:"users,omitempty"`       // who may use it, whatever the account
-	Accounts    []string  `json:"accounts,omitempty"`    // whose jobs may use it, and those of accounts below
-	Maintenance bool      `json:"maintenance,omitempty"` // nobody runs there; it may lie over others
+	Users       []string  `json:"users,omitempty"`       // users who may use it, with any account
+	Accounts    []string  `json:"accounts,omitempty"`    // accounts that may use it, including their sub-accounts
+	Maintenance bool      `json:"maintenance,omitempty"` // no job may run there; it may overlap other reservations
 }
 
-// AllNodes in a reservation stands for every node, also those that register later.
+// AllNodes in a reservation means every node, including those that register later.
 const AllNodes = "ALL"
 
-// PriorityRules are the weights of the multifactor priority: each factor is from 0 to 1,
-// and a job's priority their weighted sum less its nice value. All weights 0: first come,
-// first served.
+// PriorityRules holds the weights of the multifactor priority. Each factor is between 0 and 1, and a job's
+// priority is their weighted sum minus its nice value. If all weights are 0, the order is first come, first
+// served.
 type PriorityRules struct {
 	Age       uint32 `json:"age,omitempty"`
 	FairShare uint32 `json:"fair_share,omitempty"`
@@ -194,30 +193,30 @@ type PriorityRules struct {
 
 	FavorSmall bool `json:"favor_small,omitempty"` // the job size factor is 1 for the smallest jobs, not for the largest
 
-	MaxAge   Duration `json:"max_age,omitempty"`   // when the age factor is 1; 0: 7 days
-	HalfLife Duration `json:"half_life,omitempty"` // after which usage counts half; 0: 7 days
+	MaxAge   Duration `json:"max_age,omitempty"`   // the wait at which the age factor reaches 1; 0: 7 days
+	HalfLife Duration `json:"half_life,omitempty"` // half-life of usage decay; 0: 7 days
 	Billing  Billing  `json:"billing,omitzero"`
 }
 
-// Billing says what a second of each resource counts for fair share, in thousandths. All
-// 0: a CPU counts 1000 and nothing else does.
+// Billing holds the fair-share weight of one second of each resource, in thousandths. If all are 0, a CPU
+// counts 1000 and other resources count nothing.
 type Billing struct {
 	CPU uint32 `json:"cpu,omitempty"`
 	GiB uint32 `json:"gib,omitempty"`
 	GPU uint32 `json:"gpu,omitempty"`
 }
 
-// PluginUse is an installed plugin that is to be at work.
+// PluginUse names an installed plugin to activate.
 type PluginUse struct {
 	Name    string          `json:"name" hcl:"name,label"`
 	Version string          `json:"version"`
 	Config  json.RawMessage `json:"config,omitempty"` // nil: none
 	Grants  []string        `json:"grants,omitempty"`
-	Routine Routine         `json:"routine,omitzero"` // of a check
+	Routine Routine         `json:"routine,omitzero"` // the schedule of a health check
 }
 
-// Normalize puts lists into order, writes out what is implied and leaves out what means
-// nothing, so that equal specs are equal values. Every cluster has a partition.
+// Normalize sorts lists, fills in implied values and drops meaningless ones, so that equivalent
+// specifications are equal values. The result has at least one partition.
 func (s *ClusterSpec) Normalize() {
 	if len(s.Partitions) == 0 {
 		s.Partitions = []Partition{{Name: DefaultPartition}}
@@ -257,8 +256,7 @@ func normalizePlugins(uses []PluginUse) {
 	}
 }
 
-// CanonicalJSON returns a value without spaces and with keys in order, and what is no
-// JSON as it is.
+// CanonicalJSON returns a JSON value with sorted keys and no whitespace. Invalid JSON is returned unchanged.
 func CanonicalJSON(text []byte) []byte {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()

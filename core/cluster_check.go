@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// SpecProblem is one thing wrong with a ClusterSpec.
+// SpecProblem is one validation error in a ClusterSpec.
 type SpecProblem struct {
-	At   string // dotted, with names as files write them: "partition.gpu.max_time"
+	At   string // dotted path, with the names used in files: "partition.gpu.max_time"
 	Text string
 }
 
-// String writes the place and the text.
+// String returns the path and the message.
 func (p SpecProblem) String() string { return p.At + ": " + p.Text }
 
-// Validate returns an Invalid error with everything that Check finds, a line each, or nil.
+// Validate returns an Invalid error with one line per problem that Check finds, or nil.
 func (s *ClusterSpec) Validate() error {
 	problems := s.Check()
 	if len(problems) == 0 {
@@ -30,8 +30,8 @@ func (s *ClusterSpec) Validate() error {
 	return Errorf(Invalid, "%s", strings.Join(lines, "\n"))
 }
 
-// Check returns everything that is wrong with a normalized spec, whatever the cluster's
-// jobs, nodes and plugins are.
+// Check returns all problems of a normalized specification that do not depend on the cluster's jobs, nodes
+// and plugins.
 func (s *ClusterSpec) Check() []SpecProblem {
 	c := specChecker{
 		ClusterSpec: s, partitions: map[string]bool{}, qos: map[string]bool{}, accounts: map[string]bool{}, users: map[string]bool{},

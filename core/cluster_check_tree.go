@@ -96,8 +96,8 @@ func (c *specChecker) checkAccounts() {
 	}
 }
 
-// MaxReservations bounds how many there are: each is compared with the others, and with
-// the time limit of jobs.
+// MaxReservations limits the number of reservations, because each is compared with the others and with the
+// time limits of jobs.
 const MaxReservations = 512
 
 func (c *specChecker) checkReservations() {

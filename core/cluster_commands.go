@@ -1,23 +1,22 @@
 package core
 
-// ReplaceSpec replaces the specification of the cluster, and puts the plugins that it
-// names to work in place of all others. It is refused if the specification or an active
-// plugin has changed since Seen, and if jobs that are not over need what it leaves out.
-// Result: SpecReplaced.
+// ReplaceSpec replaces the cluster's specification, activates the plugins that it names and deactivates all
+// others. It is refused if the specification or an active plugin has changed since Seen, or if it removes
+// something that unfinished jobs need. Result: SpecReplaced.
 type ReplaceSpec struct {
 	Spec ClusterSpec
 	Seen uint64 // the index of the specification that the change was planned on
 	By   string
 
-	// Bills has jobs billed from now on, if they were not. It came later than the command:
-	// who reads an old log must come to what was so then.
+	// Bills turns usage accounting on, if it is off. Older log entries lack the field, and must replay
+	// without accounting.
 	Bills bool
 }
 
-// SpecReplaced answers ReplaceSpec.
+// SpecReplaced is the result of ReplaceSpec.
 type SpecReplaced struct {
-	Index     uint64 // of the specification now
-	Unchanged bool   // it was so before
+	Index     uint64 // of the current specification
+	Unchanged bool   // the command changed nothing
 }
 
 func (ReplaceSpec) command() {}

@@ -2,24 +2,23 @@ package core
 
 import "time"
 
-// Command is a change of the replicated state: one of the structs below. Its time is
-// the leader's, stamped when the command enters the log; it carries none itself.
+// Command is a change of the replicated state: one of this package's command structs. It has no timestamp of
+// its own; the leader stamps the log entry.
 type Command interface{ command() }
 
-// Result is what applying a command gave: the struct named beside each command.
-// A command that the state refuses gives an error with a kind instead, and changes
-// nothing.
+// Result is the result of applying a command, of the type that the command's comment names. A refused command
+// changes nothing and returns an error with a Kind instead.
 type Result any
 
-// SubmitJobs queues jobs, all or none. A repeat with a known RequestKey queues nothing
-// and gives the first answer again. Result: Submitted.
+// SubmitJobs queues jobs, all or none. A repeat with a known RequestKey queues nothing and returns the
+// original result. Result: Submitted.
 type SubmitJobs struct {
-	RequestKey string // made by the client, random, at most 64 bytes
+	RequestKey string // idempotency key: random, chosen by the client, at most 64 bytes
 	Jobs       []Submission
 	State      []StateChange // the writes of admission rules, sorted by plugin
 }
 
-// Submission is one job, or one array, with what it runs.
+// Submission is one job or array, with its payload.
 type Submission struct {
 	Spec    JobSpec
 	Payload Payload
@@ -29,10 +28,10 @@ type Submission struct {
 	Options []string
 }
 
-// Submitted answers SubmitJobs.
+// Submitted is the result of SubmitJobs.
 type Submitted struct {
 	Jobs      []JobID // one for each submission, in order
-	Duplicate bool    // the request key was known
+	Duplicate bool    // the idempotency key had been used before
 }
 
 // JobRef names a job, or one element of an array by its index.
@@ -41,25 +40,26 @@ type JobRef struct {
 	Index *uint32 // nil: the whole record or the whole array
 }
 
-// CancelJobs ends jobs: pending ones at once, running ones when their agent has ended
-// them. Cancelling a job that is over is not an error. Result: Controlled.
+// CancelJobs cancels jobs: pending ones at once, and running ones once their agent has terminated them.
+// Cancelling a finished job is not an error. Result: Controlled.
 type CancelJobs struct {
 	JobSelection
-	By string // who asked
+	By string // the requesting user
 }
 
-// ApplyPlan starts what still fits and records why the rest waits. Result: Planned.
+// ApplyPlan starts the jobs of a plan that still fit, and records the pending reasons of the rest. Result:
+// Planned.
 type ApplyPlan struct{ Plan Plan }
 
-// Planned answers ApplyPlan.
+// Planned is the result of ApplyPlan.
 type Planned struct {
 	Started   []JobID  // the records that now run, in the plan's order
-	Preempted []JobID  // those that were told to make way
+	Preempted []JobID  // the jobs that are being preempted
 	Refused   []string // one sentence for each start or preemption that is no longer possible
 }
 
-// ReportJobs tells what agents saw of jobs. Reports of an older attempt, or about jobs
-// that are over, change nothing. Result: Reported.
+// ReportJobs records agents' reports of job exits. Reports about an older attempt or a finished job are
+// ignored. Result: Reported.
 type ReportJobs struct{ Reports []JobReport }
 
 // JobReport is the end of one attempt of a job.
@@ -75,29 +75,30 @@ type JobReport struct {
 
 	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
 
-	// Unstarted says that nothing of the job ran: it is queued again, and held when that has
-	// happened several times, unless it was submitted with --no-requeue.
+	// Unstarted means that no part of the job ran. The job is requeued, and held after several such attempts,
+	// unless it was submitted with --no-requeue.
 	Unstarted bool
-	Drain     string // why the node that reports must take no more jobs; empty: it may
+	Drain     string // the reason to drain the reporting node; empty: do not drain it
 
 	// FaultyNode names the node whose own fault ended the attempt. The job is not held for it.
 	FaultyNode string
-	// UnknownUser says that the node cannot find the job's user. The leader decides whose fault that is.
+	// UnknownUser means that the node cannot resolve the job's user. The leader decides whether the node or
+	// the job is at fault.
 	UnknownUser bool
 
-	EndedAt time.Time     // from an agent by its clock, in a command by the leader's; zero: now
+	EndedAt time.Time     // by the agent's clock in its report, by the leader's in a command; zero: now
 	Ran     time.Duration // from launch to end, by a monotonic clock; 0: not measured
 }
 
-// Reported answers ReportJobs.
+// Reported is the result of ReportJobs.
 type Reported struct {
 	Ended []JobID // the jobs that these reports ended
 }
 
-// ReportUsage tells what the tasks of jobs used on nodes where their scripts do not run. Result: nil.
+// ReportUsage records the resource usage of jobs on nodes other than their first. Result: nil.
 type ReportUsage struct{ Nodes []NodeUsage }
 
-// NodeUsage is one attempt's on one node.
+// NodeUsage is the usage of one attempt on one node.
 type NodeUsage struct {
 	Job     JobID
 	Attempt uint32
@@ -107,10 +108,9 @@ type NodeUsage struct {
 	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
 }
 
-// RegisterNode says that an agent speaks for a node. If another registration spoke for
-// it before, the node's facts are replaced and its jobs stay as they are, unless the
-// machine was started anew in between: then nothing of them is left, and they end as
-// NODE_FAIL. Result: nil.
+// RegisterNode registers an agent for a node. If it replaces an earlier registration, the node's attributes
+// are replaced and its jobs are kept, unless the machine has rebooted: then they end as NODE_FAIL. Result:
+// nil.
 type RegisterNode struct {
 	Name     string
 	Address  string
@@ -122,7 +122,7 @@ type RegisterNode struct {
 	OS       string
 }
 
-// DrainNode takes a node out of service for new jobs, or puts it back. Result: nil.
+// DrainNode drains a node, so that no new jobs start on it, or resumes it. Result: nil.
 type DrainNode struct {
 	Name   string
 	Drain  bool
@@ -130,11 +130,11 @@ type DrainNode struct {
 	By     string
 }
 
-// MarkNodes says which nodes stopped or resumed answering. The jobs of a node that
-// goes down end as NODE_FAIL. Result: nil.
+// MarkNodes marks nodes as down or up, following their heartbeats. The jobs of a node that goes down end as
+// NODE_FAIL. Result: nil.
 type MarkNodes struct{ Marks []NodeMark }
 
-// NodeMark is one node's new standing.
+// NodeMark is one node's new status.
 type NodeMark struct {
 	Name    string
 	Down    bool
@@ -142,21 +142,21 @@ type NodeMark struct {
 	HeardAt time.Time // the last heartbeat, at which its jobs end; zero: they end now
 }
 
-// Forget drops terminal jobs that ended before EndedBefore and were last changed at or
-// below HistoryIndex, and request keys first seen before EndedBefore. Result: Forgotten.
+// Forget purges finished jobs that ended before EndedBefore and were last changed at or below HistoryIndex,
+// and idempotency keys first seen before EndedBefore. Result: Forgotten.
 type Forget struct {
 	EndedBefore  time.Time
-	HistoryIndex uint64 // what the leader's job history has on disk
+	HistoryIndex uint64 // the log index up to which the leader's job history is on disk
 }
 
-// Forgotten answers Forget.
+// Forgotten is the result of Forget.
 type Forgotten struct{ Jobs, Requests int }
 
-// AnnounceMember says where a controller serves the API, so that any other can forward
-// to it. Result: nil.
+// AnnounceMember records a controller's API address, so that the others can forward requests to it. Result:
+// nil.
 type AnnounceMember struct{ Member Member }
 
-// Member is one controller as the replicated state knows it.
+// Member is a controller's entry in the replicated state.
 type Member struct {
 	ServerID   string `json:"server_id"` // name#incarnation
 	Name       string `json:"name"`

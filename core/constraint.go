@@ -6,14 +6,13 @@ import (
 	"strings"
 )
 
-// Constraint is what --constraint asks of the features of a job's nodes: "a&b", "a|b",
-// "a&(b|c)"; "[a|b]": all nodes with the same one; "a*2&b*4": so many nodes with each.
-// The zero value asks for nothing.
+// Constraint is a parsed --constraint expression on node features: "a&b", "a|b" or "a&(b|c)"; "[a|b]", for
+// which all nodes must have the same one; or "a*2&b*4", which counts nodes. The zero value matches all nodes.
 type Constraint struct {
-	// Options are tests of one node. All nodes of a job pass the same one.
+	// Options are alternative tests. All nodes of a job must pass the same one.
 	Options []FeatureTest
-	// Counted are how many of the nodes must pass a test; the others need not. Each is
-	// counted by itself: a node serves one of them.
+	// Counted holds tests that only a number of the nodes must pass. Each node counts toward only one of
+	// them.
 	Counted []FeatureCount
 }
 
@@ -23,7 +22,7 @@ type FeatureCount struct {
 	Nodes uint32 // at least 1
 }
 
-// FeatureTest is a test of one node's features: one of Any must have all of its features.
+// FeatureTest tests one node, which must have all the features in at least one element of Any.
 type FeatureTest struct{ Any [][]string }
 
 // Match reports whether a node with these features passes.
@@ -40,8 +39,8 @@ const maxCounts = 8
 // maxConstraint bounds how many combinations an expression may stand for.
 const maxConstraint = 64
 
-// ParseConstraint reads an expression. & binds as strongly as |, from left to right, as
-// in Slurm; parentheses group.
+// ParseConstraint parses a constraint. As in Slurm, & and | have equal precedence and associate to the left;
+// parentheses group.
 func ParseConstraint(text string) (Constraint, error) {
 	if text == "" {
 		return Constraint{}, nil
@@ -57,7 +56,7 @@ func ParseConstraint(text string) (Constraint, error) {
 	return c, nil
 }
 
-// JoinConstraints returns the expression for nodes that meet both; an empty one asks for nothing.
+// JoinConstraints returns the conjunction of two constraints. Either may be empty.
 func JoinConstraints(a, b string) string {
 	if a == "" || b == "" {
 		return a + b

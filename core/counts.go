@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// FoldCounts writes a number for each node in Slurm's notation, with equal neighbours together: "4(x2),3".
+// FoldCounts formats per-node counts in Slurm's run-length notation: "4(x2),3".
 func FoldCounts(counts []uint32) string {
 	var parts []string
 	for i := 0; i < len(counts); {

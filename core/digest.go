@@ -2,12 +2,12 @@ package core
 
 import "encoding/hex"
 
-// Digest stands for a replicated state: replicas at one index of the log whose digests
-// differ hold different states. Those of different formats say nothing about each other.
+// Digest is a checksum of the replicated state. Different digests at the same log index mean state
+// divergence. Digests of different formats are not comparable.
 type Digest struct {
-	Format uint32 // grows when the same state gets another sum
+	Format uint32 // raised whenever the sum of an unchanged state changes
 	Sum    [32]byte
 }
 
-// String returns the beginning of the sum in hex, enough to tell two apart in a log.
+// String returns a hex prefix of the sum, for log messages.
 func (d Digest) String() string { return hex.EncodeToString(d.Sum[:8]) }

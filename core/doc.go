@@ -1,6 +1,6 @@
-// Package core holds Rowel's domain: jobs, nodes, resources, plans, the commands
-// that change them and the kinds of error that everything else speaks in.
+// Package core defines Rowel's domain types: jobs, nodes, resources, plans, the commands that change them,
+// and the kinds of error.
 //
-// It is pure values and functions. It knows no storage, no network and no clock:
-// whoever needs the time gives it as an argument. Every other package may import it.
+// It has only plain values and pure functions, and uses no storage, network or clock: callers pass the time
+// as an argument. Any other package may import it.
 package core

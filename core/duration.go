@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// Duration is a time.Duration that files write as Go does, without parts that are zero:
-// "90s", "24h".
+// Duration is a time.Duration whose text form omits zero components: "90s", "24h".
 type Duration time.Duration
 
-// String returns the duration as files write it.
+// String returns the duration's text form.
 func (d Duration) String() string {
 	text := time.Duration(d).String()
 	if strings.HasSuffix(text, "m0s") {
@@ -24,7 +23,7 @@ func (d Duration) String() string {
 // MarshalText writes the duration as String does.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText reads a duration in Go's form.
+// UnmarshalText parses a duration as time.ParseDuration does.
 func (d *Duration) UnmarshalText(text []byte) error {
 	parsed, err := time.ParseDuration(string(text))
 	if err != nil {

@@ -5,21 +5,21 @@ import (
 	"fmt"
 )
 
-// Kind says what a caller can do about an error. The API maps each kind to one
-// status code and the CLI maps each to one exit code, in one place each.
+// Kind classifies an error by how the caller can respond. The API maps each kind to one status code, and the
+// CLI to one exit code.
 type Kind uint8
 
-// The kinds of error. Internal is the zero value: an error nobody classified.
+// The kinds of error. Internal is the zero value, and the kind of an unclassified error.
 const (
-	Internal    Kind = iota // a defect in Rowel
-	Invalid                 // the request can never succeed as it is
-	NotFound                // the thing named does not exist
-	Conflict                // the thing exists but its state forbids this
-	NotLeader               // not done: ask the leader
-	Unavailable             // not done: try again later or elsewhere
-	Unknown                 // maybe applied: retry with the same request key
-	Denied                  // the caller may not do this
-	Exhausted               // a bound was reached: size, rate, depth
+	Internal    Kind = iota // a bug in Rowel
+	Invalid                 // the request is invalid; retrying cannot help
+	NotFound                // the named object does not exist
+	Conflict                // the object's current state does not allow the request
+	NotLeader               // not applied: send it to the leader
+	Unavailable             // not applied: retry later or on another controller
+	Unknown                 // outcome unknown: retry with the same idempotency key
+	Denied                  // permission denied
+	Exhausted               // a size, rate or depth limit was exceeded
 )
 
 var kindNames = [...]string{
@@ -27,7 +27,7 @@ var kindNames = [...]string{
 	"unavailable", "unknown", "denied", "exhausted",
 }
 
-// String returns the kind in words.
+// String returns a description of the kind.
 func (k Kind) String() string {
 	if int(k) < len(kindNames) {
 		return kindNames[k]
@@ -35,8 +35,8 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", k)
 }
 
-// Errorf makes an error of a kind. Its text is a sentence for the person who asked:
-// what, where and what to do next. A %w verb sets its cause as fmt.Errorf does.
+// Errorf returns an error of a kind. The message is for the user, and should give the problem, its location
+// and the remedy. A %w verb wraps a cause, as in fmt.Errorf.
 func Errorf(kind Kind, format string, args ...any) error {
 	return &kindError{kind: kind, error: fmt.Errorf(format, args...)}
 }
@@ -65,9 +65,9 @@ const (
 	ExitOK          = 0
 	ExitFailure     = 1  // the request was understood and refused
 	ExitUsage       = 64 // bad command line
-	ExitBadInput    = 65 // bad input file
-	ExitUnavailable = 69 // no controller answered, or it cannot serve now
-	ExitCoreDied    = 70 // the Raft core is dead
+	ExitBadInput    = 65 // invalid input file
+	ExitUnavailable = 69 // no controller is reachable, or none can serve now
+	ExitCoreDied    = 70 // fatal error in the Raft core
 	ExitCannotOpen  = 73 // cannot create or lock the data directory
 	ExitBadConfig   = 78 // bad configuration
 )

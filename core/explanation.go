@@ -2,29 +2,28 @@ package core
 
 import "time"
 
-// Explanation says why a job waits, as the scheduler sees it now.
+// Explanation is the scheduler's current account of why a job is pending.
 type Explanation struct {
 	Job     *Job
-	Reason  Reason // of this moment: a record may be half a second behind
+	Reason  Reason // current; the job's record may lag by half a second
 	Message string
 
-	Nodes uint32    // that it is to get
-	Need  Resources // on each of them
+	Nodes uint32    // node count
+	Need  Resources // per node
 
-	// How many nodes there are, how many fall out at which rule, in the order in which the
-	// rules are asked, and how many have room at the moment. A node counts at the first rule
-	// that it does not pass.
+	// The number of nodes, how many each rule eliminates, in evaluation order, and how many have enough free
+	// resources now. A node counts toward the first rule that it fails.
 	Total uint32
 	Rules []RuleCount
 	Free  uint32
 
-	Ahead    uint32        // pending jobs of its partition that are looked at before it
-	Expected ExpectedStart // its own, if a policy has said one
+	Ahead    uint32        // pending jobs ahead of it in its partition
+	Expected ExpectedStart // the policy's estimate for this job, if any
 }
 
-// RuleCount is how many nodes a rule keeps from a job, with the first of them.
+// RuleCount is the number of nodes that one rule eliminates for a job, with the first of them.
 type RuleCount struct {
-	Rule     string // as in "are not in partition gpu"
+	Rule     string // such as "are not in partition gpu"
 	Nodes    uint32
 	Examples []string
 }
@@ -36,5 +35,5 @@ type ExpectedStart struct {
 	At    time.Time // zero: not known
 	Nodes []string
 
-	Partition string // of several that the job may run in; empty: its own
+	Partition string // the one chosen, if the job names several; empty: its own
 }

@@ -7,30 +7,30 @@ import (
 	"strings"
 )
 
-// Gres is a list of generic resources and how many there are of each, written as Slurm
-// does: "gpu:a100:4,nic:1". ParseGres makes the one form that equal lists have, in order
-// and each once, so that == compares them. The zero value is none.
+// Gres is a list of generic resources (GRES) with their counts, in Slurm's syntax: "gpu:a100:4,nic:1".
+// ParseGres returns a canonical form, sorted and without duplicates, so == compares lists. The zero value is
+// empty.
 //
-// A node has concrete resources, of one type or of none. A request may leave the type
-// out: "gpu:2" takes any two.
+// A node's resources are concrete: each has one type or none. A request without a type matches any: "gpu:2"
+// takes any two GPUs.
 type Gres string
 
 // GresItem is one generic resource of a list.
 type GresItem struct {
 	Name  string
-	Type  string // empty: none, and in a request any
+	Type  string // empty: untyped, or in a request any type
 	Count uint32 // at least 1
 }
 
-// Bounds on a list of generic resources.
+// The limits of a list of generic resources.
 const (
 	maxGresItems = 32
 	maxGresCount = 1 << 20
 	maxGresName  = 64
 )
 
-// ParseGres reads items by commas, each NAME[:TYPE][:COUNT], the count 1 if it is left
-// out and with K for 1024. "none" and the empty text are no resources.
+// ParseGres parses a comma-separated list of NAME[:TYPE][:COUNT]. The count defaults to 1, and the suffix K
+// multiplies it by 1024. "none" and "" are the empty list.
 func ParseGres(text string) (Gres, error) {
 	if text == "" || text == "none" {
 		return "", nil
@@ -124,7 +124,7 @@ func joinGres(items []GresItem) Gres {
 	return Gres(b.String())
 }
 
-// Items returns the list's items in order: by name, then by type, none first.
+// Items returns the items sorted by name, then by type, with the untyped item first.
 func (g Gres) Items() []GresItem {
 	if g == "" {
 		return nil
@@ -139,7 +139,7 @@ func (g Gres) Items() []GresItem {
 	return items
 }
 
-// Count returns how many of a name there are, of all types together.
+// Count returns the count of a resource, summed over its types.
 func (g Gres) Count(name string) uint32 {
 	var count uint32
 	for _, item := range g.Items() {
@@ -158,12 +158,12 @@ func (g Gres) Plus(other Gres) Gres {
 	return joinGres(append(g.Items(), other.Items()...))
 }
 
-// Times returns n of each.
+// Times returns g with every count multiplied by n.
 func (g Gres) Times(n uint32) Gres {
 	return g.scaled(func(count uint32) uint32 { return uint32(min(uint64(count)*uint64(n), maxGresCount)) })
 }
 
-// Over returns what each of n parts gets, rounded up.
+// Over returns g with every count divided by n, rounded up.
 func (g Gres) Over(n uint32) Gres {
 	return g.scaled(func(count uint32) uint32 { return (count + n - 1) / n })
 }
@@ -176,9 +176,8 @@ func (g Gres) scaled(by func(uint32) uint32) Gres {
 	return joinGres(items)
 }
 
-// From returns which of the concrete resources in free the request g takes, and false if
-// they do not suffice. Named types are served first; a request for any type takes from
-// those with the first names.
+// From returns the concrete resources that the request g takes from free, and false if free has too few.
+// Typed requests are served first; untyped ones take types in name order.
 func (g Gres) From(free Gres) (taken Gres, ok bool) {
 	if g == "" {
 		return "", true
@@ -211,8 +210,7 @@ func (g Gres) From(free Gres) (taken Gres, ok bool) {
 	return joinGres(out), true
 }
 
-// Minus returns what is left of g once the concrete resources in other are taken away,
-// never less than nothing.
+// Minus subtracts the concrete resources in other from g. No count goes below zero.
 func (g Gres) Minus(other Gres) Gres {
 	if g == "" || other == "" {
 		return g

@@ -12,9 +12,9 @@ import (
 // any of it is written out.
 const maxHosts = 1 << 16
 
-// ExpandHosts returns the node names that a host list stands for, in its order and each
-// once: "n[001-003,7],login" is n001, n002, n003, n7, login. Brackets may stand anywhere
-// in a name and more than once; what has a leading zero keeps its width.
+// ExpandHosts expands a host list into node names, in order and without duplicates: "n[001-003,7],login" is
+// n001, n002, n003, n7, login. A name may have several bracket ranges, at any position. Numbers with a
+// leading zero keep their width.
 func ExpandHosts(text string) ([]string, error) {
 	var names []string
 	seen := map[string]struct{}{}
@@ -104,8 +104,8 @@ func hostRange(text string) (first, last uint64, width int, err error) {
 	return first, last, width, nil
 }
 
-// FoldHosts writes node names as Slurm does, neighbours folded: "n[1-3,7],login". Names
-// come out by prefix, then by number. ExpandHosts reads it back.
+// FoldHosts compresses node names into a Slurm host list: "n[1-3,7],login". Names are sorted by prefix, then
+// by number. ExpandHosts is its inverse.
 func FoldHosts(names []string) string {
 	var plain, list []string
 	var numbered []numberedHost
@@ -139,14 +139,14 @@ func FoldHosts(names []string) string {
 	return strings.Join(append(list, plain...), ",")
 }
 
-// CompareHosts puts node names in order by prefix, then by number.
+// CompareHosts orders node names by prefix, then by number.
 func CompareHosts(a, b string) int {
 	first, _ := numberHost(a)
 	second, _ := numberHost(b)
 	return cmp.Or(cmp.Compare(first.prefix, second.prefix), cmp.Compare(first.number, second.number), cmp.Compare(a, b))
 }
 
-// Neighbours reports whether the names of nodes, all different, follow one another in some order.
+// Neighbours reports whether distinct node names, given in any order, are numbered consecutively.
 func Neighbours(names []string) bool {
 	hosts := make([]numberedHost, len(names))
 	for i, name := range names {

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// IndexSet is a set of array indices kept as ordered ranges that do not touch, so that
-// "0-99999" costs one. The zero value is empty. Its methods never change the receiver's
-// ranges in place: a set may be shared between versions of a record.
+// IndexSet is a set of array indices, stored as sorted, non-adjacent ranges, so "0-99999" takes one range.
+// The zero value is empty. Its methods never modify ranges in place, so versions of a record can share a set.
 type IndexSet struct {
 	ranges []IndexRange
 }
@@ -77,8 +76,8 @@ func (s IndexSet) All() iter.Seq[uint32] {
 	}
 }
 
-// Without returns the set less one index. To take the first index of a single range is
-// cheap however many ranges follow: that is how an array starts.
+// Without returns the set without one index. Removing the first index of a range is cheap regardless of how
+// many ranges follow, which keeps array starts fast.
 func (s IndexSet) Without(index uint32) IndexSet {
 	if len(s.ranges) > 0 && s.ranges[0].First == index && s.ranges[0].Last == index {
 		return IndexSet{ranges: s.ranges[1:]}
@@ -99,7 +98,7 @@ func (s IndexSet) Without(index uint32) IndexSet {
 	return IndexSet{ranges: kept}
 }
 
-// String returns the set as sbatch --array writes it: "1,3,5-9,10-20:2".
+// String returns the set in the syntax of sbatch --array: "1,3,5-9,10-20:2".
 func (s IndexSet) String() string {
 	var b strings.Builder
 	for i, r := range s.ranges {
@@ -131,8 +130,8 @@ func (s *IndexSet) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Bounds on one array. Its ranges are copied whenever one of them shrinks, so they are
-// few; 4 KiB of text, the most that a description may have, cannot write more.
+// The limits of one array. The ranges are copied whenever one shrinks, so their number is kept small; a
+// description, at most 4 KiB, cannot hold more.
 const (
 	MaxArrayElements = 100_000
 	MaxArrayRanges   = 2048

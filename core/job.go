@@ -12,41 +12,41 @@ type JobID uint64
 // String returns the number in decimal.
 func (id JobID) String() string { return strconv.FormatUint(uint64(id), 10) }
 
-// Unlimited is the time limit of a job that may run for ever.
+// Unlimited is the time limit of a job that has none.
 const Unlimited time.Duration = 0
 
-// DefaultPartition is the one partition of a cluster whose specification names none.
+// DefaultPartition is the only partition of a cluster whose specification defines none.
 const DefaultPartition = "main"
 
-// BasePriority is the priority of a job whose owner asked for no change.
+// BasePriority is the priority of a job with no priority adjustment.
 const BasePriority = 1 << 20
 
-// JobSpec is what was asked for. One that a record holds never changes: an update gives
-// the record another. The elements of an array share one.
+// JobSpec is a job's request. It is immutable once a record holds it: an update replaces it. The elements of
+// an array share one.
 type JobSpec struct {
 	Name      string `json:"name"`
 	User      string `json:"user"`
 	UID       uint32 `json:"uid"`
 	GID       uint32 `json:"gid"`
-	Partition string `json:"partition"`         // empty: the default; records have one
-	Account   string `json:"account,omitempty"` // who pays; empty: the user's default
+	Partition string `json:"partition"`         // empty: the default partition; always set in a record
+	Account   string `json:"account,omitempty"` // the account to charge; empty: the user's default
 	QOS       string `json:"qos,omitempty"`     // empty: the account's default
 	Comment   string `json:"comment,omitempty"`
 
 	Nodes       uint32        `json:"nodes"`               // at least 1
-	MaxNodes    uint32        `json:"max_nodes,omitempty"` // more than Nodes will do, up to this; 0: exactly Nodes
+	MaxNodes    uint32        `json:"max_nodes,omitempty"` // upper end of a node range; 0: exactly Nodes
 	Tasks       uint32        `json:"tasks"`               // at least 1
 	CPUsPerTask uint32        `json:"cpus_per_task"`       // at least 1
-	MemoryMiB   uint64        `json:"memory_mib"`          // on each node; 0: not constrained
+	MemoryMiB   uint64        `json:"memory_mib"`          // per node; 0: not constrained
 	MemPerCPU   uint64        `json:"mem_per_cpu_mib,omitempty"`
-	Gres        Gres          `json:"gres,omitempty"` // on each node
+	Gres        Gres          `json:"gres,omitempty"` // per node
 	TimeLimit   time.Duration `json:"-"`              // whole seconds; Unlimited when 0
 	Nice        uint32        `json:"nice"`
-	Exclusive   bool          `json:"exclusive,omitempty"` // its nodes run nothing else, and all they have is its own
+	Exclusive   bool          `json:"exclusive,omitempty"` // the job shares no node, and gets all resources of its nodes
 
-	Hold      bool `json:"hold,omitempty"`       // held from the start, by its owner
-	Requeue   bool `json:"requeue,omitempty"`    // queued again when its node fails
-	NoRequeue bool `json:"no_requeue,omitempty"` // never queued again, whoever asks
+	Hold      bool `json:"hold,omitempty"`       // submit it with a user hold
+	Requeue   bool `json:"requeue,omitempty"`    // requeue it when its node fails
+	NoRequeue bool `json:"no_requeue,omitempty"` // never requeue it, even on request
 
 	WorkDir string `json:"work_dir"`
 	Output  string `json:"output"` // pattern; empty: the agent's spool
@@ -73,16 +73,16 @@ func (s *JobSpec) From() Origin {
 	return *s.Origin
 }
 
-// ArraySpec asks for one job for each index.
+// ArraySpec requests a job array, with one job per index.
 type ArraySpec struct {
 	Indices     IndexSet `json:"indices"`
 	MaxAtOnce   uint32   `json:"max_at_once,omitempty"` // %limit; 0: all
 	Description string   `json:"description"`           // as typed: "0-15%4"
 }
 
-// PerNode returns what the job asks for on each node if it gets that many, at least 1.
-// Tasks are spread evenly; when they do not divide, every node is charged for the
-// fullest one. An exclusive job takes the rest of the node as well.
+// PerNode returns the job's request per node for a node count of at least 1. Tasks are spread evenly; if they
+// do not divide, every node is charged as much as the fullest. An exclusive job also takes the rest of each
+// node.
 func (s *JobSpec) PerNode(nodes uint32) Resources {
 	tasks := (s.Tasks + nodes - 1) / nodes
 	on := s.On()
@@ -106,27 +106,27 @@ func (s *JobSpec) PerNode(nodes uint32) Resources {
 	return need
 }
 
-// MostNodes returns how many nodes the job may get at most.
+// MostNodes returns the job's maximum node count.
 func (s *JobSpec) MostNodes() uint32 { return max(s.Nodes, s.MaxNodes) }
 
-// Priority returns the job's place in the queue: higher goes first.
+// Priority returns the job's queue priority; higher goes first.
 func (s *JobSpec) Priority() uint32 {
 	return BasePriority - min(s.Nice, BasePriority)
 }
 
-// Payload is what a job runs. It is kept apart from the job because it is large, the
-// elements of an array share it, and nobody but an agent needs it.
+// Payload is a job's script or command, and its environment. It is stored apart from the job because it is
+// large, is shared by the elements of an array, and is needed only by agents.
 type Payload struct {
 	Script      []byte   // a batch script with its #! line; empty: Argv is the command
-	Argv        []string // the script's arguments, or a command that no shell sees
+	Argv        []string // the script's arguments, or a command to run without a shell
 	Environment []string // NAME=value
 }
 
-// HoldCommand is the command of a job that runs nothing by itself and holds its nodes for steps
-// that its owner starts from outside. Agents put a program of theirs in its place.
+// HoldCommand is the command of an allocation: a job that runs nothing itself, and holds its nodes for steps
+// that its owner starts from outside. Agents replace it with their own program.
 const HoldCommand = "rowel-hold"
 
-// Size returns the bytes that the payload takes.
+// Size returns the payload's size in bytes.
 func (p *Payload) Size() int {
 	size := len(p.Script)
 	for _, s := range p.Argv {
@@ -138,69 +138,68 @@ func (p *Payload) Size() int {
 	return size
 }
 
-// Placement is a job's share of one node.
+// Placement is a job's allocation on one node.
 type Placement struct {
 	Node string `json:"node"`
 	Resources
-	Usage Usage `json:"-"` // by its tasks there, if its script runs on another node; the job's has it too
+	Usage Usage `json:"-"` // of its tasks on this node, unless it is the first; included in Job.Usage
 
 	// SystemTime is the job's CPU time in the kernel on this node, also on the first. It is recorded from feature
 	// level 4. As a field of Usage it would enlarge every pending job.
 	SystemTime time.Duration `json:"-"`
 }
 
-// Job is one record of the queue: a job, one started or finished element of an array,
-// or all elements of an array that have not started. A *Job that came out of a View is
-// shared and must not be changed.
+// Job is one record of the queue: a job, one started or finished array element, or all unstarted elements of
+// an array. A *Job from a View is shared and must not be changed.
 type Job struct {
 	ID    JobID
 	Spec  *JobSpec
 	State JobState
-	Held  Hold // does not start until it is released, nor run on if it is suspended
+	Held  Hold // until it is released, a held job does not start, or resume if suspended
 
 	// Interactive marks an allocation of salloc or srun, which has no batch script. It is set from feature level 4.
 	Interactive bool
 
 	Reason   Reason
-	Message  string // Reason in words, with names and figures; may be empty
+	Message  string // explains Reason, with names and values; may be empty
 	Priority uint32
 	Attempt  uint32 // 0 until first started; grows with each start
 
-	// ArrayID is the ID of the array that this record belongs to, 0 for other jobs.
-	// The record of what has not started keeps the array's own ID and lists its indices
-	// in ArrayPending; when its last index leaves, it becomes that element's record.
+	// ArrayID is the ID of the record's array, or 0 for other jobs. The record of the unstarted elements
+	// keeps the array's own ID and lists their indices in ArrayPending. It finally becomes the record of the
+	// last element.
 	ArrayID      JobID
 	ArrayIndex   uint32   // when ArrayID is set and ArrayPending is empty
-	ArrayRunning uint32   // of the record of what has not started: elements that hold resources now
-	ArrayPending IndexSet // of the same record
+	ArrayRunning uint32   // in the record of the unstarted elements: elements that hold resources now
+	ArrayPending IndexSet // in the same record: the unstarted indices
 
-	Awaits *Awaits // of its dependencies what is not met; nil: nothing
+	Awaits *Awaits // unmet dependencies; nil: none
 
 	Placements []Placement // rank order; the batch script runs on the first
-	Placed     *Placer     // nil: by nobody yet; read it with PlacedBy
+	Placed     *Placer     // nil: not placed yet; read it with PlacedBy
 
 	SubmittedAt time.Time
-	StartedAt   time.Time // when it was given its nodes
+	StartedAt   time.Time // when its nodes were allocated
 	EndedAt     time.Time
 
-	Pause *Pause // nil: it had none; read it with Paused
+	Pause *Pause // nil: never suspended or preempted; read it with Paused
 
 	ExitCode    int32  // as wait(2) gives it; 0 when ended by a signal
 	Signal      int32  // the signal that ended it, or 0
-	Usage       Usage  // as its agent reported it with the end
+	Usage       Usage  // as reported by its agent when it ended
 	CancelledBy string // set once a cancel was accepted
-	RequeuedBy  string // set from an accepted requeue until its processes are gone, and in the record of that attempt
+	RequeuedBy  string // set from an accepted requeue until its processes exit, and in that attempt's record
 
 	ModifyIndex uint64 // Raft index of the last change
 }
 
-// Placer is who gave a job its nodes.
+// Placer identifies the policy and the cycle that placed a job.
 type Placer struct {
 	Policy string // such as "backfill@1.0.0"
-	Cycle  uint64 // of the scheduler
+	Cycle  uint64 // scheduling cycle number
 }
 
-// PlacedBy returns who gave the job its nodes.
+// PlacedBy returns the policy and the cycle that placed the job.
 func (j *Job) PlacedBy() Placer {
 	if j.Placed == nil {
 		return Placer{}
@@ -208,19 +207,19 @@ func (j *Job) PlacedBy() Placer {
 	return *j.Placed
 }
 
-// Pause is what kept a job from running. It stands apart because few jobs have one, and is
-// replaced, never changed.
+// Pause records a job's suspension and preemption. It is a separate struct because few jobs have one. It is
+// replaced, never modified.
 type Pause struct {
-	// A suspended job keeps its memory and generic resources, and its CPUs are others'.
-	Since       time.Time     // set until it runs on, or its processes are gone
-	Earlier     time.Duration // how long it was suspended before
-	PreemptedBy JobID         // the job that it makes way for, or made way for at its end; 0: none
+	// A suspended job keeps its memory and generic resources, and releases its CPUs.
+	Since       time.Time     // set until it resumes or its processes exit
+	Earlier     time.Duration // total duration of earlier suspensions
+	PreemptedBy JobID         // the job that is preempting it, or that ended it; 0: none
 }
 
-// Suspended reports whether the job ever was.
+// Suspended reports whether the job has ever been suspended.
 func (p Pause) Suspended() bool { return !p.Since.IsZero() || p.Earlier > 0 }
 
-// Paused returns what kept the job from running.
+// Paused returns the job's suspension and preemption data.
 func (j *Job) Paused() Pause {
 	if j.Pause == nil {
 		return Pause{}
@@ -228,7 +227,7 @@ func (j *Job) Paused() Pause {
 	return *j.Pause
 }
 
-// SetPause replaces what kept the job from running.
+// SetPause replaces the job's suspension and preemption data.
 func (j *Job) SetPause(p Pause) {
 	j.Pause = nil
 	if p != (Pause{}) {
@@ -236,11 +235,11 @@ func (j *Job) SetPause(p Pause) {
 	}
 }
 
-// ArrayMaster reports whether the record stands for elements that have not started.
+// ArrayMaster reports whether the record represents the unstarted elements of an array.
 func (j *Job) ArrayMaster() bool { return !j.ArrayPending.Empty() }
 
-// QueuedAgain reports whether the record is of an attempt that is over while its job went
-// on. Histories have such records, and the job's own besides.
+// QueuedAgain reports whether the record is a finished attempt of a job that was requeued. The history has
+// such records in addition to the job's own.
 func (j *Job) QueuedAgain() bool { return j.State.Terminal() && j.RequeuedBy != "" }
 
 // PayloadID returns the ID under which the job's payload is kept.
@@ -251,8 +250,8 @@ func (j *Job) PayloadID() JobID {
 	return j.ID
 }
 
-// DisplayID returns the job's number as squeue prints it: "12", "12_3" for an element
-// of an array, "12_[4-7%2]" for what has not started.
+// DisplayID returns the job's ID as squeue prints it: "12", "12_3" for an array element, or "12_[4-7%2]" for
+// the unstarted elements.
 func (j *Job) DisplayID() string {
 	switch {
 	case j.ArrayID == 0:
@@ -265,10 +264,9 @@ func (j *Job) DisplayID() string {
 	return fmt.Sprintf("%d_[%s]", j.ArrayID, j.ArrayPending)
 }
 
-// Startable returns how many times the record may be started now: 1 for a plain
-// pending job, the elements allowed by %limit for an array, 0 if it is not pending or
-// is held. For an element of an array that was queued again, only the state knows
-// whether the %limit leaves room.
+// Startable returns how many times the record may be started now: 1 for a plain pending job, the elements
+// that %limit allows for an array, and 0 if it is held or not pending. For a requeued array element it does
+// not check %limit, which needs the state.
 func (j *Job) Startable() uint32 {
 	if j.State != JobPending || j.Held != NotHeld {
 		return 0
@@ -283,7 +281,7 @@ func (j *Job) Startable() uint32 {
 	return count
 }
 
-// Holds returns what the job holds of one of its placements.
+// Holds returns the resources that the job currently holds in one of its placements.
 func (j *Job) Holds(p Placement) Resources {
 	if !j.Paused().Since.IsZero() {
 		p.CPUs = 0
@@ -291,7 +289,7 @@ func (j *Job) Holds(p Placement) Resources {
 	return p.Resources
 }
 
-// Ran returns for how long the job had run at a time, or at its end if that was before.
+// Ran returns the job's run time at the given time, or at its end if that is earlier.
 func (j *Job) Ran(at time.Time) time.Duration {
 	if j.StartedAt.IsZero() {
 		return 0
@@ -312,8 +310,8 @@ func (j *Job) SystemTime() (sum time.Duration) {
 	return sum
 }
 
-// ExpectedEnd returns when a running job reaches its time limit, and false if it has
-// none. Of a suspended one it is as if it ran on when it was suspended.
+// ExpectedEnd returns when a running job reaches its time limit, and false if it has none. For a suspended
+// job it ignores the current suspension.
 func (j *Job) ExpectedEnd() (time.Time, bool) {
 	if j.Spec.TimeLimit == Unlimited || j.StartedAt.IsZero() {
 		return time.Time{}, false
@@ -321,8 +319,7 @@ func (j *Job) ExpectedEnd() (time.Time, bool) {
 	return j.StartedAt.Add(j.Spec.TimeLimit + j.Paused().Earlier), true
 }
 
-// ShareOf returns what the job holds on a node, or asks for on one if that is none of its
-// own.
+// ShareOf returns the job's allocation on a node, or its per-node request if it has no placement there.
 func (j *Job) ShareOf(node string) Resources {
 	for _, placement := range j.Placements {
 		if placement.Node == node {
@@ -332,8 +329,7 @@ func (j *Job) ShareOf(node string) Resources {
 	return j.Spec.PerNode(max(1, uint32(len(j.Placements))))
 }
 
-// Transition moves the job to the next state, or returns a Conflict error if a job
-// may not go there from where it is.
+// Transition moves the job to the next state, or returns a Conflict error if that transition is not allowed.
 func (j *Job) Transition(next JobState) error {
 	if !j.State.CanBecome(next) {
 		return Errorf(Conflict, "job %s is %s and cannot become %s", j.DisplayID(), j.State, next)

@@ -2,7 +2,7 @@ package core
 
 import "time"
 
-// JobFilter narrows jobs. A job passes if it is in every list that is not empty.
+// JobFilter filters jobs. A job matches if it matches every non-empty list.
 type JobFilter struct {
 	Users      []string
 	Names      []string
@@ -10,43 +10,42 @@ type JobFilter struct {
 	States     []JobState
 	Accounts   []string
 	QOS        []string
-	Nodes      []string // that they hold resources on
+	Nodes      []string // nodes on which the job holds resources
 
 	Reservations []string
 }
 
-// Empty reports whether every job passes.
+// Empty reports whether every job matches.
 func (f *JobFilter) Empty() bool {
 	return len(f.Users)+len(f.Names)+len(f.Partitions)+len(f.States)+len(f.Accounts)+len(f.QOS)+len(f.Nodes)+len(f.Reservations) == 0
 }
 
-// JobSelection says which jobs a command is about: those of Refs that pass the filter, or
-// without Refs all that are not over and pass it. It is evaluated where the command is
-// applied, so that nothing slips through between looking and acting.
+// JobSelection selects the jobs of a command: those in Refs that match the filter or, without Refs, all
+// unfinished jobs that match. It is evaluated atomically when the command is applied.
 type JobSelection struct {
 	Refs   []JobRef
 	Filter JobFilter
-	Owner  *uint32 // who may touch only the jobs of this UID; nil: an operator
+	Owner  *uint32 // restricts the command to the jobs of this UID; nil for an operator
 }
 
-// Controlled answers a command about a selection of jobs.
+// Controlled is the result of a command on a JobSelection.
 type Controlled struct {
-	Errors  []error  // for each reference, in order: why nothing was done, or nil
-	Changed uint32   // jobs that are not as before; each element of an array counts
-	Notes   []string // of admission rules, about an update
+	Errors  []error  // one per reference, in order: why it failed, or nil
+	Changed uint32   // the number of jobs changed, counting each array element
+	Notes   []string // messages from admission rules about an update
 }
 
-// Hold says whether a job is kept from starting, and who may change that.
+// Hold is a job's hold status, which determines who may release it.
 type Hold uint8
 
 // The kinds of hold. The numbers are part of the log and of snapshots.
 const (
 	NotHeld        Hold = 0
 	HeldByUser     Hold = 1 // its owner may release it
-	HeldByOperator Hold = 2 // only an operator may
+	HeldByOperator Hold = 2 // only an operator may release it
 )
 
-// Reason returns why a pending job with this hold waits.
+// Reason returns the pending reason of a job with this hold.
 func (h Hold) Reason() Reason {
 	switch h {
 	case HeldByUser:
@@ -57,44 +56,44 @@ func (h Hold) Reason() Reason {
 	return ReasonNone
 }
 
-// HoldJobs keeps pending jobs from starting. A stronger hold stays. Result: Controlled.
+// HoldJobs keeps pending jobs from starting. It never weakens an existing hold. Result: Controlled.
 type HoldJobs struct {
 	JobSelection
 	Hold Hold // not NotHeld
 	By   string
 }
 
-// ReleaseJobs undoes holds. The owner of a job cannot undo an operator's; a job that is
-// not held stays as it is. Result: Controlled.
+// ReleaseJobs releases held jobs, and ignores other jobs. A job's owner cannot release an operator's hold.
+// Result: Controlled.
 type ReleaseJobs struct {
 	JobSelection
 	By string
 }
 
-// RequeueJobs ends running jobs and queues them again, with their ID, once their
-// processes are gone. Result: Controlled.
+// RequeueJobs terminates running jobs and queues them again under the same IDs, once their processes have
+// exited. Result: Controlled.
 type RequeueJobs struct {
 	JobSelection
-	Hold Hold // given to them at the same time, or NotHeld
+	Hold Hold // a hold to place on them, or NotHeld
 	By   string
 
 	Finished bool // also requeues the finished jobs that Refs names; feature level 4
 }
 
-// SuspendJobs stops the processes of running jobs, whose CPUs others get meanwhile. Only
-// operators may. Result: Controlled.
+// SuspendJobs pauses the processes of running jobs and frees their CPUs for other jobs. It requires the
+// operator role. Result: Controlled.
 type SuspendJobs struct {
 	JobSelection
 	By string
 }
 
-// ResumeJobs lets suspended jobs run on, as soon as their CPUs are free. Result: Controlled.
+// ResumeJobs resumes suspended jobs as soon as their CPUs are free. Result: Controlled.
 type ResumeJobs struct {
 	JobSelection
 	By string
 }
 
-// UpdateJobs changes what jobs ask for. Result: Controlled.
+// UpdateJobs changes the requests of jobs. Result: Controlled.
 type UpdateJobs struct {
 	JobSelection
 
@@ -106,20 +105,20 @@ type UpdateJobs struct {
 	Running bool     // a new time limit also applies to jobs that have started. Feature level 4.
 }
 
-// JobChanges are the new values of what is not nil. Jobs that have started take only a name, a comment, and a time
-// limit with its deadline.
+// JobChanges holds new values; nil leaves a field unchanged. A job that has started accepts only a name, a
+// comment, and a time limit with its deadline.
 type JobChanges struct {
 	Name      *string
 	Comment   *string
 	Partition *string
 	TimeLimit *time.Duration // whole seconds; Unlimited when 0
-	Nice      *uint32        // also sets the priority anew
+	Nice      *uint32        // also recomputes the priority
 	Priority  *uint32        // from 1; only an operator raises it
 	MaxAtOnce *uint32        // %limit of an array; 0: all
 	Account   *string
 	QOS       *string
 
-	// Of the job's terms. A zero time is none.
+	// Fields of the job's Terms. A zero time clears the field.
 	Constraint   *string
 	NodeList     *string
 	Exclude      *string
@@ -129,7 +128,7 @@ type JobChanges struct {
 	Reservation  *string
 }
 
-// Dependencies are a job's, as a whole.
+// Dependencies is the complete list of a job's dependencies.
 type Dependencies struct {
 	List  []Dependency
 	AnyOf bool

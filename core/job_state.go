@@ -5,28 +5,28 @@ import (
 	"strings"
 )
 
-// JobState is where a job is in its life. Names and short codes are Slurm's. The
-// numbers are part of the log and of snapshots and are never reused.
+// JobState is the state of a job, with Slurm's names and short codes. The numbers are stored in the log and
+// in snapshots, and are never reused.
 type JobState uint8
 
 // The states of a job.
 const (
-	JobPending     JobState = 1  // waits to start
-	JobRunning     JobState = 2  // has its nodes
-	JobSuspended   JobState = 3  // stopped, and may run on
-	JobCompleting  JobState = 4  // told to end, its processes not yet reported gone
+	JobPending     JobState = 1  // waiting to start
+	JobRunning     JobState = 2  // its nodes are allocated
+	JobSuspended   JobState = 3  // paused; can be resumed
+	JobCompleting  JobState = 4  // being terminated; its processes have not all exited
 	JobCompleted   JobState = 5  // exited with code 0
-	JobCancelled   JobState = 6  // ended because somebody asked for it
+	JobCancelled   JobState = 6  // cancelled by a user
 	JobFailed      JobState = 7  // ended with another exit code or by a signal, or could not start
 	JobTimeout     JobState = 8  // reached its time limit
 	JobNodeFail    JobState = 9  // one of its nodes went down
-	JobPreempted   JobState = 10 // made way for another
-	JobOutOfMemory JobState = 11 // used more memory than it had
-	JobDeadline    JobState = 12 // could no longer be over by its deadline
+	JobPreempted   JobState = 10 // terminated by preemption
+	JobOutOfMemory JobState = 11 // exceeded its memory limit
+	JobDeadline    JobState = 12 // could no longer finish by its deadline
 	JobBootFail    JobState = 13 // a node fault or a failed prolog prevented its launch
 
-	// JobRequeued is how an attempt ended whose job was queued again at somebody's word. Only
-	// records of attempts have it, never a job's own.
+	// JobRequeued is the final state of an attempt that was requeued on request. Only the records of attempts
+	// have it, never a job's own record.
 	JobRequeued JobState = 14
 )
 
@@ -80,7 +80,7 @@ func (s JobState) Known() bool {
 	return ok
 }
 
-// Terminal reports whether a job in this state is over.
+// Terminal reports whether a job in this state has finished.
 func (s JobState) Terminal() bool {
 	info, ok := jobStates[s]
 	return ok && info.next == nil
@@ -124,21 +124,21 @@ func (s *JobState) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Reason says why a pending job waits or why a job ended as it did, in one word of
-// Slurm's. The empty reason is shown as "None".
+// Reason is Slurm's reason code for why a job is pending or how it ended. The empty reason is shown as
+// "None".
 type Reason string
 
-// The reasons Rowel gives today.
+// The general reason codes.
 const (
 	ReasonNone              Reason = ""
 	ReasonPolicy            Reason = "Policy"            // the policy defers it; the message has its name and reason
 	ReasonPriority          Reason = "Priority"          // jobs of higher priority are ahead
-	ReasonResources         Reason = "Resources"         // fits, but not now
-	ReasonBadConstraints    Reason = "BadConstraints"    // no node could ever hold it
-	ReasonNodesNotAvailable Reason = "ReqNodeNotAvail"   // nodes that could hold it are down or drained
+	ReasonResources         Reason = "Resources"         // waiting for resources to become free
+	ReasonBadConstraints    Reason = "BadConstraints"    // no node can ever satisfy its request
+	ReasonNodesNotAvailable Reason = "ReqNodeNotAvail"   // the suitable nodes are down or drained
 	ReasonJobArrayTaskLimit Reason = "JobArrayTaskLimit" // the array's %limit is reached
-	ReasonDependency        Reason = "Dependency"        // others have to start or end first
-	ReasonBeginTime         Reason = "BeginTime"         // it is too early
+	ReasonDependency        Reason = "Dependency"        // waiting for other jobs to start or end
+	ReasonBeginTime         Reason = "BeginTime"         // its begin time has not been reached
 	ReasonDeadline          Reason = "DeadLine"          // DEADLINE: it could no longer end in time
 	ReasonJobHeldUser       Reason = "JobHeldUser"       // held, its owner may release it
 	ReasonJobHeldAdmin      Reason = "JobHeldAdmin"      // held by an operator
@@ -146,11 +146,11 @@ const (
 	ReasonRaisedSignal      Reason = "RaisedSignal"      // FAILED: ended by a signal
 	ReasonTimeLimit         Reason = "TimeLimit"         // TIMEOUT: it ran to its time limit
 	ReasonJobLaunchFailure  Reason = "JobLaunchFailure"  // FAILED: its first process could not start
-	ReasonNodeDown          Reason = "NodeDown"          // NODE_FAIL: its node went down, or lost it
-	ReasonOutOfMemory       Reason = "OutOfMemory"       // OUT_OF_MEMORY: it needed more than it asked for
+	ReasonNodeDown          Reason = "NodeDown"          // NODE_FAIL: its node went down, or lost track of it
+	ReasonOutOfMemory       Reason = "OutOfMemory"       // OUT_OF_MEMORY: it used more memory than it requested
 )
 
-// ReasonDependencyNeverSatisfied says that a job waits for what can no longer happen.
+// ReasonDependencyNeverSatisfied is the reason of a job whose dependencies can no longer be met.
 const ReasonDependencyNeverSatisfied Reason = "DependencyNeverSatisfied" // its dependencies can no longer be met
 
 // String returns the reason as squeue shows it.

@@ -2,7 +2,7 @@ package core
 
 import "time"
 
-// NodeState is what sinfo shows of a node. It is derived, never stored.
+// NodeState is a node's state as sinfo shows it. It is derived, never stored.
 type NodeState string
 
 // The states of a node, with Slurm's names.
@@ -10,32 +10,30 @@ const (
 	NodeIdle      NodeState = "IDLE"
 	NodeMixed     NodeState = "MIXED"
 	NodeAllocated NodeState = "ALLOCATED"
-	NodeDraining  NodeState = "DRAINING" // takes no new jobs, some still run
+	NodeDraining  NodeState = "DRAINING" // accepts no new jobs; some are still running
 	NodeDrained   NodeState = "DRAINED"
 	NodeDown      NodeState = "DOWN"
 )
 
-// LabelThreads is the label with which agents say how many CPUs a core of their node is.
+// LabelThreads is the label in which an agent reports its node's hardware threads per core.
 const LabelThreads = "threads_per_core"
 
-// LabelTmp is the label with which agents say how many MiB the file system of /tmp has on their node.
+// LabelTmp is the label in which an agent reports the size of the file system of /tmp, in MiB.
 const LabelTmp = "tmp_mib"
 
-// Node is a machine that an agent has registered. A *Node that came out of a View is
-// shared and must not be changed.
+// Node is a machine that an agent has registered. A *Node from a View is shared and must not be changed.
 type Node struct {
 	Name    string
-	Address string // where the agent runs, as its controller sees it
+	Address string // the agent's address, as the controller sees it
 	Labels  map[string]string
 
 	Capacity  Resources
 	Allocated Resources
 	Jobs      uint32 // placements that hold resources now
 
-	// Agent is the registration that speaks for the node: random, made each time an
-	// agent process starts.
+	// Agent is the ID of the current registration. Each agent process generates a random one.
 	Agent   string
-	BootID  string // changes when the machine starts anew
+	BootID  string // changes at each reboot
 	Version string // of the agent
 	OS      string // such as "linux 6.18.0 amd64"
 
@@ -45,39 +43,38 @@ type Node struct {
 	DrainReason string
 	DrainedBy   string
 
-	// Objections are what checks hold against the node, by the check's name. It takes no new
-	// jobs while there is one, whatever an operator says.
+	// Objections lists the failing health checks, by check name. While it has any, the node accepts no new
+	// jobs, even if an operator resumes it.
 	Objections []Objection
 	Claim      Claim
 
 	RegisteredAt time.Time
-	ChangedAt    time.Time // of Down, Drain, or whether there are Objections
+	ChangedAt    time.Time // when Down, Drain or the presence of Objections last changed
 	ModifyIndex  uint64
 }
 
-// Vitals are what a node's agent says of it with each heartbeat. They are in the leader's
-// memory alone.
+// Vitals is the data in an agent's heartbeat. It is kept only in the leader's memory.
 type Vitals struct {
-	Load      float64       // one minute's average
-	ClockSkew time.Duration // how far its clock is ahead of the leader's, less the way of the heartbeat
-	Lacks     []string      // what the node should have and has not, a sentence each
-	Checks    []CheckReport // of every active check that was asked
-	Facts     []byte        // for checks on the leader, as abi.Facts in JSON; nil: none were asked for
+	Load      float64       // one-minute load average
+	ClockSkew time.Duration // how far its clock is ahead of the leader's, minus the heartbeat's latency
+	Lacks     []string      // missing capabilities of the node, one sentence each
+	Checks    []CheckReport // of every active health check that has run
+	Facts     []byte        // abi.Facts as JSON, for health checks on the leader; nil: not requested
 
 	FreeMemoryMiB uint64 // unused by the operating system; 0: unknown
 }
 
-// Free returns what a new placement could take, whatever the node's state.
+// Free returns the node's unallocated resources, regardless of its state.
 func (n *Node) Free() Resources { return n.Capacity.Minus(n.Allocated) }
 
-// Schedulable reports whether the node takes new jobs.
+// Schedulable reports whether the node accepts new jobs.
 func (n *Node) Schedulable() bool { return !n.Down && !n.drained() }
 
 // drained reports whether an operator, an agent or a check keeps new jobs away.
 func (n *Node) drained() bool { return n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" }
 
-// Why says why the node takes no new jobs: what it is down for counts first, then an
-// operator's word, then a check's. It is empty for a node that does, and where nobody said.
+// Why returns the reason why the node accepts no new jobs: why it is down, or else the operator's reason, or
+// else a health check's. It is empty if the node accepts jobs or no reason was given.
 func (n *Node) Why() string {
 	switch {
 	case n.Down && n.DownReason != "":

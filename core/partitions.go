@@ -2,7 +2,7 @@ package core
 
 import "strings"
 
-// Partitions returns where the job may run: its own partition, or each of several.
+// Partitions returns the partitions in which the job may run.
 func (s *JobSpec) Partitions() []string {
 	if list := s.On().Partitions; list != "" {
 		return strings.Split(list, ",")
@@ -10,8 +10,8 @@ func (s *JobSpec) Partitions() []string {
 	return []string{s.Partition}
 }
 
-// SplitPartitions reads what --partition names: the job's own partition until it starts, and, of
-// several by commas, all of them.
+// SplitPartitions parses the value of --partition. It returns the job's own partition until it starts and,
+// for a comma-separated list of several, the whole list.
 func SplitPartitions(text string) (own, several string) {
 	own, _, listed := strings.Cut(text, ",")
 	if listed {

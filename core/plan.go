@@ -2,57 +2,57 @@ package core
 
 import "time"
 
-// Plan is what one scheduling cycle wants done. Every part of it is checked again
-// inside Apply, against the newest state.
+// Plan holds the decisions of one scheduling cycle. Apply validates every part again, against the newest
+// state.
 type Plan struct {
-	Policy string // who made it, such as "backfill@1.0.0"
+	Policy string // the policy that made it, such as "backfill@1.0.0"
 	Cycle  uint64
 	Starts []Start
 	Waits  []Wait
 
 	Preempts []Preempt // after the starts
 
-	// Promises are what has changed of when and where jobs that wait are to start.
+	// Promises holds the changes to backfill reservations.
 	Promises []Promise
 
-	// Expired are pending records that can no longer be over by their deadline.
+	// Expired lists the pending records that can no longer finish by their deadline.
 	Expired []JobID
 
 	// State holds the policy's writes to its state.
 	State []StateChange
 }
 
-// Start gives a pending record its nodes. An array's record may be started several
-// times in one plan: each takes the lowest index that has not started.
+// Start allocates nodes to a pending record. A plan may start an array's record several times; each start
+// takes the lowest unstarted index.
 type Start struct {
 	Job   JobID
 	Nodes []string // rank order
 
-	Partition string        // of several that the job may run in; empty: its own
-	TimeLimit time.Duration // whole seconds, for one that a shorter limit will do; 0: its own
+	Partition string        // the one chosen, if the job names several; empty: its own
+	TimeLimit time.Duration // a reduced limit in whole seconds, if the job accepts one; 0: its own
 }
 
-// Preempt has running jobs make way for one that then starts: at once if all of them are
-// suspended, else by a later plan, when their processes are gone.
+// Preempt preempts running jobs for a pending one. That job starts at once if all victims are suspended, and
+// otherwise through a later plan, once their processes have exited.
 type Preempt struct {
 	Start
 	Victims []JobID
 }
 
-// Wait records why a pending record was passed over. Only changes are sent.
+// Wait records why a record stays pending. Plans contain only changed reasons.
 type Wait struct {
 	Job     JobID
 	Reason  Reason
 	Message string
 }
 
-// Promise is when and where a job that waits is to start at the latest, so that a new leader
-// keeps to what the one before has told.
+// Promise is a backfill reservation: the latest start time and the nodes of a pending job. It is replicated
+// so that a new leader honours it.
 type Promise struct {
 	Job       JobID
 	At        time.Time
-	Nodes     string // host list; empty: there is none any more
-	Partition string // of several that the job may run in; empty: its own
+	Nodes     string // host list; empty: removes the reservation
+	Partition string // the one chosen, if the job names several; empty: its own
 }
 
 // Empty reports whether applying the plan would change nothing.

@@ -2,55 +2,51 @@ package core
 
 import "slices"
 
-// BeginUpload makes room for a module, or for a state to restore, that comes in pieces.
-// One that nothing is added to for UploadLife is forgotten, and a state as soon as the
-// next one begins. Result: nil.
+// BeginUpload starts a chunked upload of a plugin module, a snapshot or a data feed. An upload that is idle
+// for UploadLife is dropped, and so is a snapshot upload when the next one begins. Result: nil.
 type BeginUpload struct {
-	Upload   string // made by the leader; a module's is its digest: who tries again goes on with it
-	SHA256   string // of the module, or of the snapshot that the state was in
-	Packed   uint64 // how many bytes will come: the module or state, compressed with DEFLATE
-	Snapshot bool   // a state, for RestoreState
+	Upload   string // ID chosen by the leader; for a module, its digest, so that a retry resumes the upload
+	SHA256   string // of the module or the snapshot
+	Packed   uint64 // upload size in bytes, after DEFLATE compression
+	Snapshot bool   // a snapshot's state, for RestoreState
 	Feed     bool   // a data feed, not compressed, for PutFeed
 }
 
-// UploadPiece adds the next bytes. A repeat of what is there already changes nothing.
-// Result: nil.
+// UploadPiece appends a chunk to an upload. A repeated chunk is ignored. Result: nil.
 type UploadPiece struct {
 	Upload string
 	Offset uint64
 	Data   []byte // at most MaxPieceBytes
 }
 
-// InstallPlugin makes a plugin of an upload that is whole. A repeat, or an upload of
-// bytes that are installed, changes nothing but the signature, if it has another one.
-// Result: Installed.
+// InstallPlugin installs a complete upload as a plugin. If the same module is already installed, only its
+// signature is updated, if it differs. Result: Installed.
 type InstallPlugin struct {
-	Upload string // used up
+	Upload string // consumed by the command
 	Plugin Plugin // without InstalledAt
 }
 
-// Installed answers InstallPlugin.
+// Installed is the result of InstallPlugin.
 type Installed struct{ Duplicate bool }
 
-// RemovePlugin forgets a plugin that is not active. Result: nil.
+// RemovePlugin uninstalls a plugin that is not active. Result: nil.
 type RemovePlugin struct {
 	Plugin PluginRef
 	By     string
 }
 
-// ActivatePlugin puts a plugin to work in place of what its slot has. A repeat changes
-// nothing. Result: Activated.
+// ActivatePlugin activates a plugin in place of the one in its slot. It is idempotent. Result: Activated.
 type ActivatePlugin struct {
 	Plugin    PluginRef
 	Partition string // of policies; empty: the whole cluster; or ShadowSlot
 	Config    string
-	Grants    []string // those that the plugin asks for; a check can be given more
-	Position  uint32   // of admissions and checks, from 1; 0: where it is, or last
-	Routine   Routine  // of checks
+	Grants    []string // those that the plugin requires; a health check can be given more
+	Position  uint32   // of admission rules and health checks, from 1; 0: unchanged, or last
+	Routine   Routine  // the schedule of a health check
 	By        string
 }
 
-// Validate checks what can be checked without the state.
+// Validate makes the checks that need no cluster state.
 func (c *ActivatePlugin) Validate() error {
 	if err := validateConfig(c.Config); err != nil {
 		return err
@@ -58,7 +54,7 @@ func (c *ActivatePlugin) Validate() error {
 	return c.Routine.Validate()
 }
 
-// Fits returns why the plugin cannot be activated as the command says, or nil.
+// Fits returns an error if the command cannot activate the plugin.
 func (c *ActivatePlugin) Fits(p *Plugin) error {
 	switch {
 	case p.Kind != PluginPolicy && c.Partition == ShadowSlot:
@@ -84,7 +80,7 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 	return nil
 }
 
-// Slot returns the kind and name of the slot that the command is about.
+// Slot returns the kind and name of the slot that the command changes.
 func (c *ActivatePlugin) Slot(p *Plugin) (PluginKind, string) {
 	if p.Kind == PluginPolicy {
 		return p.Kind, c.Partition
@@ -92,38 +88,37 @@ func (c *ActivatePlugin) Slot(p *Plugin) (PluginKind, string) {
 	return p.Kind, p.Name
 }
 
-// Activated answers ActivatePlugin and RollbackPlugin.
+// Activated is the result of ActivatePlugin and RollbackPlugin.
 type Activated struct {
-	Activation Activation // what is at work now; the zero value: nothing
-	Unchanged  bool       // it was so before
+	Activation Activation // the activation now in effect; zero if the slot is empty
+	Unchanged  bool       // the command changed nothing
 }
 
-// DeactivatePlugin takes a plugin out of its slot. Result: nil.
+// DeactivatePlugin removes a plugin from its slot. Result: nil.
 type DeactivatePlugin struct {
 	Name      string // of the plugin
 	Partition string // of a policy; empty: the whole cluster
 	By        string
 }
 
-// RollbackPlugin brings back what was at work in a plugin's slot before the plugin, or
-// before it was deactivated. Result: Activated.
+// RollbackPlugin undoes the last activation or deactivation in a plugin's slot. Result: Activated.
 type RollbackPlugin struct {
 	Name      string
 	Partition string
 	By        string
 }
 
-// ResetPlugin closes the circuit of a plugin wherever it runs. Result: nil.
+// ResetPlugin closes a plugin's circuit breaker wherever the plugin runs. Result: nil.
 type ResetPlugin struct {
 	Name string
-	// Fallback says that the name is the embedded policy's, which stands behind all
-	// others and is reset even where it is in no slot.
+	// Fallback means that the name is that of the embedded fallback policy, which is reset even if it is in
+	// no slot.
 	Fallback bool
 	By       string
 }
 
-// SealSeeds notes that the plugins of the configuration were installed, so that nobody
-// does it again. Result: nil.
+// SealSeeds records that the plugins named in the configuration file have been installed, so that no
+// controller installs them again. Result: nil.
 type SealSeeds struct{ By string }
 
 func (BeginUpload) command()      {}

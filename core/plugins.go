@@ -6,14 +6,14 @@ import (
 	"unicode/utf8"
 )
 
-// PluginKind is what a plugin is for.
+// PluginKind is the type of a plugin.
 type PluginKind string
 
 // The kinds of plugin.
 const (
 	PluginPolicy    PluginKind = "policy"    // orders the queue and places jobs
-	PluginCheck     PluginKind = "check"     // judges a node
-	PluginAdmission PluginKind = "admission" // lets submissions in
+	PluginCheck     PluginKind = "check"     // reports whether a node is healthy
+	PluginAdmission PluginKind = "admission" // accepts, rejects or amends submissions
 )
 
 // Known reports whether this version knows the kind.
@@ -21,34 +21,33 @@ func (k PluginKind) Known() bool {
 	return k == PluginPolicy || k == PluginCheck || k == PluginAdmission
 }
 
-// Bounds on what the replicated state keeps of plugins. Every controller has all of it
-// in memory and in each snapshot.
+// The limits of plugin storage. Every controller holds all plugins in memory and in each snapshot.
 const (
 	MaxPlugins           = 200
 	MaxPluginBytes       = 32 << 20  // of one module
-	MaxPackedBytes       = 256 << 20 // of all modules, as they are kept: compressed
-	MaxPieceBytes        = 512 << 10 // of one UploadPiece: others must get a word in between
-	MaxUploads           = 4         // at once
+	MaxPackedBytes       = 256 << 20 // of all modules together, compressed
+	MaxPieceBytes        = 512 << 10 // of one UploadPiece, so that uploads do not delay other commands
+	MaxUploads           = 4         // concurrent uploads
 	MaxPluginConfigBytes = 64 << 10
 	MaxPluginTextBytes   = 64 << 10 // description, schema, grants and signature together
 	MaxPluginEvents      = 1000     // the older ones are dropped
-	MaxUndo              = 8        // activations that rollback can bring back
+	MaxUndo              = 8        // earlier activations kept for rollback
 	UploadLife           = 10 * time.Minute
 )
 
-// Plugin is a .wasm file that was installed, as it describes itself. One that came out
-// of a View is shared and must not be changed.
+// Plugin is an installed WebAssembly module with its manifest. One from a View is shared and must not be
+// changed.
 type Plugin struct {
 	Name         string
 	Version      string
 	Kind         PluginKind
 	Description  string
 	ConfigSchema string   // a JSON Schema; empty: it takes no configuration
-	Grants       []string // that it asks for
-	OnFailure    string   // of an admission: allow, deny; of a check: keep, drain
+	Grants       []string // that it requires
+	OnFailure    string   // admission rule: allow or deny; health check: keep or drain
 	SHA256       string   // of the module's bytes, hex
 	Size         uint64   // of the module in bytes
-	Signature    string   // in minisign's form; empty: not signed
+	Signature    string   // in minisign format; empty: not signed
 	InstalledBy  string
 	InstalledAt  time.Time
 }
@@ -71,7 +70,7 @@ func ParsePluginRef(text string) (PluginRef, error) {
 	return PluginRef{name, version}, nil
 }
 
-// Validate checks what the state keeps of a plugin beside its bytes.
+// Validate checks the plugin's metadata.
 func (p *Plugin) Validate() error {
 	if !p.Kind.Known() {
 		return Errorf(Invalid, "plugin %s is of kind %.40q, which this version does not know", p.Ref(), p.Kind)
@@ -95,37 +94,36 @@ func (p *Plugin) Validate() error {
 	return nil
 }
 
-// Activation is one version of a plugin at work.
+// Activation is one version of a plugin in use, with its settings.
 type Activation struct {
 	PluginRef
 	SHA256  string
 	Config  string   // JSON; empty: none
 	Grants  []string // that an operator gave it
-	Routine Routine  // of a check
+	Routine Routine  // the schedule of a health check
 	By      string
 	At      time.Time
-	Index   uint64 // of the log entry that made it: no two are the same
+	Index   uint64 // log index of the activation, which identifies it
 }
 
-// PluginSlot is a place where one plugin at a time is at work: the policy of a
-// partition or of the whole cluster, or one admission or check of their lists. A slot
-// stays when it is emptied, so that what was there can come back. One that came out of
-// a View is shared and must not be changed.
+// PluginSlot holds one active plugin at a time: the policy of a partition or of the cluster, or one admission
+// rule or health check. An emptied slot is kept, for rollback. One from a View is shared and must not be
+// changed.
 type PluginSlot struct {
 	Kind        PluginKind
-	Name        string // of a policy: its partition, empty for the cluster's; of the others: the plugin
-	Position    uint32 // of admissions and checks: they are asked in ascending order, from 1
+	Name        string // policy: its partition, or empty for the cluster; other kinds: the plugin's name
+	Position    uint32 // call order of admission rules and health checks, from 1
 	Active      *Activation
-	Before      []Activation // that rollback brings back, the last one first
-	ResetIndex  uint64       // when an operator last closed the circuit
+	Before      []Activation // earlier activations for rollback, newest first
+	ResetIndex  uint64       // log index of the last circuit breaker reset
 	ModifyIndex uint64
 }
 
-// ShadowSlot is the name of the slot whose policy is asked beside the one that decides, and never
-// decides. It stands where a partition's name does, and no partition can have it.
+// ShadowSlot is the slot of the shadow policy, whose plans are compared but never applied. It is used in
+// place of a partition name, and is not a valid one.
 const ShadowSlot = "~shadow"
 
-// Title says what the slot is, for people.
+// Title returns a description of the slot for messages.
 func (s *PluginSlot) Title() string {
 	switch {
 	case s.Kind != PluginPolicy:
@@ -138,10 +136,10 @@ func (s *PluginSlot) Title() string {
 	return "policy of partition " + s.Name
 }
 
-// PluginAction is what an operator did to a plugin.
+// PluginAction is an operator's action on a plugin.
 type PluginAction string
 
-// What the history of plugins tells.
+// The actions in the plugin change history.
 const (
 	PluginInstalled   PluginAction = "install"
 	PluginActivated   PluginAction = "activate"
@@ -152,9 +150,9 @@ const (
 	PluginsSeeded     PluginAction = "seed"
 )
 
-// PluginEvent is one line of the history of plugins.
+// PluginEvent is one entry of the plugin change history.
 type PluginEvent struct {
-	Number uint64 // from 1, one after another
+	Number uint64 // consecutive, from 1
 	Action PluginAction
 	PluginRef
 	SHA256    string

@@ -12,8 +12,8 @@ var recipient = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._+-]*(@[A-Za-z0-9][A
 // maxRecipients bounds whom one job writes to.
 const maxRecipients = 10
 
-// Recipients returns who gets mail about the job, its owner unless it says otherwise, or an
-// Invalid error if that is no address.
+// Recipients returns the addresses for the job's mail, by default its owner. It returns an Invalid error for
+// a malformed address.
 func (s *JobSpec) Recipients() ([]string, error) {
 	to := s.On().MailTo
 	if to == "" {

@@ -2,15 +2,15 @@ package core
 
 import "fmt"
 
-// Resources is what a node has, what a placement holds there, or what a job asks for on
-// one. Only a request may name generic resources without their type.
+// Resources is a node's capacity, an allocation on one node, or a job's request per node. Only in a request
+// does an untyped generic resource match any type.
 type Resources struct {
 	CPUs      uint32 `json:"cpus"`
 	MemoryMiB uint64 `json:"memory_mib"`
 	Gres      Gres   `json:"gres,omitempty"`
 }
 
-// FitsIn reports whether r can be taken out of free.
+// FitsIn reports whether free can satisfy the request r.
 func (r Resources) FitsIn(free Resources) bool {
 	if r.CPUs > free.CPUs || r.MemoryMiB > free.MemoryMiB {
 		return false
@@ -19,8 +19,7 @@ func (r Resources) FitsIn(free Resources) bool {
 	return ok
 }
 
-// From returns the concrete resources that the request r takes out of free, which it
-// must fit in.
+// From returns the concrete resources that the request r takes from free. The request must fit.
 func (r Resources) From(free Resources) Resources {
 	r.Gres, _ = r.Gres.From(free.Gres)
 	return r
@@ -31,8 +30,8 @@ func (r Resources) Plus(other Resources) Resources {
 	return Resources{CPUs: r.CPUs + other.CPUs, MemoryMiB: r.MemoryMiB + other.MemoryMiB, Gres: r.Gres.Plus(other.Gres)}
 }
 
-// Minus returns what is left of r once the concrete other is taken away, never less than
-// zero: a node may shrink while jobs still hold what it had.
+// Minus subtracts the concrete resources in other from r. No amount goes below zero, because a node may
+// shrink while jobs still hold its former resources.
 func (r Resources) Minus(other Resources) Resources {
 	return Resources{
 		CPUs:      r.CPUs - min(r.CPUs, other.CPUs),
@@ -41,7 +40,7 @@ func (r Resources) Minus(other Resources) Resources {
 	}
 }
 
-// String returns r as people write it, such as "4 CPUs, 2048 MiB, gpu:a100:2".
+// String formats r, such as "4 CPUs, 2048 MiB, gpu:a100:2".
 func (r Resources) String() string {
 	text := fmt.Sprintf("%d CPUs, %d MiB", r.CPUs, r.MemoryMiB)
 	if r.CPUs == 1 {

@@ -1,25 +1,23 @@
 package core
 
-// MaxSnapshotBytes bounds a saved state, as a file and compressed in the log. Every
-// controller has it in memory until it is restored.
+// MaxSnapshotBytes limits a snapshot, both as a file and compressed in the log. Every controller holds it in
+// memory until it is restored.
 const MaxSnapshotBytes = 512 << 20
 
 // MaxNextJob bounds RestoreState.NextJob, so that job IDs stay exact as JSON numbers.
 const MaxNextJob = 1 << 52
 
-// RestoreState replaces the state by a saved one that was uploaded: jobs, plugins and
-// request keys are those of the saved state. Of the state before stay who the controllers
-// and what the nodes are, and the IDs that were given out: none is given twice. A job
-// that ran when the state was saved goes on if it still runs, and has ended if it has
-// since. Result: Restored.
+// RestoreState replaces the state with an uploaded snapshot, including its jobs, plugins and idempotency
+// keys. The current controllers, nodes and ID counters are kept, so no ID is reused. A job that was running
+// in the snapshot continues if it is still running, and is finished if it has ended since. Result: Restored.
 type RestoreState struct {
-	Upload  string // used up
-	Foreign bool   // saved by another cluster: what this one knows of a job's ID is of another job
+	Upload  string // consumed by the command
+	Foreign bool   // the snapshot is from another cluster, so equal job IDs are unrelated jobs
 	By      string
-	NextJob JobID // the next job gets this ID or a higher one; 0: no matter
+	NextJob JobID // the next job gets this ID or a higher one; 0: no minimum
 }
 
-// Restored answers RestoreState.
+// Restored is the result of RestoreState.
 type Restored struct {
 	Jobs    uint64 // as Counts counts them
 	NextJob JobID

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// Role is what somebody may do in a cluster. Each may do all that those before it may.
+// Role is a caller's level of authorization. Each role has all permissions of the lower ones.
 type Role uint8
 
-// The roles, from the least. Their names cross the wire, their numbers do not.
+// The roles, lowest first. The API uses their names, not their numbers.
 const (
-	RoleNone     Role = iota // nothing: nobody vouches for who it is
-	RoleViewer               // look
-	RoleUser                 // submit jobs, and change their own
-	RoleOperator             // change everybody's jobs, and nodes
-	RoleAdmin                // change the cluster: its specification, plugins, controllers and state
+	RoleNone     Role = iota // not authenticated
+	RoleViewer               // read-only access
+	RoleUser                 // submits jobs and manages the user's own
+	RoleOperator             // manages all jobs and nodes
+	RoleAdmin                // manages the specification, plugins, controllers and state
 )
 
 var roleNames = []string{"none", "viewer", "user", "operator", "admin"}
@@ -27,8 +27,7 @@ func (r Role) String() string {
 	return "unknown"
 }
 
-// ParseRole returns the role of a name, or an Invalid error that lists those that people
-// can have.
+// ParseRole returns the role with a name, or an Invalid error that lists the assignable roles.
 func ParseRole(name string) (Role, error) {
 	if i := slices.Index(roleNames, name); i > int(RoleNone) {
 		return Role(i), nil

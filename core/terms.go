@@ -6,52 +6,52 @@ import (
 	"time"
 )
 
-// Terms are what only some jobs ask for besides resources: where they may run, when, and
-// what they wait for. They are kept apart so that the many jobs without any stay small.
+// Terms holds a job's less common options: node constraints, timing and dependencies. They are separate from
+// JobSpec to keep the many jobs without them small.
 type Terms struct {
-	// Where.
-	Constraint  string `json:"constraint,omitempty"`  // of the nodes' features: see ParseConstraint
-	NodeList    string `json:"node_list,omitempty"`   // host list: all of these are among its nodes
-	Exclude     string `json:"exclude,omitempty"`     // host list: none of these is
-	Prefer      string `json:"prefer,omitempty"`      // as Constraint, wherever that costs no time
-	Reservation string `json:"reservation,omitempty"` // only on its nodes, in its time
-	TmpMiB      uint64 `json:"tmp_mib,omitempty"`     // each node has a file system for temporary files of that size
-	Contiguous  bool   `json:"contiguous,omitempty"`  // the names of its nodes follow one another, as n[5-8]
-	Spread      bool   `json:"spread,omitempty"`      // over as many nodes as have room when it starts
-	NoKill      bool   `json:"no_kill,omitempty"`     // it goes on without nodes that fail, but for the first
+	// Node constraints.
+	Constraint  string `json:"constraint,omitempty"`  // on node features; see ParseConstraint
+	NodeList    string `json:"node_list,omitempty"`   // host list of required nodes
+	Exclude     string `json:"exclude,omitempty"`     // host list of excluded nodes
+	Prefer      string `json:"prefer,omitempty"`      // like Constraint, but ignored if it would delay the start
+	Reservation string `json:"reservation,omitempty"` // run only on this reservation's nodes, during its period
+	TmpMiB      uint64 `json:"tmp_mib,omitempty"`     // minimum size of each node's temporary file system
+	Contiguous  bool   `json:"contiguous,omitempty"`  // consecutively numbered nodes, such as n[5-8]
+	Spread      bool   `json:"spread,omitempty"`      // use as many nodes as have free resources at its start
+	NoKill      bool   `json:"no_kill,omitempty"`     // survive the failure of any node except the first
 
-	// With what besides CPUs, memory and generic resources on each node.
-	Licenses     Gres   `json:"licenses,omitempty"`       // of the whole cluster
-	GresPerTask  Gres   `json:"gres_per_task,omitempty"`  // on each node, for each task there
+	// Resources in addition to the CPUs, memory and generic resources per node.
+	Licenses     Gres   `json:"licenses,omitempty"`       // cluster-wide
+	GresPerTask  Gres   `json:"gres_per_task,omitempty"`  // per task, on the task's node
 	GresPerJob   Gres   `json:"gres_per_job,omitempty"`   // spread evenly over its nodes
-	CPUsPerGPU   uint32 `json:"cpus_per_gpu,omitempty"`   // at least so many for each GPU
-	MemPerGPU    uint64 `json:"mem_per_gpu,omitempty"`    // MiB for each GPU, instead of other memory
-	TasksPerNode uint32 `json:"tasks_per_node,omitempty"` // as it was asked for: the job is told
-	CPUsPerNode  uint32 `json:"cpus_per_node,omitempty"`  // at least so many on each
-	Overcommit   bool   `json:"overcommit,omitempty"`     // the tasks of a node share the CPUs of one
+	CPUsPerGPU   uint32 `json:"cpus_per_gpu,omitempty"`   // minimum CPUs per GPU
+	MemPerGPU    uint64 `json:"mem_per_gpu,omitempty"`    // MiB per GPU, instead of another memory request
+	TasksPerNode uint32 `json:"tasks_per_node,omitempty"` // as requested; passed to the job's environment
+	CPUsPerNode  uint32 `json:"cpus_per_node,omitempty"`  // minimum CPUs per node
+	Overcommit   bool   `json:"overcommit,omitempty"`     // the tasks on a node share the CPUs of one task
 
-	// When.
-	Begin   time.Time     `json:"begin,omitzero"`    // not earlier
-	End     time.Time     `json:"end,omitzero"`      // Slurm's deadline: over by then, or removed
-	MinTime time.Duration `json:"min_time,omitzero"` // whole seconds: a limit this short will do if it starts sooner
+	// Timing.
+	Begin   time.Time     `json:"begin,omitzero"`    // earliest start
+	End     time.Time     `json:"end,omitzero"`      // --deadline: the job is removed if it cannot finish by then
+	MinTime time.Duration `json:"min_time,omitzero"` // whole seconds: the shortest acceptable limit, for an earlier start
 
-	// After what.
+	// Dependencies.
 	Dependencies []Dependency `json:"dependencies,omitempty"`
 	AnyOf        bool         `json:"any_of,omitempty"`        // one dependency is enough
 	EndIfInvalid bool         `json:"end_if_invalid,omitzero"` // cancelled once they can never be satisfied
 
-	// News.
+	// Notifications, I/O and other options.
 	Signal   int32         `json:"signal,omitempty"`    // sent before the time limit; 0: none
-	Notice   time.Duration `json:"notice,omitzero"`     // whole seconds, how long before
-	ToScript bool          `json:"to_script,omitempty"` // to the batch script alone, not to its steps
-	MailOn   string        `json:"mail_on,omitempty"`   // events by commas, as --mail-type has them
+	Notice   time.Duration `json:"notice,omitzero"`     // how long before the time limit, in whole seconds
+	ToScript bool          `json:"to_script,omitempty"` // signal only the batch script, not its steps
+	MailOn   string        `json:"mail_on,omitempty"`   // comma-separated events, as in --mail-type
 	MailTo   string        `json:"mail_to,omitempty"`   // empty: its owner
 	Append   bool          `json:"append,omitempty"`    // output files are appended to
 
-	Input      string `json:"input,omitempty"`      // pattern of the file that the script reads; empty: nothing
-	Partitions string `json:"partitions,omitempty"` // by commas, the job's own first: any of them; empty: its own
-	WCKey      string `json:"wckey,omitempty"`      // a label to account by
-	Priority   uint32 `json:"priority,omitempty"`   // instead of what the cluster's rules give; only operators ask for one
+	Input      string `json:"input,omitempty"`      // file name pattern for the script's standard input; empty: none
+	Partitions string `json:"partitions,omitempty"` // comma-separated, the job's own first; empty: only its own
+	WCKey      string `json:"wckey,omitempty"`      // an accounting label
+	Priority   uint32 `json:"priority,omitempty"`   // overrides the computed priority; requires the operator role
 
 	Hints Hints `json:"hints,omitempty"` // for plugins; feature level 4
 
@@ -63,8 +63,7 @@ type Terms struct {
 // noTerms is what On returns of a job without any. It is never changed.
 var noTerms = &Terms{}
 
-// On returns the terms on which the job may run, never nil. They are shared: do not
-// change them.
+// On returns the job's terms, never nil. They are shared and must not be changed.
 func (s *JobSpec) On() *Terms {
 	if s.Terms == nil {
 		return noTerms
@@ -72,37 +71,37 @@ func (s *JobSpec) On() *Terms {
 	return s.Terms
 }
 
-// Preferred returns the terms with what they prefer as something that they require.
+// Preferred returns the terms with Prefer turned into a required constraint.
 func (t *Terms) Preferred() *Terms {
 	strict := *t
 	strict.Prefer, strict.Constraint = "", JoinConstraints(t.Constraint, t.Prefer)
 	return &strict
 }
 
-// Empty reports whether the terms ask for nothing.
+// Empty reports whether no term is set.
 func (t *Terms) Empty() bool { return reflect.ValueOf(*t).IsZero() }
 
-// The kinds of dependency, as --dependency has them.
+// The dependency types of --dependency.
 const (
-	After      = "after"      // it has started or is cancelled
-	AfterAny   = "afterany"   // it is over
-	AfterOK    = "afterok"    // it completed
-	AfterNotOK = "afternotok" // it ended otherwise
-	AfterCorr  = "aftercorr"  // its element of the same index completed
-	Singleton  = "singleton"  // no earlier job of the same name and user is left
+	After      = "after"      // the other job has started or was cancelled
+	AfterAny   = "afterany"   // it has finished, in any state
+	AfterOK    = "afterok"    // it completed successfully
+	AfterNotOK = "afternotok" // it finished unsuccessfully
+	AfterCorr  = "aftercorr"  // its array element with the same index completed successfully
+	Singleton  = "singleton"  // all earlier jobs with the same name and user have finished
 )
 
-// Dependency is what a job waits for.
+// Dependency is one condition that a job waits for.
 type Dependency struct {
 	Kind  string        `json:"kind"`
-	On    JobRef        `json:"on"`              // not of Singleton
-	Delay time.Duration `json:"delay,omitempty"` // of After: so long after the start; whole minutes
+	On    JobRef        `json:"on"`              // unused for Singleton
+	Delay time.Duration `json:"delay,omitempty"` // for After: the delay after the other job's start, in whole minutes
 }
 
 // maxDependencies bounds what one job waits for.
 const maxDependencies = 256
 
-// Validate returns an Invalid error that names what cannot be, or nil.
+// Validate returns an Invalid error that names the invalid term, or nil.
 func (t *Terms) Validate() error {
 	for _, list := range []struct{ option, text string }{{"node list", t.NodeList}, {"list of excluded nodes", t.Exclude}} {
 		if list.text == "" {

@@ -2,7 +2,7 @@ package core
 
 import "time"
 
-// Bounds on tokens.
+// The limits of tokens.
 const (
 	MaxTokens        = 10_000
 	MaxTokenLife     = 366 * 24 * time.Hour
@@ -12,14 +12,14 @@ const (
 // TokenUser is the role of API tokens. Tokens of any other role are join tokens.
 const TokenUser = "user"
 
-// Token lets somebody in from elsewhere until it expires or is revoked. Its secret is known to
-// them alone.
+// Token is an API token or a join token. It authenticates its holder until it expires or is revoked. Only a
+// hash of its secret is stored.
 type Token struct {
 	ID        string // public
 	Hash      string // SHA-256 of the secret, in hex
-	Role      string // TokenUser, or of the certificate that it is good for
+	Role      string // TokenUser, or the role of the certificate that it can be exchanged for
 	Name      string // of the user, or of the machine
-	Most      string // the name of the highest role that a user has with it; empty: all that they have
+	Most      string // name of the highest role that it grants; empty: the user's own role
 	Comment   string
 	CreatedBy string
 	CreatedAt time.Time // set when it is applied
@@ -32,20 +32,20 @@ type Token struct {
 // CreateToken adds a token. Result: nil.
 type CreateToken struct{ Token Token }
 
-// RevokeToken forgets a token. Result: nil.
+// RevokeToken deletes a token. Result: nil.
 type RevokeToken struct {
 	ID    string
-	Owner string // who may revoke only their own; empty: an admin
+	Owner string // restricts the command to this user's tokens; empty for an admin
 	By    string
 }
 
-// RedeemToken uses a token that enrols a machine, which is then gone. Result: Redeemed.
+// RedeemToken consumes a single-use join token. Result: Redeemed.
 type RedeemToken struct {
 	ID   string
 	Hash string
 }
 
-// Redeemed says for whom a certificate may be made.
+// Redeemed is the identity for which a certificate may be issued.
 type Redeemed struct{ Role, Name string }
 
 func (CreateToken) command() {}

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds on what one job may ask for. They keep a record small and arithmetic far from
-// overflow; what a site allows is for its policies.
+// The limits of one job. They keep records small and rule out overflow; site limits belong in the
+// specification or in plugins.
 const (
 	MaxNameBytes       = 200
 	MaxPathBytes       = 4096
@@ -26,8 +26,8 @@ const (
 	MaxPayloadBytes    = 8 << 20 // script, arguments and environment together
 )
 
-// Validate checks that the job could be queued, whatever the cluster looks like, and
-// returns an Invalid error that names the field, or nil.
+// Validate makes the checks that do not depend on the cluster, and returns an Invalid error that names the
+// field, or nil.
 func (s *JobSpec) Validate() error {
 	texts := []struct {
 		field, value string
@@ -132,8 +132,8 @@ func validateText(field, value string, limit int) error {
 	return nil
 }
 
-// Validate checks what a job runs: a script starts with #!, and nothing has NUL bytes,
-// which no operating system could pass on.
+// Validate checks the size, that a script starts with #!, and that nothing has a NUL byte, which exec cannot pass
+// on.
 func (p *Payload) Validate() error {
 	if size := p.Size(); size > MaxPayloadBytes {
 		return Errorf(Invalid, "script, arguments and environment have %d bytes together, the limit is %d", size, MaxPayloadBytes)
@@ -170,7 +170,7 @@ func (p *Payload) Validate() error {
 	return nil
 }
 
-// ValidateNodeName checks a name that an agent wants to register under.
+// ValidateNodeName checks the name under which an agent registers.
 func ValidateNodeName(name string) error {
 	if name == "" || len(name) > 63 {
 		return Errorf(Invalid, "node name %.80q must have 1 to 63 characters", name)

@@ -7,14 +7,13 @@ import (
 	"strings"
 )
 
-// Site is a node as far as the terms of jobs look at it.
+// Site holds the attributes of a node that job constraints test.
 type Site struct {
 	Name     string
 	Features []string
 }
 
-// Where is what terms ask of the nodes of a job, made ready to be asked often. A nil Where
-// asks for nothing.
+// Where is a job's node constraints, parsed for repeated evaluation. A nil Where accepts all nodes.
 type Where struct {
 	constraint Constraint
 	listed     []string
@@ -24,7 +23,7 @@ type Where struct {
 	layout     CPULayout
 }
 
-// Where returns what valid terms ask of nodes, nil if that is nothing.
+// Where returns the node constraints of valid terms, or nil if there are none.
 func (t *Terms) Where() *Where {
 	if t.Constraint == "" && t.NodeList == "" && t.Exclude == "" && t.TmpMiB == 0 && !t.Contiguous && !t.Layout.Selective() {
 		return nil
@@ -44,7 +43,7 @@ func (t *Terms) Where() *Where {
 	return w
 }
 
-// Listed returns the nodes that must be among the job's.
+// Listed returns the job's required nodes.
 func (w *Where) Listed() []string {
 	if w == nil {
 		return nil
@@ -52,8 +51,8 @@ func (w *Where) Listed() []string {
 	return w.listed
 }
 
-// Options returns the tests of which all nodes of the job must pass the same one; none:
-// every node will do.
+// Options returns alternative tests, of which all nodes of the job must pass the same one. Without any, every
+// node passes.
 func (w *Where) Options() []FeatureTest {
 	if w == nil {
 		return nil
@@ -61,7 +60,7 @@ func (w *Where) Options() []FeatureTest {
 	return w.constraint.Options
 }
 
-// Counts returns how many nodes of several kinds the job needs.
+// Counts returns the number of nodes that the job needs of each kind.
 func (w *Where) Counts() []FeatureCount {
 	if w == nil {
 		return nil
@@ -69,10 +68,10 @@ func (w *Where) Counts() []FeatureCount {
 	return w.constraint.Counted
 }
 
-// Contiguous reports whether the names of the job's nodes must follow one another.
+// Contiguous reports whether the job's nodes must be numbered consecutively.
 func (w *Where) Contiguous() bool { return w != nil && w.contiguous }
 
-// Lacks reports whether a node has too few sockets, cores or threads, or too little room for temporary files.
+// Lacks reports whether a node has too few sockets, cores or threads, or too little temporary disk space.
 func (w *Where) Lacks(features []string) bool {
 	if w != nil && !w.layout.fits(features) {
 		return true
@@ -89,7 +88,7 @@ func (w *Where) Lacks(features []string) bool {
 	return true
 }
 
-// Excludes reports whether the job must not get a node.
+// Excludes reports whether a node is excluded.
 func (w *Where) Excludes(node string) bool {
 	if w == nil {
 		return false
@@ -98,7 +97,7 @@ func (w *Where) Excludes(node string) bool {
 	return excluded
 }
 
-// Kinds returns which of the counts a node can serve, bit i for the count i.
+// Kinds returns the counts toward which a node can count: bit i is set for count i.
 func (w *Where) Kinds(features []string) uint {
 	kinds := uint(0)
 	for i, c := range w.Counts() {
@@ -109,7 +108,7 @@ func (w *Where) Kinds(features []string) uint {
 	return kinds
 }
 
-// Refuses returns why a job may not run on these nodes together, or nil.
+// Refuses returns an error if the job may not run on this set of nodes.
 func (w *Where) Refuses(sites []Site) error {
 	if w == nil {
 		return nil
