@@ -1,3 +1,3 @@
-// Package test holds the tests that need real processes: a built rowel, real disks,
-// real kill -9. They use nothing of the product but its binary and its API client.
+// Package test holds the end-to-end tests, which use real processes, real disks and kill -9. They use only
+// the rowel binary and the API client.
 package test

@@ -1,16 +1,16 @@
-// Package agent runs jobs on one node: it takes launches from the leading controller
-// over one stream, gives each to a shim, passes on what it wrote, and reports its end
-// until a controller has acknowledged that the end is durable.
+// Package agent runs jobs on one node. It receives launches from the leader over one stream, hands each job
+// to a shim, forwards its output, and reports its exit until a controller acknowledges that the report is
+// durable.
 //
-// It decides nothing about jobs: what starts where, and what an end means for the
-// queue, is the controller's. It knows neither a controller's internals nor the
-// network: `rowel agent` and `rowel dev` give it a Dialer. How a job is run is
-// core/agent/shim's, in a process of its own for each; what must outlive either process
-// is in core/agent/spool.
+// Scheduling decisions belong to the controller. The agent reaches it only through a Dialer, which `rowel
+// agent` and `rowel dev` supply. Package shim runs each job in a separate process, and package spool stores
+// the data that must outlive either process.
 //
-// Three promises shape it. No attempt of a job runs twice: its shim writes a record before
-// the fork, and whatever has a record or a shim is never started again. No end is lost
-// while the machine is up: it stays in the spool until acknowledged, through lost streams,
-// new leaders and restarts of the agent. And no job notices that its agent is restarted,
-// upgraded or killed.
+// The agent gives three guarantees:
+//
+//   - No attempt runs twice. The shim writes a record before it forks, and an attempt with a record or a
+//     shim is never started again.
+//   - No exit is lost while the machine is up. It stays in the spool until it is acknowledged, across lost
+//     streams, leader changes and agent restarts.
+//   - Jobs are unaffected when the agent is restarted, upgraded or killed.
 package agent

@@ -1,9 +1,8 @@
-// Package cluster says what a cluster's specification means for jobs and nodes: which
-// partition, account and QOS a job gets, whether it may be there, which limits it comes
-// under and what starting it takes of them, and on which nodes it may run at a time.
+// Package cluster evaluates a cluster's specification for jobs and nodes: a job's partition, account and QOS,
+// its access to them, the limits that apply and how much of them a start uses, and the nodes available to it
+// at a given time.
 //
-// Rules are made of a core.ClusterSpec once and then only asked. core/state decides by
-// them when it applies commands; core/scheduler withholds by the same ones what could not
-// start, and core/api completes submissions with them. What is held at the moment, they do
-// not know: the state counts it and hands it in.
+// Rules is built once from a core.ClusterSpec and is then read-only. core/state enforces it in Apply,
+// core/scheduler uses it to filter out jobs that cannot start, and core/api uses it to fill in the defaults
+// of submissions. Rules does not track current usage; the state passes that in.
 package cluster

@@ -1,13 +1,9 @@
-// Package config reads config.hcl, the one file of a Rowel process, whatever its
-// role: controller, agent or dev.
+// Package config reads config.hcl, the configuration file of a controller, an agent or rowel dev. It also
+// reads, writes and compares cluster specifications (spec.hcl).
 //
-// HCL is decoded here and nowhere else. Every problem of a file is reported at once,
-// each with file, line and column, as Problems. The package starts nothing and opens
-// nothing but the file itself; cmd/rowel calls it and hands each part its own values.
+// It is the only package that decodes HCL. It reports all errors in a file at once, as Problems with file,
+// line and column. It opens no other file and starts nothing: cmd/rowel calls it and passes each component
+// its values.
 //
-// It reads and writes the specification of a cluster as well, spec.hcl, whose values are
-// core's, and says how two of them differ.
-//
-// config.hcl.example at the root of the repository lists every key with its default,
-// and a test keeps it so.
+// config.hcl.example in the repository's root lists every key with its default, which a test verifies.
 package config

@@ -1,4 +1,3 @@
-// Package controller wires one replica together and runs it. It is the only package
-// that knows every other, and it decides nothing itself: which parts there are, in
-// which order they start and stop, and what each gets of the others.
+// Package controller assembles and runs one controller. It is the only package that imports all components.
+// It connects them and sets their start and stop order, and has no logic of its own.
 package controller

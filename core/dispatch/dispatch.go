@@ -1,15 +1,13 @@
-// Package dispatch is the room between the replicated state and the agents' streams, on
-// the leader only. It tells each connected agent what the state wants of it (launch this,
-// terminate that) and turns what agents report into batched ReportJobs commands. It also
-// carries the output of jobs from agents to readers.
+// Package dispatch connects the replicated state to the agents' streams, on the leader only. It sends each
+// connected agent the launches and terminations that the state calls for, and turns agents' reports into
+// batched ReportJobs commands. It also relays job output from agents to readers.
 //
-// It is level-triggered: what an agent must do is worked out from the newest view and
-// from what the agent says it has, at every connection anew. Nothing is queued for an
-// agent that is away, and a stream that ends, for whatever reason, loses nothing.
+// It is level-triggered: on every connection it derives the agent's work from the newest view and the jobs
+// that the agent reports. Nothing is queued for a disconnected agent, and a broken stream loses nothing.
 //
-// core/controller runs Run while this controller leads; core/api hands each agent's
-// stream to Serve and reads output with ReadOutput. The package decides nothing: which
-// job runs where is the scheduler's, whether a node is down is core/health's.
+// core/controller calls Run while this controller is the leader. core/api passes each agent's stream to
+// Serve, and reads output with ReadOutput. Placement belongs to core/scheduler, and node failure detection to
+// core/health.
 package dispatch
 
 import (

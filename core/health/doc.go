@@ -1,13 +1,10 @@
-// Package health turns heartbeats into the states of nodes, with hysteresis: a node is
-// down once nothing was heard from it for a while, and up again once it was heard
-// several times in a row.
+// Package health derives node states from heartbeats, with hysteresis: a node goes down after a period
+// without heartbeats, and comes up after several consecutive ones.
 //
-// Heartbeats stay in the leader's memory and never enter the Raft log; only the changes
-// that follow from them do, as core.MarkNodes. A new leader has heard nobody yet, so
-// every node starts with a whole grace period. The loop is level-triggered: it compares
-// what it heard with the newest view each time, and a proposal that was lost is made
-// again.
+// Heartbeats stay in the leader's memory. Only the resulting changes enter the Raft log, as core.MarkNodes. A
+// new leader gives every node a full grace period. The loop is level-triggered: it compares the heartbeats
+// with the newest view, so a lost proposal is repeated.
 //
-// The package knows nothing of Raft or of the network. core/controller runs it on the
-// leader; what receives heartbeats calls Heard.
+// The package depends on neither Raft nor the network. core/controller runs it on the leader, and the
+// receiver of heartbeats calls Heard.
 package health

@@ -1,18 +1,14 @@
-// Package history keeps every ended job on disk after the replicated state has
-// forgotten it: the embedded job history, one bbolt file in each replica's data
-// directory.
+// Package history stores finished jobs after the replicated state has purged them, in one bbolt file in each
+// controller's data directory.
 //
-// Each replica fills its own from its own state, so nothing of it goes through the Raft
-// log, and any replica answers questions about the past. core/controller runs the
-// follower, the leader's Forget command is held back by Index, and core/api asks Query
-// and merges the answer with the jobs that the state still has.
+// Each replica fills its history from its own state, so the history does not pass through the Raft log and
+// any replica can answer queries. core/controller runs the follower. Index holds back the leader's Forget
+// command, and core/api merges the result of Query with the jobs still in the state.
 //
-// A record is one ended attempt of one job, written once and replaced only by itself:
-// its key is the job's ID and attempt, so that following the state twice changes
-// nothing. What a job ran (script, environment) is not kept. Finished steps have records
-// of their own, which are dropped with their job.
+// A record is one finished attempt, keyed by job ID and attempt, so writing it again is idempotent. Scripts
+// and environments are not stored. Finished steps have their own records, which are deleted with their job.
 //
-// The package knows nothing of scheduling, Raft or the network.
+// The package does not depend on scheduling, Raft or the network.
 package history
 
 import (

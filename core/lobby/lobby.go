@@ -1,6 +1,6 @@
-// Package lobby keeps strangers from shutting others out of a port: of the connections that
-// have not shown who they are only so many stay open, and beyond that the oldest makes room for
-// the newest. Every listener of a controller has one; who is known, and how, is up to them.
+// Package lobby implements the pre-authentication connection limit, which keeps unauthenticated clients from
+// exhausting a port. Beyond the limit, each new connection closes the oldest unauthenticated one. Every
+// listener of a controller has its own limit, and decides when a connection is authenticated.
 package lobby
 
 import (

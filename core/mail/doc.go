@@ -1,8 +1,7 @@
-// Package mail tells people what becomes of their jobs, as --mail-type asks: it follows the state
-// on the leader and hands each letter to a program of the operator's, as Slurm's MailProg.
+// Package mail sends the job notifications of --mail-type. It follows the state on the leader, and passes
+// each message to a configured program, like Slurm's MailProg.
 //
-// Mail is a courtesy. Nothing waits for it: a program that hangs is ended, letters that come faster
-// than it takes them are dropped and counted in the log, and what happens while no leader looks is
-// told to nobody. The program gets its words as arguments, never through a shell, and addresses are
-// such that no mail program takes them for anything else.
+// Delivery is best effort and blocks nothing. A program that hangs is killed, messages that arrive too fast
+// are dropped and counted in the log, and events while there is no leader are not reported. The program is
+// run without a shell, and addresses are validated so that it cannot mistake them for options or commands.
 package mail

@@ -1,5 +1,5 @@
-// Package oidc says who somebody is by the word of the site's OpenID Connect provider. A
-// controller asks it about ID tokens that people show; what they may do is not known here.
+// Package oidc authenticates users by verifying ID tokens from the site's OpenID Connect provider. It makes
+// no authorization decisions.
 package oidc
 
 import (

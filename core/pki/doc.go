@@ -1,8 +1,7 @@
-// Package pki says who is who by certificate: the small authority that a site without one
-// can have, and the credentials that a process shows and knows others by.
+// Package pki implements certificate authentication for mutual TLS: a small CA for sites that have none, and
+// the credentials with which a process identifies itself and verifies its peers.
 //
-// A certificate names its holder in one URI, spiffe://CLUSTER/ROLE/NAME, and nothing else
-// in it counts: no host name is compared, so that a controller can move, and no
-// certificate of one role or cluster passes for one of another. Daemons and the command
-// line use it; what a holder may do is not known here.
+// A certificate's identity is one URI, spiffe://CLUSTER/ROLE/NAME. Host names are not compared, so a
+// controller can move, and a certificate of one role or cluster is never accepted for another. The daemons
+// and the command line use the package. It makes no authorization decisions.
 package pki

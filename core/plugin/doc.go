@@ -1,20 +1,19 @@
-// Package plugin hosts guests: WebAssembly modules that speak the ABI of sdk/abi. It
-// compiles a module, refuses what it must not run in a sentence for the module's
-// author, keeps an instance of it inside limits of memory, time and output, and tells
-// each way in which a guest can fail apart from the others.
+// Package plugin is the host for guests: WebAssembly modules that implement the ABI of sdk/abi. It compiles a
+// module, rejects an invalid one with a message for its author, runs instances within limits on memory, time
+// and output, and classifies their faults.
 //
-// It knows neither the Raft log nor the API, and takes no decision: core/scheduler runs
-// cycles and says what to do after a fault, core/controller loads plugins and publishes
-// their Stats. A plan that comes from here is well formed; whether it is legal is the
-// scheduler's and the state machine's to say.
+// It depends on neither the Raft log nor the API. core/scheduler runs cycles and handles faults, and
+// core/controller loads plugins and publishes their Stats. A plan from this package is well formed; the
+// scheduler and the state machine check whether it is allowed.
 //
-// A policy is asked through Cycle, a check through Check, an admission rule through Admit. Of
-// the last two a failure is answered with what their manifest says of it. Configure gives a
-// plugin its configuration, judged by its JSON Schema, and what an operator grants it.
+// Cycle calls a policy, Check a health check, and Admit an admission rule. If either of the last two fails,
+// the answer is the fallback in its manifest. Configure validates a plugin's configuration against its JSON
+// Schema, and applies it with the operator's grants.
 //
-// Shipped provides the modules of the plugins that come with Rowel, and Host.LoadNative the default policy without one.
+// Shipped provides the modules of the plugins that come with Rowel, and Host.LoadNative the default policy
+// without one.
 //
-// A guest has no network, environment, argument or clock, no file but the public ones
-// below directories that a check is granted, and equal random numbers in every instance: equal
-// pictures give equal plans.
+// A guest has no network, environment, arguments or real clock. Its only files are the world-readable ones in
+// the directories granted to a health check. Every instance gets the same random numbers, so equal inputs
+// give equal plans.
 package plugin

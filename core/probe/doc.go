@@ -1,9 +1,7 @@
-// Package probe answers /livez and /readyz, the two questions that a kubelet, a load
-// balancer or a watchdog asks of a Rowel process.
+// Package probe serves the liveness and readiness probes, /livez and /readyz, for a kubelet, a load balancer
+// or a watchdog.
 //
-// Whoever knows the truth (core/consensus, core/controller) sets named checks as it
-// changes; the answer is made then, kept in memory and only read when somebody asks. So
-// it comes at once whatever the rest of the process is doing, and nothing here judges:
-// the package does not know what a check is about. A Relay gives the same answers in
-// another process.
+// core/consensus and core/controller update named checks as their state changes. The response is computed
+// then and cached, so a probe is answered at once however busy the process is. The package does not interpret
+// the checks. A Relay serves the same responses from another process.
 package probe

@@ -1,6 +1,5 @@
-// Package recording lets the calls of policies be followed as they happen, and keeps them in files from which
-// they can be repeated elsewhere: core/trial does.
+// Package recording streams policy calls as they happen and stores them in files, which core/trial replays.
 //
-// The scheduler asks policies through a Recorder, which costs it nothing while nobody listens, and a
-// copy of the picture while somebody does. A listener that is too slow misses calls; no call waits for one.
+// The scheduler calls policies through a Recorder. It costs nothing without a listener, and one copy of the
+// scheduling input with one. A slow listener misses calls, and never delays one.
 package recording

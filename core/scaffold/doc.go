@@ -1,3 +1,3 @@
-// Package scaffold makes the module of a new plugin and builds one: for who writes plugins,
-// on their own machine. It knows of no cluster.
+// Package scaffold creates the module of a new plugin and builds plugins, on the author's machine. It
+// contacts no controller.
 package scaffold

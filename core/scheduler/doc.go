@@ -1,17 +1,16 @@
-// Package scheduler decides which pending jobs start on which nodes: it draws a picture
-// of the newest state, lets a policy propose, checks every proposal against its own
-// account and proposes the plan that is left to the replicated state, which checks it
-// once more.
+// Package scheduler decides which pending jobs start on which nodes. It builds the scheduling input from the
+// newest state, calls a policy, validates each proposal, and proposes the resulting plan to the replicated
+// state, which validates it again.
 //
-// The policy orders, fits and scores; what is static about "may this job run on this
-// node" is decided here and handed over as node sets. A job that no node could hold is
-// told so here and is never shown to a policy. A policy that fails or lies loses that
-// cycle's whole plan: the fallback answers the same picture in the same cycle.
+// The policy orders jobs and chooses nodes. The scheduler evaluates static constraints and passes the
+// eligible nodes as node sets. A job that no node can satisfy gets its pending reason here, and never reaches
+// a policy. If a policy fails or returns an invalid plan, the whole plan is discarded, and the fallback
+// policy gets the same input in the same cycle.
 //
-// The loop is level-triggered. It keeps no intentions: whatever a lost leadership or a
-// timeout left undone is seen in the next view. It runs on the leader only.
+// The loop runs only on the leader and is level-triggered: work left undone by a leader change or a timeout
+// shows up in the next view.
 //
-// The package knows nothing of Raft, of the network, or of the wall clock: the window
-// (state.View), the door (Proposer), the policies and the clock are given to it.
-// core/controller runs it; a simulator may call Cycle with a clock of its own.
+// The package depends on neither Raft, the network nor the wall clock. Its caller supplies the read view
+// (state.View), the write path (Proposer), the policies and the clock. core/controller runs it, and a
+// simulator can call Cycle with its own clock.
 package scheduler

@@ -1,5 +1,5 @@
-// Package shadow asks a policy what it would do with the pictures that the policy that decides has answered, and
-// keeps count of where they differ. Nothing that it answers is applied.
+// Package shadow runs a second policy on the active policy's scheduling inputs, and counts the differences
+// between their plans. The shadow policy's plans are never applied.
 //
-// It runs beside the scheduler on the leader, on time of its own: pictures that come while it is busy are passed over.
+// It runs on the leader, concurrently with the scheduler, and skips inputs that arrive while it is busy.
 package shadow

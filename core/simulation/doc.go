@@ -1,6 +1,5 @@
-// Package simulation answers what a policy would have done with a workload: it runs the scheduler and the
-// replicated state of a controller with a clock of its own, from one event to the next, over a trace of jobs. It
-// stands in for agents, the log and the network, and for nothing that decides.
+// Package simulation runs a job trace through a controller's real scheduler and state machine in simulated
+// time, event by event, to evaluate a policy. It replaces only the agents, the log and the network.
 //
-// Traces are read in the Standard Workload Format, made of a cluster's own history, or made up.
+// A trace is read from the Standard Workload Format, built from a cluster's history, or generated.
 package simulation

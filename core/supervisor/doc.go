@@ -1,8 +1,7 @@
-// Package supervisor holds a Rowel process together: it starts parts in order and stops
-// them in reverse, runs the tasks that only a leader has, ends the process when its Raft
-// core is dead, and, as a small parent process, turns a crash of the Go runtime into the
-// same line and the same exit code.
+// Package supervisor manages the life cycle of a Rowel process. It starts components in order and stops them
+// in reverse, runs the leader-only tasks, and exits when the Raft core fails. As a small parent process, it
+// also turns a crash of the Go runtime into the same log line and exit code.
 //
-// It does not know what the parts are nor when a core is dead: core/controller,
-// core/agent and cmd/rowel tell it. Exit codes come in as numbers from there.
+// Its callers (core/controller, core/agent and cmd/rowel) supply the components, the failure signal and the
+// exit codes.
 package supervisor

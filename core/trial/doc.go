@@ -1,4 +1,3 @@
-// Package trial tries one plugin in the host that will run it, with its limits, on clusters that
-// are made up: for who writes plugins, and before one is installed. It knows of no cluster that
-// is real.
+// Package trial tests a plugin on synthetic clusters, in the real host and with its limits. Plugin authors
+// use it before installation. It contacts no controller.
 package trial

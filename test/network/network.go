@@ -1,5 +1,5 @@
-// Package network is a small network of machines for tests: several hosts on one, whose
-// cables can be cut, slow or bad. It needs root and /dev/net/tun.
+// Package network simulates a small network of hosts on one machine, for tests. Its links can be cut, delayed
+// or made lossy. It needs root and /dev/net/tun.
 package network
 
 import (

@@ -1,3 +1,3 @@
-// Package structure has only tests: they hold the source tree to the parts and layers of
-// docs/architecture.md and to the rules that no compiler knows.
+// Package structure has only tests. They check the source tree against the parts and layers of
+// docs/architecture.md, and against conventions that the compiler cannot enforce.
 package structure

@@ -1,6 +1,5 @@
-// Package batch reads what a submission asks for as sbatch does: options, the #SBATCH
-// lines of a script and SBATCH_ variables, and makes the job out of them. It asks no
-// cluster and prints nothing.
+// Package batch builds a job from sbatch's inputs: command-line options, a script's #SBATCH lines and SBATCH_
+// variables. It contacts no controller and prints nothing.
 package batch
 
 import (

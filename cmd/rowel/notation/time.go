@@ -1,5 +1,4 @@
-// Package notation reads and writes amounts as Slurm's commands do: times, durations,
-// time limits, memory. It knows no command and no cluster.
+// Package notation parses and formats times, durations, time limits and memory sizes in Slurm's syntax.
 package notation
 
 import (

@@ -1,9 +1,8 @@
-// Package cgroup gives each job a control group of its own, whichever version the machine
-// has: limits on memory, CPUs and processes, and the kernel's word on whether memory ran
-// out. A process is placed before its first instruction, so that nothing escapes.
+// Package cgroup puts each job in its own cgroup, v1 or v2. It limits memory, CPUs and processes, and detects
+// out-of-memory kills. A process joins the cgroup before it executes anything, so none escapes.
 //
-// A job's group is made and removed by its shim; the agent asks what the machine can do,
-// and removes what dead shims left. Finding and killing processes does not depend on it.
+// A job's shim creates and removes the cgroup. The agent probes which controllers are available, and removes
+// the cgroups of dead shims. Finding and killing a job's processes does not depend on cgroups.
 package cgroup
 
 import (

@@ -1,9 +1,8 @@
-// Package checkup asks the checks that are active about the node of its agent, each at its
-// interval, and keeps their last words for the next heartbeat. What follows from them is the
-// controller's to say.
+// Package checkup runs the active health checks on an agent's node, each at its interval, and keeps their
+// latest results for the next heartbeat. The controller decides what follows from them.
 //
-// A module comes from a controller once, and is kept by its digest. One guest works at a
-// time: the node is there for jobs.
+// Each module is downloaded once and cached by digest. Only one check runs at a time, to leave the node to
+// its jobs.
 package checkup
 
 import (

@@ -1,8 +1,8 @@
-// Package container runs a job's program in an image, through an OCI runtime that the node has.
-// It works as the job's user and within the job's limits from the first file that it unpacks.
+// Package container runs a job's program in a container image, through the node's OCI runtime. Everything,
+// including unpacking the image, runs as the job's user and within the job's limits.
 //
-// The program shares the node's processes, network and devices; its root is the image's, and its
-// /tmp the job's temporary directory. It also gets the node's resolver, the user's name, and GPU drivers.
+// The program shares the node's processes, network and devices. Its root file system is the image, and its
+// /tmp is the job's temporary directory. It also gets the node's resolver, the user's name, and GPU drivers.
 package container
 
 import (

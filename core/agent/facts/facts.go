@@ -1,5 +1,5 @@
-// Package facts measures the machine that an agent runs on, for checks. It judges nothing,
-// and waits for nothing that may never answer.
+// Package facts measures an agent's machine for health checks. It does not evaluate the measurements, and
+// never blocks on a source that may hang.
 package facts
 
 import (

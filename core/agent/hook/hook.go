@@ -1,5 +1,5 @@
-// Package hook is about the programs that a node's operator has run around jobs and their tasks: what they are told,
-// what they say, and running those of tasks. Those around the job itself core/agent/shim runs.
+// Package hook defines the environment and the output protocol of prologs and epilogs, and runs task prologs
+// and task epilogs. Package shim runs the job's own prolog and epilog.
 package hook
 
 import (

@@ -1,11 +1,11 @@
-// Package shim runs jobs: a process of its own owns each, so that the agent may be
-// restarted, upgraded or killed without a job noticing. `rowel agent` starts shims, as
-// the same program again, and speaks with them through Client; Serve is what a shim does.
+// Package shim supervises each job in a separate process, so that the agent can be restarted, upgraded or
+// killed without affecting jobs. `rowel agent` starts shims by executing its own binary, and talks to them
+// through Client. Serve is the shim's main loop.
 //
-// A shim owns one job at a time, from its record in the spool to its end there. It is
-// used again for the next job, since starting a program of this size takes longer than
-// many a job; one whose agent is gone ends with its job.
+// A shim owns one job at a time, from writing its record in the spool to writing its exit there. It is reused
+// for the next job, because starting a binary of this size takes longer than many jobs run. A shim whose
+// agent is gone exits with its job.
 //
-// Whatever a job starts is found: orphans come to the shim, wherever they moved to by
-// setsid or a double fork. What a job leaves behind is killed.
+// The shim tracks every process of the job: it adopts orphans, even after setsid or a double fork, and kills
+// any that outlive the job.
 package shim

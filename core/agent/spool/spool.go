@@ -1,22 +1,21 @@
-// Package spool is an agent's directory on its node's disk: what must outlive the agent.
-// The agent and the shims that own its jobs share it.
+// Package spool manages an agent's local directory, which holds the data that must survive an agent restart.
+// The agent shares it with its shims.
 //
-//	jobs/JOB.ATTEMPT     the record of an attempt whose end is not acknowledged
-//	records/JOB.ATTEMPT  its finished steps, until it is over and they are acknowledged
+//	jobs/JOB.ATTEMPT     the record of an attempt whose exit is not yet acknowledged
+//	records/JOB.ATTEMPT  its finished steps, until it has ended and they are acknowledged
 //	scripts/JOB.ATTEMPT  its batch script
-//	output/JOB.ATTEMPT.{out,err}  what jobs without output files of their own wrote
-//	tmp/                 the temporary directories of jobs, unless they are elsewhere
-//	shims/NAME           the socket of a shim that runs
+//	output/JOB.ATTEMPT.{out,err}  the output of jobs that have no output files
+//	tmp/                 the default location of jobs' temporary directories
+//	shims/NAME           the socket of a running shim
 //	api/agent.sock       the API socket for jobs
 //	links/               direct links: the agent's key and port, and JOB.ATTEMPT for each job with its peers
-//	id                   tells this spool from one made in its place
+//	id                   distinguishes this spool from a recreated one
 //	cluster              the cluster that all of the above belongs to
 //	former/CLUSTER-N/    jobs, scripts and output of a cluster that the node has left
-//	lock                 held by the one agent that uses it
+//	lock                 held by the agent that uses the spool
 //
-// Only the cluster file is synced. The spool guards against the death of a process, not of the
-// machine: when the power goes, the jobs are gone as well, and a record that was lost or
-// torn with it is treated like that of a job that did not survive.
+// Only the cluster file is synced. The spool protects against process crashes, not power failures: those also
+// end the jobs, so a lost or torn record is treated as a job that did not survive.
 package spool
 
 import (

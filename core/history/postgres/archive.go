@@ -1,13 +1,11 @@
-// Package postgres keeps the history of jobs in a PostgreSQL database, beyond what the
-// controllers keep, and answers questions about it.
+// Package postgres archives the job history in PostgreSQL, beyond the controllers' retention, and queries the
+// archive.
 //
-// The leader's history is the source: Run copies what it has in the order in which jobs
-// ended, which is the same on every replica. How far that has come is noted in the database,
-// in the transaction that writes the rows. So a new leader goes on where the last one
-// stopped, rows are neither lost nor doubled whoever is killed when, and an outage costs
-// nothing but time: nobody waits for the database but Run.
+// Run copies the leader's history in the order in which jobs ended, which is the same on every replica. It
+// stores its cursor in the transaction that writes the rows. A new leader therefore resumes at the right
+// place, and no crash loses or duplicates a row. A database outage delays only Run.
 //
-// The package knows nothing of Raft or of who leads; core/controller runs it.
+// The package does not depend on Raft; core/controller runs it on the leader.
 package postgres
 
 import (

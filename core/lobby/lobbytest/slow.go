@@ -1,5 +1,4 @@
-// Package lobbytest holds a port to what each of a controller's owes: that clients which are slow,
-// on purpose or not, are ended in time, and that others are served meanwhile. It is for tests.
+// Package lobbytest tests that a controller's port times out slow clients and serves other clients meanwhile.
 package lobbytest
 
 import (

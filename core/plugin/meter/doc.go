@@ -1,45 +1,39 @@
-// Package meter rewrites a WebAssembly module so that it counts what it does and stops at
-// the host at regular intervals. core/plugin does so with every guest as it loads it:
-// wazero has no fuel, and compiled code that never leaves the guest can neither be stopped
-// nor let the host's garbage collector begin. The package rewrites, and nothing else: what
-// a unit buys, when a guest is out of it and how late is too late are the host's to say.
+// Package meter instruments a WebAssembly module so that it counts its work, as fuel, and calls the host at
+// regular intervals. core/plugin instruments every guest at load time, because wazero has no fuel metering,
+// and compiled code that never leaves the guest can neither be interrupted nor let the host's garbage
+// collector start. The host sets the fuel limits and deadlines.
 //
-// # What is counted
+// # Fuel accounting
 //
-// The module gets one more global, an i64: the fuel left until the host is asked again. At
-// the entry of each function and at the head of each loop stands
+// The module gets one more global, an i64 with the fuel left until the next host call. Each function entry
+// and each loop head runs
 //
 //	fuel -= cost; if fuel < 0 { fuel = tick(fuel) }
 //
-// where tick is a function of the host. A loop in which nothing is called asks it from behind its own
-// code, so that what the loop works on stays in registers. Between two heads code only runs forward, so a
-// head pays in advance for everything behind it that no other head pays for, all branches of
-// it: one unit, and one more for each full [InstructionsPerUnit]. What is counted is therefore an upper bound of the
-// instructions that run, and depends on nothing but the module and what it does: equal input
-// costs equal fuel, on every machine. A function whose first branch or call is a loop pays at
-// the loop's head alone, which is how the Go compiler writes nearly all of its functions.
+// where tick is a host function. A loop without calls places the call to tick after its own code, so that its
+// variables stay in registers. Between two heads, code only runs forward, so a head prepays all branches up
+// to the next heads: one unit, plus one per full [InstructionsPerUnit]. The count is therefore an upper bound
+// of the executed instructions, and is deterministic: equal input costs equal fuel on every machine. A
+// function whose first branch or call is a loop, like nearly all Go functions, pays only at that loop's head.
 //
-// An instruction that works on a size it is given (memory.fill, memory.copy, memory.init,
-// table.copy, table.init) becomes a call of a helper that pays for the size first and fills
-// or copies memory piece by piece. A host function is called through a helper that costs
-// [HostCallUnits] and asks the host every time, also where it is called through a table.
-// memory.grow has a fixed price.
+// A bulk instruction (memory.fill, memory.copy, memory.init, table.copy, table.init) becomes a call to a
+// helper that first pays for the size, and fills or copies memory in chunks. A host function, even if called
+// through a table, is wrapped in a helper that costs [HostCallUnits] and always calls tick. memory.grow has a
+// fixed cost.
 //
-// # What the Go compiler writes
+// # Optimizing the Go compiler's output
 //
-// Its functions have no loops but one, around a table of all places that are jumped to, which compiled by wazero
-// costs a quarter of a guest's time. Before it counts, Instrument gives them their loops back (see tangle and
-// untangle) and leaves any other function as it is. They do the same as before, wherever a goroutine goes on from. It also has
-// code end where it calls what only panics (see unending). Both keep variables in registers that wazero would otherwise
-// hold ready in memory for ways that are never gone.
+// A compiled Go function has a single loop around a table of all jump targets, which under wazero costs a
+// quarter of a guest's time. Before metering, Instrument restores the real loops of such functions (see
+// tangle and untangle), and leaves other functions unchanged. Their behaviour is preserved wherever a
+// goroutine resumes. Instrument also ends a code path at a call that always panics (see unending). Both
+// changes keep variables in registers that wazero would otherwise spill for paths that are never taken.
 //
-// # Why a guest cannot reach the counter
+// # Isolation of the counter
 //
-// The global, the helpers and tick take the indices behind the module's own (tick stands
-// last of the imports, so that indices of the module's own functions move up by one), and
-// none is exported. Instrument refuses a module that mentions a global or function that it
-// does not have, or that imports from [ImportModule]. The host must still validate the
-// original first: the rewriter understands only what a valid module means. An imported
-// global in place of the function's shift would move the globals' indices instead, and an
-// imported global is one load more at each head.
+// The global, the helpers and tick take indices after the module's own, and none is exported. As tick is the
+// last import, the indices of the module's own functions move up by one. Instrument rejects a module that
+// refers to a global or function that it does not have, or that imports from [ImportModule]. The host must
+// still validate the original module first, because the rewriter assumes valid input. Importing the counter
+// as a global would shift the globals' indices instead, and would add a load at every head.
 package meter

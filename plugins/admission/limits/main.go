@@ -1,5 +1,4 @@
-// Limits is an admission rule: what a job may ask for at most, and what it gets where it
-// asks for nothing; for the site, and otherwise by partition.
+// Limits is an admission rule that sets maximum and default requests for jobs, site-wide or per partition.
 package main
 
 import (

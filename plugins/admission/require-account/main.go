@@ -1,4 +1,4 @@
-// Require-account is an admission rule: a job says which account pays for it.
+// Require-account is an admission rule that requires each job to name an account.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Clock is a check: a node is unfit while its clock is wrong.
+// Clock is a health check that drains a node while its clock is wrong.
 package main
 
 import (

@@ -1,5 +1,4 @@
-// Disk is a check: a node is unfit while one of its file systems is nearly full, read-only,
-// not mounted, or does not answer.
+// Disk is a health check that drains a node while a file system is nearly full, read-only, unmounted or hung.
 package main
 
 import (

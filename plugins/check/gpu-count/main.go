@@ -1,4 +1,4 @@
-// GPU-count is a check: a node is unfit while its kernel shows fewer GPUs than it should.
+// GPU-count is a health check that drains a node while its kernel reports fewer GPUs than expected.
 package main
 
 import (

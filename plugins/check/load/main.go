@@ -1,5 +1,4 @@
-// Load is a check: a node is unfit while far more programs want to run on it than it has
-// CPUs.
+// Load is a health check that drains a node while its load average far exceeds its CPU count.
 package main
 
 import (

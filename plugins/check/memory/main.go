@@ -1,5 +1,4 @@
-// Memory is a check: a node is unfit while it has less memory than it should, or hardly
-// any left.
+// Memory is a health check that drains a node while its total or available memory is too low.
 package main
 
 import (

@@ -1,7 +1,6 @@
-// Backfill is the policy that Rowel ships and falls back to: jobs start in the order of
-// their priority, each on the nodes that it leaves least unused, and later jobs fill the
-// gaps as long as the first that waits is not delayed (EASY backfill). Its configuration changes
-// which nodes are used and who may fill gaps.
+// Backfill is the default and fallback policy. Jobs start in priority order on the best-fitting nodes, and
+// later jobs fill the gaps if they do not delay the first blocked job (EASY backfill). Its configuration
+// selects other placement strategies and backfill modes.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Fifo is a policy: jobs start in the order in which they were submitted, and none
-// overtakes one that waits for a node which both could use. Priorities do not count.
+// Fifo is a policy that starts jobs in submission order and ignores priorities. No job overtakes a blocked
+// job that is waiting for a node which both could use.
 package main
 
 import (
