@@ -37,7 +37,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
-deb: REPRODUCIBLE = -trimpath
+deb image: REPRODUCIBLE = -trimpath
 
 build: plugins ## build bin/rowel, the shipped plugins and, with libpmix, bin/rowel-pmix (what plain `make` does)
 	go build $(REPRODUCIBLE) -ldflags '-X main.version=$(VERSION)' -o bin/rowel ./cmd/rowel
@@ -48,10 +48,17 @@ build: plugins ## build bin/rowel, the shipped plugins and, with libpmix, bin/ro
 operator: ## build bin/rowel-operator, which runs a cluster's jobs as pods
 	go -C kubernetes build -trimpath -ldflags '-X main.version=$(VERSION)' -o ../bin/ ./cmd/rowel-operator
 
-# The same commit gives the same image: nothing in it has a date or a path of this machine.
+# The same commit and CA bundle give the same image: it contains no date and no path of the build machine.
 STATIC := CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w -X main.version=$(VERSION)'
 
-image: plugins ## build the container image rowel:VERSION with buildah
+# The CAs that the image trusts; by default the build machine's, at Debian's or Red Hat's path.
+CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt))
+
+# bin/rowel, from `build`, is for deploy/agent.Containerfile.
+image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=FILE sets its CA certificates
+	@grep -qs 'BEGIN CERTIFICATE' '$(CA_BUNDLE)' || \
+		{ echo "no CA certificates in '$(CA_BUNDLE)': install ca-certificates, or set CA_BUNDLE to a PEM file" >&2; exit 1; }
+	install -D -m 644 '$(CA_BUNDLE)' bin/static/ca-certificates.crt
 	$(STATIC) -o bin/static/ ./cmd/rowel
 	cd kubernetes && $(STATIC) -o ../bin/static/ ./cmd/rowel-operator
 	buildah build --timestamp 0 --build-arg VERSION=$(VERSION) --file deploy/Containerfile --tag rowel:$(VERSION) .

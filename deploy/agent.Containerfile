@@ -1,8 +1,11 @@
-# An agent among what the jobs of a site need: its libraries, MPI, Python. Put them in here, or
-# give an image that has them: --build-arg BASE=...
+# The image of agent pods. Jobs run in it, so set BASE to an image with the site's software. After `make image`:
+#   buildah build --build-arg BASE=IMAGE --file deploy/agent.Containerfile --tag rowel-agent .
 ARG BASE=docker.io/library/debian:stable-slim
 FROM ${BASE}
 ARG VERSION=unknown
+# bin/rowel resolves users through NSS (sssd, LDAP), and needs a glibc at least as new as the build machine's.
+# For other base images, set PROGRAM=bin/static/rowel, which reads only /etc/passwd and /etc/group.
+ARG PROGRAM=bin/rowel
 LABEL org.opencontainers.image.title=rowel-agent org.opencontainers.image.version=$VERSION
-COPY bin/static/rowel /usr/bin/rowel
+COPY ${PROGRAM} /usr/bin/rowel
 ENTRYPOINT ["/usr/bin/rowel"]
