@@ -37,7 +37,7 @@ func newCluster(t *testing.T) *cluster {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	c := &cluster{t: t, net: network.New(t, 6), dir: dir, services: map[string]*corev1.Service{}}
+	c := &cluster{t: t, net: network.New(t, 7), dir: dir, services: map[string]*corev1.Service{}}
 	var names net.PacketConn
 	c.onNode(func() (err error) {
 		names, err = net.ListenPacket("udp", c.net.Hosts[0].At(53))
@@ -69,18 +69,33 @@ func (c *cluster) onNode(f func() error) {
 	}
 }
 
-// certificates makes the secrets that docs/kubernetes.md has people make.
+// certificates creates the Secrets of docs/kubernetes.md, and a certificate for the user ann.
 func (c *cluster) certificates() {
 	c.t.Helper()
 	dir := filepath.Join(c.dir, "rowel-tls")
-	for _, args := range [][]string{
-		{"init", "rowel"}, {"issue", "controller", "rowel-[0-2]"}, {"issue", "agent", "n1"}, {"issue", "user", "rowel-operator"},
-	} {
-		if out, err := exec.Command(program, append(append([]string{"tls"}, args...), "--dir", dir)...).CombinedOutput(); err != nil {
-			c.t.Fatalf("rowel tls %v: %v\n%s", args, err, out)
-		}
+	c.local("tls", "init", "rowel", "--dir", dir)
+	c.local("tls", "issue", "controller", "rowel-[0-2]", "--dir", dir)
+	c.local("tls", "issue", "user", "rowel-operator", "--dir", dir)
+	c.local("tls", "issue", "user", "ann", "--dir", dir)
+	key, err := os.ReadFile(filepath.Join(dir, "ca.key"))
+	if err != nil {
+		c.t.Fatal(err)
 	}
-	readable(c.t, dir) // as fsGroup and defaultMode have it
+	put(c.t, filepath.Join(c.dir, "rowel-ca-key", "ca.key"), key)
+	readable(c.t, dir) // in place of fsGroup and defaultMode
+}
+
+// local runs rowel outside any pod, and returns its standard output.
+func (c *cluster) local(args ...string) []byte {
+	c.t.Helper()
+	var stderr strings.Builder
+	command := exec.Command(program, args...)
+	command.Stderr = &stderr
+	out, err := command.Output()
+	if err != nil {
+		c.t.Fatalf("rowel %v: %v\n%s", args, err, &stderr)
+	}
+	return out
 }
 
 // readable lets every user read what is below a directory.
@@ -174,6 +189,8 @@ func (c *cluster) sources(spec *corev1.PodSpec, data string) map[string]string {
 			sources[volume.Name] = filepath.Join(c.dir, volume.Secret.SecretName)
 		case volume.ConfigMap != nil:
 			sources[volume.Name] = filepath.Join(c.dir, volume.ConfigMap.Name)
+		case volume.PersistentVolumeClaim != nil:
+			sources[volume.Name] = filepath.Join(c.dir, volume.PersistentVolumeClaim.ClaimName)
 		}
 	}
 	return sources
@@ -221,23 +238,28 @@ func (c *cluster) rowel(args ...string) string {
 	return shell.log.String()
 }
 
-func (c *cluster) login() {
+func (c *cluster) login(user string) {
 	c.t.Helper()
-	c.rowel("login", "rowel-client:6817", "--ca", "/tls/ca.pem", "--cert", "/tls/rowel-operator.pem", "--key", "/tls/rowel-operator.key")
+	c.rowel("login", "rowel-client:6817", "--ca", "/tls/ca.pem", "--cert", "/tls/"+user+".pem", "--key", "/tls/"+user+".key")
 }
 
-// addAgent starts the agent of a node as the DaemonSet describes it.
-func (c *cluster) addAgent(node string) {
+// addAgents creates a join token for n1 and n2, and starts the site's DaemonSet on them.
+func (c *cluster) addAgents() {
 	c.t.Helper()
-	objects := build(c.t, "agents")
-	c.volumes(objects)
-	spec := &of[*appsv1.DaemonSet](objects)[0].Spec.Template.Spec
+	socket := "unix:" + filepath.Join(c.dir, "data-rowel-0", "rowel.sock")
+	put(c.t, filepath.Join(c.dir, "rowel-join-token", "token"), c.local("join-token", "agent", "n[1-2]", "--address", socket))
+	spec := &of[*appsv1.DaemonSet](build(c.t, site))[0].Spec.Template.Spec
+	c.addAgent("n1", c.net.Hosts[4], spec)
+	c.addAgent("n2", c.net.Hosts[6], spec)
+}
+
+func (c *cluster) addAgent(node string, host *network.Host, spec *corev1.PodSpec) {
+	c.t.Helper()
 	sources := c.sources(spec, filepath.Join(c.dir, "data-"+node))
-	sources["tls"] = filepath.Join(c.dir, "rowel-tls")
 	if err := os.MkdirAll(sources["data"], 0o755); err != nil {
 		c.t.Fatal(err)
 	}
-	agent := newContainer(c.t, c.dir, c.net.Hosts[4], node, spec, sources, resolver)
+	agent := newContainer(c.t, c.dir, host, node, spec, sources, resolver)
 	if err := agent.start(); err != nil {
 		c.t.Fatal(err)
 	}

@@ -3,6 +3,7 @@ package test
 import (
 	"bytes"
 	"reflect"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -15,6 +16,9 @@ import (
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
+
+// site is testdata/site, relative to deploy/kubernetes.
+const site = "../../kubernetes/test/testdata/site"
 
 // build returns what `kubectl apply -k deploy/kubernetes/OVERLAY` would send, each object
 // decoded as strictly as Kubernetes can: a field that it does not know is an error.
@@ -59,9 +63,18 @@ func of[T runtime.Object](objects []runtime.Object) []T {
 }
 
 func TestManifestsAreWhatKubernetesKnows(t *testing.T) {
-	for _, overlay := range []string{"single", "ha", "agents", "operator"} {
+	for _, overlay := range []string{"single", "ha", "monitoring", "agents", "operator", site} {
 		if objects := build(t, overlay); len(objects) == 0 {
 			t.Errorf("%s has no objects", overlay)
+		}
+	}
+}
+
+// TestAgentsMountNoKeys guards against a Secret that would give every node the keys of the others.
+func TestAgentsMountNoKeys(t *testing.T) {
+	for _, volume := range of[*appsv1.DaemonSet](build(t, site))[0].Spec.Template.Spec.Volumes {
+		if s := volume.Secret; s != nil && s.SecretName != "rowel-join-token" && !strings.HasPrefix(s.SecretName, "rowel-agent-config-") {
+			t.Errorf("every agent mounts the Secret %s", s.SecretName)
 		}
 	}
 }

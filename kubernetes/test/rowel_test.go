@@ -1,6 +1,8 @@
 package test
 
 import (
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,31 +12,78 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// TestThreeControllersInPods is the life of the overlay ha: what the incident behind Rowel
-// asked of it, one after the other on one cluster.
+// TestThreeControllersInPods runs a job and then a series of faults on one cluster: the overlay ha with agents and
+// all components.
 func TestThreeControllersInPods(t *testing.T) {
 	c := newCluster(t)
-	c.apply("ha")
-	c.untilReady(3) // none is ready before it has found the others by names that must be there before
+	c.apply(site)
+	c.untilReady(3) // requires DNS names for unready pods
 
-	// Nothing in the configuration is about ports: probes are for the kubelet, metrics for this pod.
-	if conn, err := c.net.Hosts[0].Dial(t.Context(), "tcp", c.pods[0].host.At(6822)); err == nil {
-		conn.Close()
-		t.Error("metrics are open to the network")
-	}
-
-	c.login()
-	c.addAgent("n1")
-	if out := c.rowel("run", "--", "/bin/echo", "from a pod"); !strings.Contains(out, "from a pod") {
-		t.Errorf("a job through rowel-client printed %q", out)
-	}
+	c.login("ann")
+	runAsSiteUser(t, c)
 	if out := c.rowel("history"); !strings.Contains(out, "COMPLETED") {
 		t.Errorf("history does not have the job:\n%s", out)
 	}
 
 	t.Run("a leader that is killed leaves others ready", func(t *testing.T) { killLeader(t, c) })
 	t.Run("a controller whose disk is wiped under it ends, and joins again as a new one", func(t *testing.T) { wipeDisk(t, c) })
+	t.Run("agents start a step while no controller is reachable", func(t *testing.T) { runStepWithoutControllers(t, c) })
 	t.Run("without a quorum a port that answers serves nobody", func(t *testing.T) { loseQuorum(t, c) })
+}
+
+// runAsSiteUser runs a step on two agent pods, as a user from rowel-accounts and in the shared file system.
+func runAsSiteUser(t *testing.T, c *cluster) {
+	home := filepath.Join(c.dir, "rowel-home", "ann")
+	put(t, filepath.Join(home, "input"), []byte("shared"))
+	c.addAgents()
+	const script = `echo "$(hostname) $(id -Gn) $(cat /home/ann/input)"`
+	out := c.rowel("run", "-N", "2", "--", "/bin/sh", "-c", script)
+	for _, node := range []string{"n1", "n2"} {
+		if want := node + " ann physics shared"; !strings.Contains(out, want) {
+			t.Errorf("the job printed %q, want %q in it", out, want)
+		}
+	}
+	if metrics, err := c.scrape(c.leader()); err != nil || !strings.Contains(metrics, "\nrowel_raft_leader 1\n") {
+		t.Errorf("scrape the leader: %v\n%s", err, metrics)
+	}
+}
+
+// runStepWithoutControllers proves the direct links between agent pods: the relay needs a leader.
+func runStepWithoutControllers(t *testing.T, c *cluster) {
+	home := filepath.Join(c.dir, "rowel-home", "ann")
+	if err := os.Chown(home, 1000, 1000); err != nil {
+		t.Fatal(err)
+	}
+	exists := func(name string) func() bool {
+		return func() bool {
+			_, err := os.Stat(filepath.Join(home, name))
+			return err == nil
+		}
+	}
+	c.rowel("submit", "-N", "2", "--chdir", "/home/ann", "--wrap", `/rowel run -N 2 -- touch started
+		until [ -e isolated ]; do sleep 0.1; done
+		/rowel run -N 2 -- sh -c 'touch $(hostname)'`)
+	c.until("the job has run its first step", exists("started"))
+	for host := 1; host <= 3; host++ {
+		c.net.Isolate(host)
+	}
+	put(t, filepath.Join(home, "isolated"), nil)
+	c.until("the second step has run on n1", exists("n1"))
+	c.until("the second step has run on n2", exists("n2"))
+	c.net.Heal()
+	c.untilReady(3)
+}
+
+// scrape fetches a controller's metrics from outside its pod.
+func (c *cluster) scrape(p *pod) (string, error) {
+	client := http.Client{Transport: &http.Transport{DialContext: c.net.Hosts[0].Dial, DisableKeepAlives: true}}
+	response, err := client.Get("http://" + p.host.At(6822) + "/metrics")
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	return string(text), err
 }
 
 func killLeader(t *testing.T, c *cluster) {
@@ -119,10 +168,13 @@ func TestScalingAFrozenControllerUpKeepsItsJobs(t *testing.T) {
 	c := newCluster(t)
 	c.apply("single")
 	c.untilReady(1)
-	c.login()
+	c.login("rowel-operator")
 	c.rowel("submit", "--array", "0-54", "--wrap", "true")
 	c.apply("ha")
 	c.untilReady(3)
+	if _, err := c.scrape(c.pods[0]); err == nil {
+		t.Error("metrics are open to the network without the component metrics")
+	}
 	if out := c.rowel("queue"); !strings.Contains(out, "[0-54]") {
 		t.Errorf("the 55 jobs are not all there:\n%s", out)
 	}

@@ -6,7 +6,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: rowel-agent
-  # Jobs end with the pod that they run in: drain a node, then delete its pod.
+  # Deleting the pod kills its jobs. To update a node, drain it in Rowel first, then delete its pod.
   updateStrategy:
     type: OnDelete
   template:
@@ -36,15 +36,15 @@ spec:
                 fieldRef:
                   fieldPath: metadata.namespace
           securityContext:
-            privileged: true # becomes the users whose jobs it runs, and limits them by control groups
+            privileged: true # to run jobs as their users, in cgroups
           volumeMounts:
             - name: data
               mountPath: /var/lib/rowel
             - name: config
               mountPath: /etc/rowel
               readOnly: true
-            - name: tls
-              mountPath: /etc/rowel-tls
+            - name: join-token
+              mountPath: /etc/rowel-join
               readOnly: true
       volumes:
         - name: data
@@ -54,8 +54,10 @@ spec:
         - name: config
           secret:
             secretName: rowel-agent-config
-        # ca.pem, and NODE.pem and NODE.key of every node.
-        - name: tls
+        # The key "token" holds the output of `rowel join-token agent NODES`. Optional, so that it can be deleted once
+        # all nodes have enrolled.
+        - name: join-token
           secret:
-            secretName: rowel-agent-tls
+            secretName: rowel-join-token
+            optional: true
             defaultMode: 0400

@@ -5,8 +5,7 @@ agent {
   listen      = ":6824"
 }
 
+# The agent creates its key at the first start, and keeps it with its certificate in /var/lib/rowel/spool/tls on the node.
 tls {
-  ca   = "/etc/rowel-tls/ca.pem"
-  cert = "/etc/rowel-tls/${env.NODE_NAME}.pem"
-  key  = "/etc/rowel-tls/${env.NODE_NAME}.key"
+  join_token_file = "/etc/rowel-join/token"
 }

@@ -5,7 +5,7 @@ metadata:
 spec:
   serviceName: rowel
   replicas: 1
-  # All at once: an empty controller waits for the others before it makes a cluster.
+  # Start all pods at once: an empty controller is not ready until its peers are running.
   podManagementPolicy: Parallel
   template:
     spec:
@@ -43,6 +43,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            # config.hcl reads these two; the components metrics and join-tokens change them.
+            - name: METRICS_LISTEN
+              value: 127.0.0.1:6822
+            - name: CA_KEY_FILE
+              value: ""
           ports:
             - name: api
               containerPort: 6817
@@ -50,7 +55,7 @@ spec:
               containerPort: 6821
             - name: probes
               containerPort: 6823
-          # A large state takes a while to load; it says how far it is at /readyz.
+          # Allow five minutes to load a large state. /readyz shows the progress.
           startupProbe:
             httpGet:
               path: /livez
@@ -99,12 +104,13 @@ spec:
         - name: config
           secret:
             secretName: rowel-config
-        # ca.pem, and POD.pem and POD.key of every controller: see docs/kubernetes.md.
+        # ca.pem, and POD.pem and POD.key of every controller. Any one of these keys gives full control of the cluster,
+        # so mounting them separately (subPathExpr) would protect nothing, and would stop updates of the files.
         - name: tls
           secret:
             secretName: rowel-tls
             defaultMode: 0440
-        # Who submits jobs over the network has an account here, as whom they run.
+        # Maps the names of network users to the UID and GID of their jobs.
         - name: accounts
           configMap:
             name: rowel-accounts

@@ -1,4 +1,4 @@
-# What every cluster of controllers has. Use ../single or ../ha, or make an overlay of your own.
+# Resources common to all controller deployments. Apply ../single or ../ha, or an overlay based on them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

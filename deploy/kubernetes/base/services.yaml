@@ -1,5 +1,5 @@
-# How controllers find each other. A name must be there before its controller is ready: none
-# becomes ready before it has talked to the others.
+# The headless Service gives each controller a DNS name. It includes unready pods, because a controller must reach its
+# peers to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ spec:
       port: 6817
       targetPort: api
 ---
-# What clients, agents and the operator use: only controllers that can serve.
+# The Service for clients, agents and the operator. It includes only ready controllers.
 apiVersion: v1
 kind: Service
 metadata:

@@ -2,7 +2,7 @@ api {
   advertise = "${env.POD_NAME}.rowel.${env.POD_NAMESPACE}.svc:6817"
 }
 
-# More than these three join by themselves. Fewer: scale down with kubectl, then take them out here.
+# Further replicas join through these peers. After scaling below three, remove the missing ones from the list.
 raft {
   advertise = "${env.POD_NAME}.rowel.${env.POD_NAMESPACE}.svc:6821"
   peers = [
@@ -13,7 +13,12 @@ raft {
 }
 
 tls {
-  ca   = "/etc/rowel-tls/ca.pem"
-  cert = "/etc/rowel-tls/${env.POD_NAME}.pem"
-  key  = "/etc/rowel-tls/${env.POD_NAME}.key"
+  ca     = "/etc/rowel-tls/ca.pem"
+  cert   = "/etc/rowel-tls/${env.POD_NAME}.pem"
+  key    = "/etc/rowel-tls/${env.POD_NAME}.key"
+  ca_key = env.CA_KEY_FILE
+}
+
+metrics {
+  listen = env.METRICS_LISTEN
 }

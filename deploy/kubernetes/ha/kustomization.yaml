@@ -1,4 +1,4 @@
-# Three controllers: one may be lost, with its disk.
+# Three controllers (high availability). The cluster survives the loss of one, including its volume.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: rowel

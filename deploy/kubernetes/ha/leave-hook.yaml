@@ -3,7 +3,7 @@ kind: StatefulSet
 metadata:
   name: rowel
 spec:
-  # Who was removed is a new server when it comes back, and needs an empty disk.
+  # A removed controller can rejoin only as a new server, with an empty volume.
   persistentVolumeClaimRetentionPolicy:
     whenScaled: Delete
     whenDeleted: Retain

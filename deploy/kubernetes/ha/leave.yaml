@@ -1,5 +1,5 @@
-# A pod cannot tell by itself whether it is scaled away or only restarted: its hook reads how
-# many controllers there are to be, and may do nothing else (docs/decisions/0012-scaling-down.md).
+# The preStop hook reads the desired replica count to tell a scale-down from a restart. Controllers have no other
+# permission (docs/decisions/0012-scaling-down.md).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -7,7 +7,12 @@ raft {
 }
 
 tls {
-  ca   = "/etc/rowel-tls/ca.pem"
-  cert = "/etc/rowel-tls/${env.POD_NAME}.pem"
-  key  = "/etc/rowel-tls/${env.POD_NAME}.key"
+  ca     = "/etc/rowel-tls/ca.pem"
+  cert   = "/etc/rowel-tls/${env.POD_NAME}.pem"
+  key    = "/etc/rowel-tls/${env.POD_NAME}.key"
+  ca_key = env.CA_KEY_FILE
+}
+
+metrics {
+  listen = env.METRICS_LISTEN
 }
