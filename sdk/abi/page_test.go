@@ -43,7 +43,7 @@ func TestPageListsEveryColumnWithItsType(t *testing.T) {
 	}
 }
 
-func TestPageShowsWhatIsWritten(t *testing.T) {
+func TestVectorsOfThePageMatchTheEncoder(t *testing.T) {
 	p := &Picture{
 		Cycle: 42, Now: 1_700_000_000_000, Seed: 1,
 		Nodes: NodeColumns{
@@ -61,9 +61,10 @@ func TestPageShowsWhatIsWritten(t *testing.T) {
 	plan.Add(Proposal{Kind: Start}, 0)
 	answer := make([]byte, plan.Size())
 	plan.Encode(answer)
-	for what, bytes := range map[string][]byte{"picture": picture, "plan": answer} {
-		if want := "```\n" + hex.Dump(bytes) + "```"; !strings.Contains(page(t), want) {
-			t.Errorf("the page should show this %s:\n%s", what, want)
+	for file, encoded := range map[string][]byte{"testdata/input.hex": picture, "testdata/plan.hex": answer} {
+		got, err := os.ReadFile(file)
+		if want := hex.Dump(encoded); err != nil || string(got) != want {
+			t.Errorf("%s should contain (%v):\n%s", file, err, want)
 		}
 	}
 }
