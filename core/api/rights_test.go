@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"flag"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -304,58 +305,47 @@ func TestJobsRunAsWhoSubmitsThem(t *testing.T) {
 // TestRightsManualIsMadeOfTheTable keeps docs/rights.md true.
 func TestRightsManualIsMadeOfTheTable(t *testing.T) {
 	const path = "../../docs/rights.md"
-	manual := rightsManual(t)
-	if *update {
-		if err := os.WriteFile(path, manual, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	written, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(written, manual) {
+	const marker = "<!-- calls -->\n"
+	prose, _, _ := strings.Cut(string(written), marker)
+	manual := []byte(prose + marker + rightsTable(t))
+	if *update {
+		if err := os.WriteFile(path, manual, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if !bytes.Equal(written, manual) {
 		t.Error("docs/rights.md is not what the table of rights says: go test ./core/api -run Rights -update")
 	}
 }
 
-func rightsManual(t *testing.T) []byte {
+// rightsTable has a row for each combination of role and access to other users' jobs.
+func rightsTable(t *testing.T) string {
 	t.Helper()
-	var out bytes.Buffer
-	out.WriteString(`# Authorization (RBAC)
-
-Each role includes the ones above it. Root and the controller's user are admins on the controller's socket. The
-` + "`rights`" + ` block of the [specification](specification.md) assigns the other roles. Requests through an agent's socket
-have [further limits](security.md#login-nodes-and-compute-nodes).
-
-| role | in short |
-| --- | --- |
-| viewer | looks |
-| user | submits jobs, and changes their own |
-| operator | changes everybody's jobs, and nodes |
-| admin | changes the cluster: specification, plugins, controllers, state |
-
-What follows is made of the table that the controllers decide by.
-
-| to | takes | of others' jobs | call |
-| --- | --- | --- | --- |
-`)
-	others := map[scope]string{whole: "", owned: "coordinators of the account, operators", shown: "as `others_jobs` says"}
+	others := map[scope]string{owned: "coordinators, operators", shown: "per `others_jobs`"}
+	rows := map[string][]string{}
 	for _, method := range calls(t) {
 		r := rights[procedure(method)]
-		takes := r.takes.String()
+		role := r.takes.String()
 		if r.feedWriters {
-			takes += ", or its `feed_writer`"
+			role += ", or its `feed_writer`"
 		}
 		switch {
 		case r.agents:
-			takes += ", or the node's agent"
+			role += ", or an agent"
 		case r.everybody:
-			takes = "anybody"
+			role = "none"
 		case r.controllers:
-			takes = "controllers alone"
+			role = "controllers only"
 		}
-		fmt.Fprintf(&out, "| %s | %s | %s | %s.%s |\n", r.does, takes, others[r.scope], method.Parent().Name(), method.Name())
+		row := fmt.Sprintf("| %s | %s |", role, others[r.scope])
+		rows[row] = append(rows[row], fmt.Sprintf("%s.%s", method.Parent().Name(), method.Name()))
 	}
-	return out.Bytes()
+	table := "| required role | other users' jobs | calls |\n| --- | --- | --- |\n"
+	for _, row := range slices.Sorted(maps.Keys(rows)) {
+		table += row + " " + strings.Join(rows[row], ", ") + " |\n"
+	}
+	return table
 }
