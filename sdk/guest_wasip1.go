@@ -82,7 +82,7 @@ func collect(size uint32) {
 
 func plugin() Plugin {
 	if registered == nil {
-		panic("the guest did not call sdk.Register in an init function")
+		panic("the plugin did not call sdk.Register in an init function")
 	}
 	return registered
 }

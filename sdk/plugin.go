@@ -39,7 +39,7 @@ var registered Plugin
 // Register sets the plugin that this module implements. Call it once, in init; a second call panics.
 func Register(p Plugin) {
 	if registered != nil {
-		panic("sdk.Register was called twice: a guest is one plugin")
+		panic("sdk.Register was called twice: a module holds one plugin")
 	}
 	registered = p
 }

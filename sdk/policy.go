@@ -86,7 +86,7 @@ func (p Policy) configure() Configure { return p.Configure }
 func (p Policy) work(request, out []byte) []byte {
 	picture, err := abi.OpenPicture(request)
 	if err != nil {
-		panic("open picture: " + err.Error())
+		panic("open the scheduling input: " + err.Error())
 	}
 	plan := p.Run(picture)
 	size := plan.Size()

@@ -56,7 +56,7 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 		"its own memory":    {seedScribble, FaultTrap, ""},
 		"node that is not":  {seedNoSuchNode, FaultMalformed, "names node 4000000000 of 2"},
 		"kind that is not":  {seedNoSuchKind, FaultMalformed, "unknown kind 77"},
-		"another cycle":     {seedOtherCycle, FaultMalformed, "answers cycle 43, this is cycle 42"},
+		"another cycle":     {seedOtherCycle, FaultMalformed, "is for cycle 43, expected cycle 42"},
 		"memory hog":        {seedHoard, FaultMemory, "more than its 128 MiB"},
 		"endless recursion": {seedRecursion, FaultMemory, "more than its 48 MiB"},
 		"garbage":           {seedGarbage, FaultMalformed, "not a plan"},

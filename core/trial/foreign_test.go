@@ -189,9 +189,9 @@ func TestCheckInCBreaksNoRule(t *testing.T) { looksAtMemory(t, compileC(t, "avai
 func looksAtMemory(t *testing.T, module []byte) {
 	t.Helper()
 	for config, want := range map[string][3]string{
-		`{}`:                 {"fit", "fit", "unfit: 0 MiB of memory are available, the least is 128"},
+		`{}`:                 {"fit", "fit", "unfit: 0 MiB of memory are available, the minimum is 128"},
 		`{"min_mib":0}`:      {"fit", "fit", "fit"},
-		`{"min_mib":200000}`: {"unfit: 128000 MiB of memory are available, the least is 200000", "fit", "unfit: 0 MiB of memory"},
+		`{"min_mib":200000}`: {"unfit: 128000 MiB of memory are available, the minimum is 200000", "fit", "unfit: 0 MiB of memory"},
 	} {
 		c := configWith(t, config)
 		report, err := Check(t.Context(), "available.wasm", module, c)

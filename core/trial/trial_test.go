@@ -101,8 +101,8 @@ func TestModuleThatIsNoPluginIsRefused(t *testing.T) {
 func TestCheckAndAdmissionRuleAreAskedToo(t *testing.T) {
 	testenv.Slow(t)
 	for guest, want := range map[string][3]string{
-		"check/memory":     {"fit", "fit", "unfit: 0 MiB of memory are available, the least is 128"},
-		"admission/limits": {"accepted", "amended: {", "refused: in partition default the job asks for"},
+		"check/memory":     {"fit", "fit", "unfit: 0 MiB of memory are available, the minimum is 128"},
+		"admission/limits": {"accepted", "amended: {", "refused: in partition default the job requests"},
 	} {
 		c := config(t)
 		if guest == "admission/limits" {

@@ -90,18 +90,18 @@ func (p *Picture) checkInputs(columns []inputColumn) error {
 	for i := range columns {
 		c, before := &columns[i], &columns[max(i-1, 0)]
 		if before.id+1 == c.id && before.input == c.input && before.len() != c.len() {
-			return malformed("picture column # has # elements, not #", int(c.id), c.len(), before.len())
+			return malformed("scheduling input: column # has # elements, expected #", int(c.id), c.len(), before.len())
 		}
 		if c.refers == toNothing {
 			continue
 		}
 		values := *(*[]uint32)(c.at)
 		if at := beyond(values, sizes[c.refers]); at >= 0 {
-			return malformed("picture column # names row # of #", int(c.id), int(values[at]), sizes[c.refers])
+			return malformed("scheduling input: column # refers to row # of #", int(c.id), int(values[at]), sizes[c.refers])
 		}
 	}
 	if at := unbounded(p.Pairs.End, len(p.Pairs.Key)); at >= 0 {
-		return malformed("picture list # of pairs is out of bounds", at)
+		return malformed("scheduling input: pair list # is out of bounds", at)
 	}
 	return nil
 }

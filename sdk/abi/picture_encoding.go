@@ -56,7 +56,7 @@ func (p *Picture) Encode(dst []byte) {
 	for i := range columns {
 		c := &columns[i]
 		if c.rows >= 0 && c.len() != c.rows {
-			panic(malformed("picture column # has # rows, its table has #", int(c.id), c.len(), c.rows))
+			panic(malformed("scheduling input: column # has # rows, its table has #", int(c.id), c.len(), c.rows))
 		}
 		entry := dst[PictureHeaderSize+ColumnEntrySize*i:]
 		le.PutUint16(entry[0:], c.id)
@@ -77,25 +77,25 @@ func (p *Picture) Encode(dst []byte) {
 func OpenPicture(src []byte) (*Picture, error) {
 	le := binary.LittleEndian
 	if len(src) < PictureHeaderSize || le.Uint32(src) != PictureMagic {
-		return nil, malformed("not a picture: # bytes without its magic number", len(src))
+		return nil, malformed("not a scheduling input: # bytes without the magic number", len(src))
 	}
 	if major := le.Uint16(src[4:]); major != Major {
-		return nil, malformed("picture of ABI version #, this is version #", int(major), Major)
+		return nil, malformed("scheduling input has ABI version #, expected version #", int(major), Major)
 	}
 	if size := le.Uint32(src[8:]); uint64(size) != uint64(len(src)) {
-		return nil, malformed("picture says it has # bytes, it has #", int(size), len(src))
+		return nil, malformed("scheduling input declares # bytes, but has #", int(size), len(src))
 	}
 	p := &Picture{Cycle: le.Uint64(src[16:]), Now: int64(le.Uint64(src[24:])), Seed: le.Uint64(src[32:])}
 	count := int(le.Uint32(src[12:]))
 	if count > (len(src)-PictureHeaderSize)/ColumnEntrySize {
-		return nil, malformed("picture of # bytes cannot have # columns", len(src), count)
+		return nil, malformed("scheduling input of # bytes cannot have # columns", len(src), count)
 	}
 	const most = 1 << 28 // rows; keeps products within int on 32 bits
 	var sizes [5]int
 	for i := range sizes {
 		n := le.Uint32(src[40+4*i:])
 		if n > most {
-			return nil, malformed("picture table # has # rows", i, int(n))
+			return nil, malformed("scheduling input: table # has # rows", i, int(n))
 		}
 		sizes[i] = int(n)
 	}
@@ -120,7 +120,7 @@ func OpenPicture(src []byte) (*Picture, error) {
 	}
 	for i := range known {
 		if !known[i].seen && !known[i].omissible {
-			return nil, malformed("picture lacks column #", int(known[i].id))
+			return nil, malformed("scheduling input lacks column #", int(known[i].id))
 		}
 	}
 	if err := p.checkInputs(inputs); err != nil {
@@ -145,13 +145,13 @@ func (c *column) open(src, entry []byte) error {
 	end := uint64(offset) + uint64(count)*uint64(c.width())
 	switch {
 	case entry[2] != c.kind:
-		return malformed("picture column # has type #, not #", int(c.id), int(entry[2]), int(c.kind))
+		return malformed("scheduling input: column # has type #, expected #", int(c.id), int(entry[2]), int(c.kind))
 	case offset%8 != 0 || end > uint64(len(src)):
-		return malformed("picture column # lies outside the picture", int(c.id))
+		return malformed("scheduling input: column # is out of bounds", int(c.id))
 	case c.rows >= 0 && uint64(count) != uint64(c.rows):
-		return malformed("picture column # has # rows, its table has #", int(c.id), int(count), c.rows)
+		return malformed("scheduling input: column # has # rows, its table has #", int(c.id), int(count), c.rows)
 	case c.seen:
-		return malformed("picture column # stands twice", int(c.id))
+		return malformed("scheduling input: duplicate column #", int(c.id))
 	}
 	c.seen = true
 	c.read(src[offset:end], int(count))
@@ -162,24 +162,24 @@ func (c *column) open(src, entry []byte) error {
 func (p *Picture) check(sets int) error {
 	for i, set := range p.Jobs.Set {
 		if int(set) >= sets && p.Nodes.Len() > 0 { // without nodes every set is empty
-			return malformed("picture job # has node set # of #", i, int(set), sets)
+			return malformed("scheduling input: job # has node set # of #", i, int(set), sets)
 		}
 	}
 	for i, node := range p.Running.Node {
 		if int(node) >= p.Nodes.Len() {
-			return malformed("picture placement # is on node # of #", i, int(node), p.Nodes.Len())
+			return malformed("scheduling input: placement # is on node # of #", i, int(node), p.Nodes.Len())
 		}
 	}
 	last := uint32(0)
 	for i, end := range p.StringEnds {
 		if end < last || int(end) > len(p.StringBytes) {
-			return malformed("picture string # is out of bounds", i)
+			return malformed("scheduling input: string # is out of bounds", i)
 		}
 		last = end
 	}
 	for _, column := range [][]uint32{p.Nodes.Name, p.Jobs.User, p.Gres.Kind} {
 		if at := beyond(column, len(p.StringEnds)); at >= 0 {
-			return malformed("picture row # names string # of #", at, int(column[at]), len(p.StringEnds))
+			return malformed("scheduling input: row # refers to string # of #", at, int(column[at]), len(p.StringEnds))
 		}
 	}
 	return p.checkTables()

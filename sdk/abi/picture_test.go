@@ -138,18 +138,18 @@ func TestMalformedPictureIsAnError(t *testing.T) {
 		damage func(src []byte) []byte
 		want   string
 	}{
-		"empty":        {func([]byte) []byte { return nil }, "not a picture"},
-		"magic":        {func(s []byte) []byte { s[0]++; return s }, "not a picture"},
+		"empty":        {func([]byte) []byte { return nil }, "not a scheduling input"},
+		"magic":        {func(s []byte) []byte { s[0]++; return s }, "not a scheduling input"},
 		"major":        {func(s []byte) []byte { s[4] = 2; return s }, "ABI version 2"},
-		"truncated":    {func(s []byte) []byte { return s[:len(s)-8] }, "says it has"},
+		"truncated":    {func(s []byte) []byte { return s[:len(s)-8] }, "declares"},
 		"columns":      {func(s []byte) []byte { le.PutUint32(s[12:], 1<<31); return s }, "cannot have"},
 		"lacks":        {func(s []byte) []byte { le.PutUint32(s[12:], 3); return s }, "lacks column"},
 		"rows":         {func(s []byte) []byte { le.PutUint32(s[40:], 1<<30); return s }, "rows"},
 		"type":         {func(s []byte) []byte { s[64+2] = 9; return s }, "has type 9"},
-		"outside":      {func(s []byte) []byte { le.PutUint32(s[64+4:], uint32(len(s))); return s }, "outside"},
-		"misaligned":   {func(s []byte) []byte { s[64+4]++; return s }, "outside"},
+		"outside":      {func(s []byte) []byte { le.PutUint32(s[64+4:], uint32(len(s))); return s }, "out of bounds"},
+		"misaligned":   {func(s []byte) []byte { s[64+4]++; return s }, "out of bounds"},
 		"column rows":  {func(s []byte) []byte { s[64+8]--; return s }, "its table has"},
-		"column twice": {func(s []byte) []byte { copy(s[80:96], s[64:80]); return s }, "stands twice"},
+		"column twice": {func(s []byte) []byte { copy(s[80:96], s[64:80]); return s }, "duplicate column"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -130,10 +130,10 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 	cycle, nodes, jobs := picture.Cycle, picture.Nodes.Len(), picture.Jobs.Len()
 	le := binary.LittleEndian
 	if len(src) < PlanHeaderSize || le.Uint32(src) != PlanMagic {
-		return nil, malformed("not a plan: # bytes without its magic number", len(src))
+		return nil, malformed("not a plan: # bytes without the magic number", len(src))
 	}
 	if major := le.Uint16(src[4:]); major != Major {
-		return nil, malformed("plan of ABI version #, this is version #", int(major), Major)
+		return nil, malformed("plan has ABI version #, expected version #", int(major), Major)
 	}
 	proposals, listed, victims := uint64(le.Uint32(src[12:])), uint64(le.Uint32(src[16:])), uint64(le.Uint32(src[20:]))
 	fixed, size := PlanHeaderSize+RecordSize*proposals+4*(listed+victims), uint64(len(src))
@@ -142,7 +142,7 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 		return nil, malformed("plan of # bytes cannot hold # proposals, # nodes and # victims", len(src), int(proposals), int(listed), int(victims))
 	}
 	if got := le.Uint64(src[24:]); got != cycle {
-		return nil, malformed("plan answers cycle #, this is cycle #", int(got), int(cycle))
+		return nil, malformed("plan is for cycle #, expected cycle #", int(got), int(cycle))
 	}
 	p := &Plan{Cycle: cycle, Proposals: make([]Proposal, proposals), Nodes: make([]uint32, listed)}
 	if err := p.decodeSections(src[fixed:]); err != nil {
@@ -194,7 +194,7 @@ func (r Proposal) check(i, jobs int, listed, victims uint64) error {
 	case uint64(r.FirstVictim)+uint64(r.VictimCount) > victims:
 		return malformed("proposal # names victims outside its plan", i)
 	case r.Kind == Preempt && r.VictimCount == 0:
-		return malformed("proposal # has nobody make way for job #", i, int(r.Job))
+		return malformed("proposal # preempts no job for job #", i, int(r.Job))
 	case (r.Kind == Start || r.Kind == Preempt) && r.NodeCount == 0:
 		return malformed("proposal # starts job # on no node", i, int(r.Job))
 	}

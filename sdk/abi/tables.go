@@ -127,7 +127,7 @@ func (p *Picture) checkTables() error {
 		{columnPromiseEnd, len(p.Promises.End), p.Promises.Len()},
 	} {
 		if c.got != c.want {
-			return malformed("picture column # has # elements, not #", c.id, c.got, c.want)
+			return malformed("scheduling input: column # has # elements, expected #", c.id, c.got, c.want)
 		}
 	}
 	for _, c := range []struct{ id, got, want int }{ // these may be left out
@@ -136,7 +136,7 @@ func (p *Picture) checkTables() error {
 		{columnLevelOver, len(p.Levels.Over), levels * ((levels + 63) / 64)},
 	} {
 		if c.got != c.want && c.got != 0 {
-			return malformed("picture column # has # elements, not #", c.id, c.got, c.want)
+			return malformed("scheduling input: column # has # elements, expected #", c.id, c.got, c.want)
 		}
 	}
 	for _, c := range []struct {
@@ -154,17 +154,17 @@ func (p *Picture) checkTables() error {
 		{columnPromiseNode, nodes, p.Promises.Node},
 	} {
 		if at := beyond(c.column, c.rows); at >= 0 {
-			return malformed("picture column # names row # of #", c.id, int(c.column[at]), c.rows)
+			return malformed("scheduling input: column # refers to row # of #", c.id, int(c.column[at]), c.rows)
 		}
 	}
 	if len(p.Limits.TakesEnd) > 0 && p.Limits.TakesEnd[0] > 0 {
-		return malformed("picture list 0 of what is taken of limits is not empty")
+		return malformed("scheduling input: limit usage list 0 is not empty")
 	}
 	if at := unbounded(p.Limits.TakesEnd, takes); at >= 0 {
-		return malformed("picture list # of what is taken of limits is out of bounds", at)
+		return malformed("scheduling input: limit usage list # is out of bounds", at)
 	}
 	if at := unbounded(p.Promises.End, len(p.Promises.Node)); at >= 0 {
-		return malformed("picture promise # has nodes out of bounds", at)
+		return malformed("scheduling input: backfill reservation # has nodes out of bounds", at)
 	}
 	return nil
 }

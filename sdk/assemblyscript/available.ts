@@ -23,6 +23,6 @@ export function rowel_check(size: u32): u64 {
   const available = number(size, "available_mib", u64.MAX_VALUE);
   if (available >= least) return text('{"verdict":"fit"}');
   return text(
-    '{"verdict":"unfit","reason":"' + available.toString() + " MiB of memory are available, the least is " + least.toString() + '"}',
+    '{"verdict":"unfit","reason":"' + available.toString() + " MiB of memory are available, the minimum is " + least.toString() + '"}',
   );
 }

@@ -257,7 +257,7 @@ function entry(id: u16): usize {
 function column(id: u16): usize {
   const at = entry(id);
   if (at) return input.at + load<u32>(at, 4);
-  log(Level.Error, "the picture lacks column " + id.toString());
+  log(Level.Error, "scheduling input lacks column " + id.toString());
   return unreachable();
 }
 

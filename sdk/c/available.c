@@ -21,7 +21,7 @@ ROWEL_EXPORT(rowel_check) uint64_t check(uint32_t size) {
 	uint64_t available;
 	if (!rowel_json_uint(size, "available_mib", &available) || available >= least)
 		return rowel_text("{\"verdict\":\"fit\"}");
-	snprintf(answer, sizeof answer, "{\"verdict\":\"unfit\",\"reason\":\"%llu MiB of memory are available, the least is %llu\"}",
+	snprintf(answer, sizeof answer, "{\"verdict\":\"unfit\",\"reason\":\"%llu MiB of memory are available, the minimum is %llu\"}",
 	         (unsigned long long)available, (unsigned long long)least);
 	return rowel_text(answer);
 }

@@ -48,11 +48,11 @@ func TestWholeNumbersAreExactOrAbsent(t *testing.T) {
 
 func TestParseSaysWhereItFails(t *testing.T) {
 	for src, want := range map[string]string{
-		`{"a":1,}`:                   "no key at byte 7",
-		`[1 2]`:                      "no comma at byte 3",
-		`"a`:                         "a string without end at byte 2",
-		`01`:                         "not a value",
-		`{"a":1} x`:                  "text after the end at byte 8",
+		`{"a":1,}`:                   "expected a key at byte 7",
+		`[1 2]`:                      "expected a comma at byte 3",
+		`"a`:                         "unterminated string at byte 2",
+		`01`:                         "expected a value",
+		`{"a":1} x`:                  "unexpected text after the value at byte 8",
 		strings.Repeat("[", 100_000): "too deep at byte 101",
 	} {
 		if _, err := Parse([]byte(src)); err == nil || !strings.Contains(err.Error(), want) {

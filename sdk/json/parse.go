@@ -16,7 +16,7 @@ func Parse(src []byte) (Value, error) {
 	v := p.value(0)
 	p.space()
 	if p.err == nil && p.at < len(p.src) {
-		p.fail("text after the end")
+		p.fail("unexpected text after the value")
 	}
 	if p.err != nil {
 		return Value{}, p.err
@@ -64,7 +64,7 @@ func (p *parser) take(b byte) bool {
 
 func (p *parser) value(depth int) Value {
 	if depth > maxDepth {
-		p.fail("too deep")
+		p.fail("nesting too deep")
 		return Value{}
 	}
 	switch b := p.next(); {
@@ -86,7 +86,7 @@ func (p *parser) value(depth int) Value {
 
 func (p *parser) word(word string, k kind) Value {
 	if len(p.src)-p.at < len(word) || string(p.src[p.at:p.at+len(word)]) != word {
-		p.fail("not a value")
+		p.fail("expected a value")
 		return Value{}
 	}
 	p.at += len(word)
@@ -108,7 +108,7 @@ func (p *parser) array(depth int) Value {
 			return v
 		}
 		if !p.take(',') {
-			p.fail("no comma")
+			p.fail("expected a comma")
 		}
 	}
 	return v
@@ -122,19 +122,19 @@ func (p *parser) object(depth int) Value {
 	}
 	for p.err == nil {
 		if p.next() != '"' {
-			p.fail("no key")
+			p.fail("expected a key")
 			return v
 		}
 		v.keys = append(v.keys, p.text())
 		if !p.take(':') {
-			p.fail("no colon")
+			p.fail("expected a colon")
 		}
 		v.items = append(v.items, p.value(depth+1))
 		if p.take('}') {
 			return v
 		}
 		if !p.take(',') {
-			p.fail("no comma")
+			p.fail("expected a comma")
 		}
 	}
 	return v
@@ -146,13 +146,13 @@ func (p *parser) number() Value {
 		p.at++
 	}
 	if whole := p.digits(); whole == 0 || whole > 1 && p.src[p.at-whole] == '0' {
-		p.fail("not a value")
+		p.fail("expected a value")
 		return Value{}
 	}
 	if p.at < len(p.src) && p.src[p.at] == '.' {
 		p.at++
 		if p.digits() == 0 {
-			p.fail("no digit")
+			p.fail("expected a digit")
 		}
 	}
 	if p.at < len(p.src) && p.src[p.at]|0x20 == 'e' {
@@ -161,7 +161,7 @@ func (p *parser) number() Value {
 			p.at++
 		}
 		if p.digits() == 0 {
-			p.fail("no digit")
+			p.fail("expected a digit")
 		}
 	}
 	return Value{kind: number, plain: string(p.src[start:p.at])}
@@ -198,7 +198,7 @@ func (p *parser) text() string {
 			p.at += size
 		}
 	}
-	p.fail("a string without end")
+	p.fail("unterminated string")
 	return ""
 }
 
@@ -250,12 +250,12 @@ func (p *parser) unicode() rune {
 
 func (p *parser) hex() rune {
 	if p.at+4 > len(p.src) {
-		p.fail("not four digits")
+		p.fail("expected four hex digits")
 		return 0
 	}
 	n, err := strconv.ParseUint(string(p.src[p.at:p.at+4]), 16, 16)
 	if err != nil {
-		p.fail("not four digits")
+		p.fail("expected four hex digits")
 		return 0
 	}
 	p.at += 4

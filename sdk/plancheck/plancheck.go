@@ -34,7 +34,7 @@ func Check(p *abi.Picture, plan *abi.Plan) error {
 		case left[j] == 0:
 			return fmt.Errorf("job %d is started more than %d times", id, p.Jobs.Count[j])
 		case len(on) != int(p.Jobs.Nodes[j]):
-			return fmt.Errorf("job %d is started on %d nodes, it asks for %d", id, len(on), p.Jobs.Nodes[j])
+			return fmt.Errorf("job %d is started on %d nodes, but requests %d", id, len(on), p.Jobs.Nodes[j])
 		}
 		left[j]--
 		named := map[uint32]bool{}
@@ -43,7 +43,7 @@ func Check(p *abi.Picture, plan *abi.Plan) error {
 			case named[n]:
 				return fmt.Errorf("job %d is started twice on node %d", id, n)
 			case p.Set(p.Jobs.Set[j])[n/64]>>(n%64)&1 == 0:
-				return fmt.Errorf("job %d is started on node %d, where it may not run", id, n)
+				return fmt.Errorf("job %d is started on node %d, which is not eligible for it", id, n)
 			case cpus[n] < p.Jobs.CPUs[j] || memory[n] < p.Jobs.Memory[j]:
 				return fmt.Errorf("job %d is started on node %d, which has %d CPUs and %d MiB left", id, n, cpus[n], memory[n])
 			}
@@ -60,7 +60,7 @@ func checkVictims(p *abi.Picture, job uint32, victims []uint32) error {
 	for _, row := range victims {
 		id := p.Running.Job[row]
 		if seen[id] || !full.Levels.May(full.Jobs.Level[job], full.Running.Level[row]) && !full.MayPreemptPeer(job, row) {
-			return fmt.Errorf("job %d does not make way for job %d, or is named twice", id, p.Jobs.ID[job])
+			return fmt.Errorf("job %d cannot be preempted for job %d, or is named twice", id, p.Jobs.ID[job])
 		}
 		seen[id] = true
 	}

@@ -47,7 +47,7 @@ func answer(t testing.TB, p sdk.Plugin, config string, request []byte, data *abi
 	}
 	if config != "" {
 		if err := sdk.SetUp(p, []byte(config)); err != nil {
-			t.Fatalf("the plugin refuses the configuration %s: %v", config, err)
+			t.Fatalf("the plugin rejects the configuration %s: %v", config, err)
 		}
 	}
 	return answerNatively(t, p, request, data)
@@ -109,15 +109,15 @@ func answerCompiled(t testing.TB, host string, q Question) []byte {
 	}
 	response, err := http.Post(host, "application/json", bytes.NewReader(text))
 	if err != nil {
-		t.Fatalf("ask the compiled plugin: %v", err)
+		t.Fatalf("call the compiled plugin: %v", err)
 	}
 	defer response.Body.Close()
 	said, err := io.ReadAll(response.Body)
 	if err != nil {
-		t.Fatalf("ask the compiled plugin: %v", err)
+		t.Fatalf("call the compiled plugin: %v", err)
 	}
 	if response.StatusCode != http.StatusOK {
-		t.Fatalf("compiled, the plugin fails: %s", said)
+		t.Fatalf("the compiled plugin failed: %s", said)
 	}
 	return said
 }

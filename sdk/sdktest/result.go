@@ -41,15 +41,15 @@ func propose(t testing.TB, p *abi.Picture, policy sdk.Policy, config string) *Re
 	encoded, changes := answer(t, policy, config, request, p.Data)
 	plan, err := abi.DecodePlan(encoded, p)
 	if err != nil {
-		t.Fatalf("the core would refuse this plan: %v", err)
+		t.Fatalf("the controller would reject this plan: %v", err)
 	}
 	if err := Check(p, plan); err != nil {
-		t.Fatalf("the core would refuse this plan: %v", err)
+		t.Fatalf("the controller would reject this plan: %v", err)
 	}
 	account := cycle.New(p)
 	for _, proposal := range plan.Proposals {
 		if proposal.Kind == abi.Start && !account.Start(proposal.Job, plan.NodesOf(proposal)...) {
-			t.Fatalf("the core would drop the start of job %d: it lacks generic resources, nodes for itself or room under a limit", p.Jobs.ID[proposal.Job])
+			t.Fatalf("the controller would drop the start of job %d: it lacks generic resources or exclusive nodes, or exceeds a limit", p.Jobs.ID[proposal.Job])
 		}
 	}
 	plan.State = changes
@@ -86,7 +86,7 @@ func (r *Result) Waits(id uint64, reason abi.SkipReason) *Result {
 	r.t.Helper()
 	reasons := append(r.of(abi.Skip, id), r.of(abi.Reserve, id)...)
 	if len(reasons) != 1 || reasons[0].Reason != reason {
-		r.t.Errorf("job %d should wait with reason %d once, its records are %+v", id, reason, reasons)
+		r.t.Errorf("job %d should have one pending reason, %d; its proposals are %+v", id, reason, reasons)
 	}
 	return r
 }
@@ -124,7 +124,7 @@ func (r *Result) Preempts(id uint64, victims []uint64, nodes ...uint32) *Result 
 	r.t.Helper()
 	found := r.of(abi.Preempt, id)
 	if len(found) != 1 {
-		r.t.Errorf("jobs make way for job %d %d times, not once", id, len(found))
+		r.t.Errorf("job %d has %d preemption proposals, expected one", id, len(found))
 		return r
 	}
 	var got []uint64
@@ -133,7 +133,7 @@ func (r *Result) Preempts(id uint64, victims []uint64, nodes ...uint32) *Result 
 	}
 	slices.Sort(got)
 	if on := r.Plan.NodesOf(found[0]); !slices.Equal(got, victims) || !slices.Equal(sorted(on), sorted(nodes)) {
-		r.t.Errorf("jobs %d make way for job %d on nodes %d, not jobs %d on nodes %d", got, id, on, victims, nodes)
+		r.t.Errorf("jobs %d are preempted for job %d on nodes %d, expected jobs %d on nodes %d", got, id, on, victims, nodes)
 	}
 	return r
 }

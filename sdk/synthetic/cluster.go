@@ -94,7 +94,7 @@ func (c *Cluster) Run(j Job, on ...int) *Cluster {
 func (c *Cluster) hold(j Job, n int) {
 	nodes, running := &c.picture.Nodes, &c.picture.Running
 	if nodes.CPUsFree[n] < j.CPUs || nodes.MemoryFree[n] < j.Memory {
-		panic(fmt.Sprintf("job %d does not fit on node %d beside what runs there", j.ID, n))
+		panic(fmt.Sprintf("job %d does not fit on node %d beside its running jobs", j.ID, n))
 	}
 	nodes.CPUsFree[n] -= j.CPUs
 	nodes.MemoryFree[n] -= j.Memory

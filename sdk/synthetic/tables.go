@@ -84,7 +84,7 @@ func (c *Cluster) addGres(p *abi.Picture) {
 		for kind, held := range counts(items(j.Gres)) {
 			at := int(p.Running.Node[i])*len(names) + kind
 			if p.Gres.Free[at] < held {
-				panic(fmt.Sprintf("job %d does not fit on node %d beside what runs there", j.ID, p.Running.Node[i]))
+				panic(fmt.Sprintf("job %d does not fit on node %d beside its running jobs", j.ID, p.Running.Node[i]))
 			}
 			p.Gres.Free[at] -= held
 		}

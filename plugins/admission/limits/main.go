@@ -22,7 +22,7 @@ var settings json.Value
 var rule = sdk.Admission{
 	Info: sdk.Info{
 		Name: "limits", Version: "0.1.0", ConfigSchema: schema,
-		Description: "Refuses jobs that ask for too much and gives the others defaults.",
+		Description: "Enforces per-job resource limits and sets defaults.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureAllow, Judge: judge,
 }
@@ -36,7 +36,7 @@ func configure(v json.Value) error {
 	for _, partition := range append([]string{""}, v.Get("partitions").Keys()...) {
 		for _, key := range [...]string{"mem_mib", "time_seconds"} {
 			if given, most := limit(partition, "default", key), limit(partition, "max", key); given > most {
-				return errors.New(within(partition) + " the default " + key + " is " + text(given) + ", above the max of " + text(most))
+				return errors.New(within(partition) + " the default " + key + " is " + text(given) + ", above the maximum of " + text(most))
 			}
 		}
 	}
@@ -58,16 +58,16 @@ func defaults(job *abi.Submission) (set abi.Amendment, note string) {
 	var given []string
 	if seconds := absent(job.Partition, "time_seconds"); job.TimeSeconds == 0 && seconds > 0 {
 		job.TimeSeconds, set.TimeSeconds = seconds, &seconds
-		given = append(given, text(seconds)+" seconds of time")
+		given = append(given, text(seconds)+" seconds of run time")
 	}
 	if memory := absent(job.Partition, "mem_mib"); job.MemoryMiB == 0 && job.MemPerCPU == 0 && memory > 0 {
 		job.MemoryMiB, set.MemoryMiB = memory, &memory
-		given = append(given, text(memory)+" MiB of memory on a node")
+		given = append(given, text(memory)+" MiB of memory per node")
 	}
 	if given == nil {
 		return set, ""
 	}
-	return set, within(job.Partition) + " a job that does not say otherwise gets " + strings.Join(given, " and ")
+	return set, within(job.Partition) + " the job gets the default of " + strings.Join(given, " and ")
 }
 
 func absent(partition, key string) uint64 {
@@ -95,12 +95,12 @@ func excess(job *abi.Submission) string {
 	}{
 		{"nodes", uint64(job.Nodes), "nodes"},
 		{"cpus", times(cpus, uint64(job.Nodes)), "CPUs"},
-		{"mem_mib", memory, "MiB of memory on a node"},
-		{"time_seconds", job.TimeSeconds, "seconds of time"},
+		{"mem_mib", memory, "MiB of memory per node"},
+		{"time_seconds", job.TimeSeconds, "seconds of run time"},
 		{"array_elements", uint64(job.ArrayElements), "array elements"},
 	} {
 		if most := limit(job.Partition, "max", asked.key); asked.amount > most {
-			said = append(said, "the job asks for "+text(asked.amount)+" "+asked.what+", the most is "+text(most))
+			said = append(said, "the job requests "+text(asked.amount)+" "+asked.what+", the limit is "+text(most))
 		}
 	}
 	if said == nil {
@@ -127,7 +127,7 @@ func limit(partition, group, key string) uint64 {
 
 func within(partition string) string {
 	if partition == "" {
-		return "in the whole site"
+		return "in the cluster"
 	}
 	return "in partition " + partition
 }

@@ -33,23 +33,23 @@ func TestLimitsRefusesWhatIsAboveTheMost(t *testing.T) {
 	}{
 		{func(j *abi.Submission) {}, ""},
 		{func(j *abi.Submission) { j.Nodes, j.Tasks = 4, 4 }, ""},
-		{func(j *abi.Submission) { j.Nodes, j.Tasks = 5, 5 }, "in partition main the job asks for 5 nodes, the most is 4"},
-		{func(j *abi.Submission) { j.Tasks, j.CPUsPerTask = 2, 9 }, "in partition main the job asks for 18 CPUs, the most is 16"},
-		{func(j *abi.Submission) { j.Nodes, j.Tasks, j.CPUsPerTask = 2, 3, 5 }, "in partition main the job asks for 20 CPUs, the most is 16"},
-		{func(j *abi.Submission) { j.MemoryMiB = 1001 }, "in partition main the job asks for 1001 MiB of memory on a node, the most is 1000"},
+		{func(j *abi.Submission) { j.Nodes, j.Tasks = 5, 5 }, "in partition main the job requests 5 nodes, the limit is 4"},
+		{func(j *abi.Submission) { j.Tasks, j.CPUsPerTask = 2, 9 }, "in partition main the job requests 18 CPUs, the limit is 16"},
+		{func(j *abi.Submission) { j.Nodes, j.Tasks, j.CPUsPerTask = 2, 3, 5 }, "in partition main the job requests 20 CPUs, the limit is 16"},
+		{func(j *abi.Submission) { j.MemoryMiB = 1001 }, "in partition main the job requests 1001 MiB of memory per node, the limit is 1000"},
 		{
 			func(j *abi.Submission) { j.MemoryMiB, j.MemPerCPU, j.CPUsPerTask = 0, 300, 4 },
-			"in partition main the job asks for 1200 MiB of memory on a node, the most is 1000",
+			"in partition main the job requests 1200 MiB of memory per node, the limit is 1000",
 		},
 		{func(j *abi.Submission) { j.Partition, j.TimeSeconds = "long", 86400 }, ""},
-		{func(j *abi.Submission) { j.ArrayElements = 11 }, "in partition main the job asks for 11 array elements, the most is 10"},
+		{func(j *abi.Submission) { j.ArrayElements = 11 }, "in partition main the job requests 11 array elements, the limit is 10"},
 		{
 			func(j *abi.Submission) { j.Partition, j.Nodes, j.Tasks, j.TimeSeconds = "debug", 2, 2, 901 },
-			"in partition debug the job asks for 2 nodes, the most is 1; the job asks for 901 seconds of time, the most is 900",
+			"in partition debug the job requests 2 nodes, the limit is 1; the job requests 901 seconds of run time, the limit is 900",
 		},
 		{
 			func(j *abi.Submission) { j.MemPerCPU, j.CPUsPerTask = 1<<63, 2 },
-			"in partition main the job asks for 18446744073709551615 MiB of memory on a node, the most is 1000",
+			"in partition main the job requests 18446744073709551615 MiB of memory per node, the limit is 1000",
 		},
 	} {
 		got := sdktest.Admit(t, rule, site, ask(test.change))
@@ -86,7 +86,7 @@ func TestLimitsGivesWhatIsNotAskedFor(t *testing.T) {
 
 func TestLimitsTellsWhatItGives(t *testing.T) {
 	got := sdktest.Admit(t, rule, site, ask(func(j *abi.Submission) { j.TimeSeconds, j.MemoryMiB = 0, 0 }))
-	const want = "in partition main a job that does not say otherwise gets 600 seconds of time and 100 MiB of memory on a node"
+	const want = "in partition main the job gets the default of 600 seconds of run time and 100 MiB of memory per node"
 	if got.Message != want {
 		t.Errorf("got %q, want %q", got.Message, want)
 	}
@@ -94,8 +94,8 @@ func TestLimitsTellsWhatItGives(t *testing.T) {
 
 func TestLimitsRefusesADefaultAboveTheMost(t *testing.T) {
 	for config, want := range map[string]string{
-		`{"max":{"time_seconds":10},"default":{"time_seconds":11}}`:            "in the whole site the default time_seconds is 11, above the max of 10",
-		`{"default":{"mem_mib":11},"partitions":{"p":{"max":{"mem_mib":10}}}}`: "in partition p the default mem_mib is 11, above the max of 10",
+		`{"max":{"time_seconds":10},"default":{"time_seconds":11}}`:            "in the cluster the default time_seconds is 11, above the maximum of 10",
+		`{"default":{"mem_mib":11},"partitions":{"p":{"max":{"mem_mib":10}}}}`: "in partition p the default mem_mib is 11, above the maximum of 10",
 	} {
 		if err := sdk.SetUp(rule, []byte(config)); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %q", config, err, want)

@@ -23,7 +23,7 @@ var settings struct {
 var rule = sdk.Admission{
 	Info: sdk.Info{
 		Name: "require-account", Version: "0.1.0", ConfigSchema: schema,
-		Description: "Refuses jobs for which no account pays, or gives them one.",
+		Description: "Rejects jobs without an account, or assigns a default account.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureDeny, Judge: judge,
 }
@@ -43,9 +43,9 @@ func judge(r *abi.AdmissionRequest) abi.AdmissionAnswer {
 		return sdk.Accept()
 	}
 	if account := settings.otherwise; account != "" {
-		return sdk.Amend(abi.Amendment{Account: &account}, "account "+account+" pays for a job that names none")
+		return sdk.Amend(abi.Amendment{Account: &account}, "account "+account+" is charged by default")
 	}
-	why := "no account pays for the job: name one with --account"
+	why := "missing account: give one with --account"
 	if settings.help != "" {
 		why += "; " + settings.help
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestJobsWithoutAnAccountAreRefusedOrGetOne(t *testing.T) {
-	const refusal = "no account pays for the job: name one with --account"
+	const refusal = "missing account: give one with --account"
 	for _, test := range []struct {
 		config, partition, account string
 		verdict, message, given    string
@@ -18,7 +18,7 @@ func TestJobsWithoutAnAccountAreRefusedOrGetOne(t *testing.T) {
 		{`{"help":"ask help@example.org"}`, "main", "", abi.VerdictReject, refusal + "; ask help@example.org", ""},
 		{`{"partitions":["gpu"]}`, "main", "", abi.VerdictAccept, "", ""},
 		{`{"partitions":["gpu"]}`, "gpu", "", abi.VerdictReject, refusal, ""},
-		{`{"default":"guests"}`, "main", "", abi.VerdictAmend, "account guests pays for a job that names none", "guests"},
+		{`{"default":"guests"}`, "main", "", abi.VerdictAmend, "account guests is charged by default", "guests"},
 		{`{"default":"guests"}`, "main", "physics", abi.VerdictAccept, "", ""},
 	} {
 		got := sdktest.Admit(t, rule, test.config, abi.AdmissionRequest{Job: abi.Submission{Partition: test.partition, Account: test.account}})

@@ -22,7 +22,7 @@ var settings struct {
 var check = sdk.Check{
 	Info: sdk.Info{
 		Name: "clock", Version: "0.1.0", ConfigSchema: schema,
-		Description: "Keeps jobs off nodes whose clock is wrong.",
+		Description: "Keeps jobs off nodes with clock skew.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
 }
@@ -41,9 +41,9 @@ func judge(node *abi.CheckRequest) string {
 	offset := node.Facts.ClockOffset
 	switch {
 	case offset == nil && settings.unknown == abi.VerdictUnfit:
-		return "nobody knows how far the clock is off"
+		return "the clock offset is unknown"
 	case offset == nil || *offset <= settings.offset && *offset >= -settings.offset:
 		return ""
 	}
-	return "the clock is off by " + strconv.FormatInt(*offset, 10) + " ms, the most is " + strconv.FormatInt(settings.offset, 10) + " ms"
+	return "the clock is off by " + strconv.FormatInt(*offset, 10) + " ms, the limit is " + strconv.FormatInt(settings.offset, 10) + " ms"
 }

@@ -16,10 +16,10 @@ func TestClockMayBeOffALittleEitherWay(t *testing.T) {
 	}{
 		{`{}`, off(1000), ""},
 		{`{}`, off(-1000), ""},
-		{`{}`, off(1001), "the clock is off by 1001 ms, the most is 1000 ms"},
-		{`{"max_offset_ms":50}`, off(-51), "the clock is off by -51 ms, the most is 50 ms"},
+		{`{}`, off(1001), "the clock is off by 1001 ms, the limit is 1000 ms"},
+		{`{"max_offset_ms":50}`, off(-51), "the clock is off by -51 ms, the limit is 50 ms"},
 		{`{}`, nil, ""},
-		{`{"unknown":"unfit"}`, nil, "nobody knows how far the clock is off"},
+		{`{"unknown":"unfit"}`, nil, "the clock offset is unknown"},
 		{`{"unknown":"unfit"}`, off(0), ""},
 	} {
 		facts := abi.Facts{ClockOffset: test.offset}

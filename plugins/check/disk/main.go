@@ -23,7 +23,7 @@ var settings struct {
 var check = sdk.Check{
 	Info: sdk.Info{
 		Name: "disk", Version: "0.1.0", ConfigSchema: schema,
-		Description: "Keeps jobs off nodes with a full, read-only, missing or stuck file system.",
+		Description: "Keeps jobs off nodes with a full, read-only, missing or hung file system.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
 }
@@ -73,7 +73,7 @@ func judgePath(mounted []abi.Filesystem, path string) string {
 // full says what a file system lacks, in whole percent rounded down.
 func full(f abi.Filesystem) string {
 	if f.Silent {
-		return f.Path + " does not answer"
+		return f.Path + " is not responding"
 	}
 	if f.SizeMiB > 0 && f.FreeMiB*100 < f.SizeMiB*settings.free {
 		return lacks(f.Path, "space", f.FreeMiB*100/f.SizeMiB, settings.free)
@@ -85,5 +85,5 @@ func full(f abi.Filesystem) string {
 }
 
 func lacks(path, what string, percent, least uint64) string {
-	return path + " has " + strconv.FormatUint(percent, 10) + " % of its " + what + " free, the least is " + strconv.FormatUint(least, 10) + " %"
+	return path + " has " + strconv.FormatUint(percent, 10) + " % of its " + what + " free, the minimum is " + strconv.FormatUint(least, 10) + " %"
 }

@@ -40,7 +40,7 @@ func judge(node *abi.CheckRequest) string {
 	case expected == 0 || gpus != nil && uint64(*gpus) >= expected:
 		return ""
 	case gpus == nil:
-		return "nobody could count the GPUs, " + strconv.FormatUint(expected, 10) + " are expected"
+		return "the GPU count is unknown, " + strconv.FormatUint(expected, 10) + " are expected"
 	}
 	return "the kernel shows " + strconv.FormatUint(uint64(*gpus), 10) + " GPUs, " + strconv.FormatUint(expected, 10) + " are expected"
 }

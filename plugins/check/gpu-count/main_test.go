@@ -19,7 +19,7 @@ func TestGPUsAreCountedByNode(t *testing.T) {
 		{config, "n1", shown(4), ""},
 		{config, "n1", shown(5), ""},
 		{config, "n1", shown(3), "the kernel shows 3 GPUs, 4 are expected"},
-		{config, "n1", nil, "nobody could count the GPUs, 4 are expected"},
+		{config, "n1", nil, "the GPU count is unknown, 4 are expected"},
 		{config, "n1", shown(0), "the kernel shows 0 GPUs, 4 are expected"},
 		{config, "big", shown(4), "the kernel shows 4 GPUs, 8 are expected"},
 		{config, "login", nil, ""},

@@ -49,7 +49,7 @@ func judge(node *abi.CheckRequest) string {
 	if node.Facts.CPUs == 0 || load <= most {
 		return ""
 	}
-	return "the load over " + strconv.FormatInt(settings.minutes, 10) + " min is " + oneDigit(load) + ", the most for " +
+	return "the load average over " + strconv.FormatInt(settings.minutes, 10) + " min is " + oneDigit(load) + ", the limit for " +
 		strconv.FormatUint(uint64(node.Facts.CPUs), 10) + " CPUs is " + oneDigit(most)
 }
 

@@ -19,7 +19,7 @@ var settings struct{ total, available uint64 }
 var check = sdk.Check{
 	Info: sdk.Info{
 		Name: "memory", Version: "0.1.0", ConfigSchema: schema,
-		Description: "Keeps jobs off nodes that lost memory or have hardly any left.",
+		Description: "Keeps jobs off nodes with too little total or available memory.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
 }
@@ -37,9 +37,9 @@ func configure(v json.Value) error {
 func judge(node *abi.CheckRequest) string {
 	switch f := node.Facts; {
 	case f.MemoryMiB != nil && *f.MemoryMiB < settings.total:
-		return "the machine has " + mib(*f.MemoryMiB) + " of memory, the least is " + mib(settings.total)
+		return "the machine has " + mib(*f.MemoryMiB) + " of memory, the minimum is " + mib(settings.total)
 	case f.AvailableMiB != nil && *f.AvailableMiB < settings.available:
-		return mib(*f.AvailableMiB) + " of memory are available, the least is " + mib(settings.available)
+		return mib(*f.AvailableMiB) + " of memory are available, the minimum is " + mib(settings.available)
 	}
 	return ""
 }

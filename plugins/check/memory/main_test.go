@@ -14,9 +14,9 @@ func TestMemorySaysWhatIsMissing(t *testing.T) {
 		unfit            string
 	}{
 		{`{}`, 1000, 128, ""},
-		{`{}`, 1000, 127, "127 MiB of memory are available, the least is 128 MiB"},
+		{`{}`, 1000, 127, "127 MiB of memory are available, the minimum is 128 MiB"},
 		{`{"min_available_mib":0}`, 1000, 0, ""},
-		{`{"min_total_mib":1001}`, 1000, 900, "the machine has 1000 MiB of memory, the least is 1001 MiB"},
+		{`{"min_total_mib":1001}`, 1000, 900, "the machine has 1000 MiB of memory, the minimum is 1001 MiB"},
 		{`{"min_total_mib":1000}`, 1000, 900, ""},
 	} {
 		facts := abi.Facts{MemoryMiB: &test.total, AvailableMiB: &test.available}

@@ -8,7 +8,7 @@ import (
 
 var policy = parts.Policy(sdk.Info{
 	Name: "pack-gpu", Version: "0.1.0",
-	Description: "Fills nodes with GPUs one after the other, and keeps other jobs off them.",
+	Description: "Packs GPU jobs onto as few nodes as possible, and keeps other jobs off GPU nodes.",
 }, parts.PackGPU(), parts.Priority())
 
 func init() { sdk.Register(policy) }
