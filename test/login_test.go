@@ -47,7 +47,7 @@ func TestPeopleLogInWithTheAccountsOfTheirSite(t *testing.T) {
 			t.Errorf("a token %s: %v, %q, want %q", name, err, out, refused.says)
 		}
 	}
-	if out, err := run(issuer.Token(map[string]any{"account": "nobody"}), login...); err != nil || !strings.Contains(out, "as nobody, whose role is user") {
+	if out, err := run(issuer.Token(map[string]any{"account": "nobody"}), login...); err != nil || !strings.Contains(out, "as nobody with the role user") {
 		t.Fatalf("login: %v, %q", err, out)
 	}
 	if out, err := run("", "run", "--", "id", "-un"); err != nil || out != "nobody\n" {

@@ -46,7 +46,7 @@ func TestServiceManagerAndControllerUnderstandEachOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, 20*time.Second, "the controller reads its configuration again", func() bool {
-		return strings.Contains(controller.log.String(), "configuration was read again")
+		return strings.Contains(controller.log.String(), "configuration reloaded")
 	})
 	if !controller.ready() {
 		t.Error("it is not ready any more")

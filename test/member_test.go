@@ -95,7 +95,7 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 	c.replicas = append(followers, first) // the order in which the command line asks
 	jobs := c.submit(c.script("kept", "true"))
 
-	if said := c.member(0, "transfer", followers[0].name); said != followers[0].name+" leads now\n" {
+	if said := c.member(0, "transfer", followers[0].name); said != followers[0].name+" is now the leader\n" {
 		t.Errorf("transfer says %q", said)
 	}
 	c.member(0, "demote", followers[0].name) // the leader itself

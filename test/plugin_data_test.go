@@ -73,7 +73,7 @@ func TestPluginStateAndFeeds(t *testing.T) {
 	c.wantState("tally", fmt.Sprint("job/", first), "started")
 	c.wantState("tally", fmt.Sprint("job/", first+1), "started")
 	record.stop()
-	if out := c.rowel("plugin", "replay", tally, file); strings.Count(out, "all equal") != 2 || !strings.Contains(out, "the very file") {
+	if out := c.rowel("plugin", "replay", tally, file); strings.Count(out, "all equal") != 2 || !strings.Contains(out, "the recorded module") {
 		t.Errorf("the replay is not exact:\n%s", out)
 	}
 

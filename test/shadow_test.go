@@ -39,7 +39,7 @@ func TestShadowOutlivesTheLeader(t *testing.T) {
 	if _, stderr, code := cli(t, c, "", "plugin", "shadow", "stop"); code != 0 {
 		t.Errorf("stop exits %d: %s", code, stderr)
 	}
-	if _, stderr, code := cli(t, c, "", "plugin", "shadow", "report"); code != core.ExitFailure || !strings.Contains(stderr, "no policy is being tried") {
+	if _, stderr, code := cli(t, c, "", "plugin", "shadow", "report"); code != core.ExitFailure || !strings.Contains(stderr, "no shadow policy") {
 		t.Errorf("after the end, report exits %d: %s", code, stderr)
 	}
 }

@@ -160,7 +160,7 @@ func TestPeopleAndMachinesComeInByToken(t *testing.T) {
 	leader := c.leader()
 	socket := "--address=unix:" + filepath.Join(leader.data, "rowel.sock")
 	secret := run("", "token", "create", "root", "--role", "viewer", socket)
-	if out := run(secret, "login", leader.api); !strings.Contains(out, "as root, whose role is viewer") {
+	if out := run(secret, "login", leader.api); !strings.Contains(out, "as root with the role viewer") {
 		t.Errorf("login says %q", out)
 	}
 	config := run(run("", "join-token", "agent", "n1", socket), "join", leader.api, "--dir", filepath.Join(c.dir, "n1-tls"))

@@ -72,21 +72,21 @@ func TestOptionsOfTheJobAreNotOurs(t *testing.T) {
 
 func TestUsageErrorsNameTheNearestThing(t *testing.T) {
 	for typed, want := range map[string]string{
-		"sumbit x.sh":            `no command "sumbit"; did you mean "submit"?`,
-		"zzz":                    `no command "zzz". Type "rowel --help"`,
-		"node drian n1":          `node: no command "drian"; did you mean "drain"?`,
-		"node":                   "node: a command is missing: show, drain, resume",
-		"--json":                 "a command is missing: submit, run,",
-		"queue --stats R":        `queue: no option "--stats"; did you mean --states?`,
-		"queue -x":               `queue: no option "-x". Type "rowel queue --help"`,
+		"sumbit x.sh":            `unknown command "sumbit"; did you mean "submit"?`,
+		"zzz":                    `unknown command "zzz". Type "rowel --help"`,
+		"node drian n1":          `node: unknown command "drian"; did you mean "drain"?`,
+		"node":                   "node: missing command: show, drain, resume",
+		"--json":                 "missing command: submit, run,",
+		"queue --stats R":        `queue: unknown option "--stats"; did you mean --states?`,
+		"queue -x":               `queue: unknown option "-x". Type "rowel queue --help"`,
 		"queue --states":         "queue: --states needs a value",
 		"queue --all=5":          "queue: --all takes no value",
 		"queue -a=5":             "queue: --all takes no value",
-		"queue -ax":              `queue: no option "-x"`,
-		"--stale queue":          `no option "--stale"`,
-		"--json run -- ls":       `run: no option "--json"`,
-		"--adress x:1 queue":     `no option "--adress"; did you mean --address?`,
-		"submit --grse=gpu x.sh": `submit: no option "--grse"; did you mean --gres?`,
+		"queue -ax":              `queue: unknown option "-x"`,
+		"--stale queue":          `unknown option "--stale"`,
+		"--json run -- ls":       `run: unknown option "--json"`,
+		"--adress x:1 queue":     `unknown option "--adress"; did you mean --address?`,
+		"submit --grse=gpu x.sh": `submit: unknown option "--grse"; did you mean --gres?`,
 	} {
 		rowel(t, strings.Fields(typed)...).fails(t, 64, want)
 	}

@@ -64,14 +64,14 @@ func TestJobsAreHeldReleasedQueuedAgainAndUpdated(t *testing.T) {
 	}
 	f.unknown = "8"
 	f.run(t, "release", "7", "8").fails(t, 1, "there is no job 8")
-	rowel(t, "update", "7").fails(t, 64, "update: say what to change")
-	rowel(t, "update", "7", "--nice=low").fails(t, 64, "update: --nice: \"low\" is not a number from 0 on")
+	rowel(t, "update", "7").fails(t, 64, "update: nothing to change")
+	rowel(t, "update", "7", "--nice=low").fails(t, 64, "update: --nice: invalid value \"low\": use a non-negative whole number")
 }
 
 func TestCommandsAboutJobsNeverTakeAnEmptyCommandLineForEverything(t *testing.T) {
 	f := newFakeAPI(t)
 	for _, cmd := range []string{"cancel", "hold", "release", "requeue", "suspend", "resume"} {
-		rowel(t, cmd).fails(t, 64, cmd+": name jobs by number, or pick them")
+		rowel(t, cmd).fails(t, 64, cmd+": no jobs selected")
 		f.run(t, cmd, "-u", "").fails(t, 64, cmd+": --user needs a value")
 	}
 	if len(f.cancelled)+len(f.controls) > 0 {
@@ -82,8 +82,8 @@ func TestCommandsAboutJobsNeverTakeAnEmptyCommandLineForEverything(t *testing.T)
 func TestWaitExitsWithTheHighestCode(t *testing.T) {
 	f := newFakeAPI(t)
 	f.jobs = []*core.Job{endedJob(core.JobCompleted, 0, 0), endedJob(core.JobFailed, 3, 0), endedJob(core.JobFailed, 0, 9)}
-	f.run(t, "wait", "7").fails(t, 137, "job 7 was ended by signal 9 (SIGKILL)")
-	rowel(t, "wait").fails(t, 64, "wait: JOB... is missing")
+	f.run(t, "wait", "7").fails(t, 137, "job 7 was killed by signal 9 (SIGKILL)")
+	rowel(t, "wait").fails(t, 64, "wait: missing argument JOB...")
 }
 
 func TestLogsKeepsStreamsApart(t *testing.T) {
@@ -98,5 +98,5 @@ func TestLogsKeepsStreamsApart(t *testing.T) {
 			t.Errorf("%q gave %+v, want %+v", words, got, want)
 		}
 	}
-	rowel(t, "logs", "--stream=both", "7").fails(t, 64, "--stream is stdout or stderr")
+	rowel(t, "logs", "--stream=both", "7").fails(t, 64, "use stdout or stderr")
 }

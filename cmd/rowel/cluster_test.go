@@ -91,8 +91,8 @@ func TestNodeShowTellsWhatChecksSay(t *testing.T) {
 }
 
 func TestNodeDrainNeedsAReason(t *testing.T) {
-	rowel(t, "node", "drain", "n1").fails(t, 64, "node drain: --reason is missing")
-	rowel(t, "node", "drain", "--reason", "x").fails(t, 64, "node drain: NODES... is missing")
+	rowel(t, "node", "drain", "n1").fails(t, 64, "node drain: missing --reason")
+	rowel(t, "node", "drain", "--reason", "x").fails(t, 64, "node drain: missing argument NODES...")
 	rowel(t, "node", "resume", "no spaces").fails(t, 64, "node name")
 
 	f := newFakeAPI(t)
@@ -111,7 +111,7 @@ func TestStatusPrintsClusterPolicyAndMembers(t *testing.T) {
 Controller  ctl-1, version v1.0.0: live ok, ready ok
 Raft        leader, term 3, applied 119 of 120, snapshot at 100
 Leader      ctl-1
-Policy      backfill@1.0.0 (0123456789ab): 42 cycles, the last took 1.23ms; 1 strikes, 1 fallbacks, circuit closed; last fault: missed its deadline of 5s
+Policy      backfill@1.0.0 (0123456789ab): 42 cycles, the last took 1.23ms; 1 failures, 1 fallbacks, circuit breaker closed; last fault: missed its deadline of 5s
 Jobs        2 PENDING, 1 RUNNING, 5 COMPLETED
 Nodes       1 IDLE, 1 DOWN
 Warning     insecure = true: nothing is encrypted
@@ -133,7 +133,7 @@ func TestStatusOfAFollowerWithoutALeader(t *testing.T) {
 	want := `Cluster     prod (c0ffee)
 Controller  ctl-2, version v1: live ok, ready no-leader
 Raft        candidate, term 9, applied 0 of 0, snapshot at 0
-Leader      none known
+Leader      unknown
 Jobs        none
 Nodes       none
 `

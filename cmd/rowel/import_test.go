@@ -48,5 +48,5 @@ func TestSimulateNeedsNodesForSacctOutput(t *testing.T) {
 	t.Parallel()
 	const trace = "internal/sacctfile/testdata/sacct.txt"
 	rowel(t, "simulate", "--trace", trace).fails(t, core.ExitBadInput, "give --slurm-conf or --nodes")
-	rowel(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").fails(t, core.ExitUsage, "exclude each other")
+	rowel(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").fails(t, core.ExitUsage, "are mutually exclusive")
 }

@@ -19,7 +19,7 @@ func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 		}
 	}
 	if written, err := os.ReadFile(path); err != nil || string(written) != manual {
-		t.Errorf("docs/commands.md is not what the commands say of themselves (%v): go test ./cmd/rowel -run Manual -update", err)
+		t.Errorf("docs/commands.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
 	}
 }
 
@@ -28,7 +28,8 @@ func commandsManual(t *testing.T) string {
 	var list, help strings.Builder
 	list.WriteString(`# Commands
 
-The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](cli.md) covers addresses, exit codes and JSON.
+The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](cli.md) covers addresses and exit codes, and
+[json.md](json.md) the output of ` + "`--json`" + `.
 
 | command | purpose |
 | --- | --- |

@@ -112,8 +112,8 @@ func TestMemberChangesNameTheServerAsItWasGiven(t *testing.T) {
 		"member promote ctl-3":                "Promoted ctl-3\n",
 		"member demote ctl-3#cccc":            "Demoted ctl-3#cccc\n",
 		"member remove ctl-2.example.org:682": "Removed ctl-2.example.org:682\n",
-		"member transfer ctl-2":               "ctl-2 leads now\n",
-		"member transfer":                     "ctl-2 leads now\n",
+		"member transfer ctl-2":               "ctl-2 is now the leader\n",
+		"member transfer":                     "ctl-2 is now the leader\n",
 	} {
 		f.memberCalls = nil
 		if got := f.run(t, strings.Fields(words)...).ok(t); got != want {

@@ -61,7 +61,7 @@ func TestWhatIsRecordedCanBeReplayed(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "cycles.bin")
 	got := f.run(t, "plugin", "record", file, "--duration", "1s")
-	if got.code != 0 || !strings.HasPrefix(got.stdout, "Recorded 2 calls in "+file+", ") || got.stderr != "Recording to "+file+"; Ctrl-C ends it\n" {
+	if got.code != 0 || !strings.HasPrefix(got.stdout, "Recorded 2 calls in "+file+", ") || got.stderr != "Recording to "+file+"; press Ctrl-C to stop\n" {
 		t.Fatalf("recording: %+v", got)
 	}
 	module := writeFile(t, filepath.Join(dir, "backfill.wasm"), string(plugin.Embedded()))

@@ -78,7 +78,7 @@ func TestPluginCommandsSayWhatWasDone(t *testing.T) {
 		}
 	}
 	f.nothingBefore = true
-	if got := f.run(t, "plugin", "rollback", "strict").ok(t); got != "Rolled back: nothing is active there now\n" {
+	if got := f.run(t, "plugin", "rollback", "strict").ok(t); got != "Rolled back: the slot has no active plugin now\n" {
 		t.Errorf("rollback to nothing prints %q", got)
 	}
 }

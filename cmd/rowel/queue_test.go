@@ -165,7 +165,7 @@ func TestHistorySaysWhenTheLimitCutSomeOff(t *testing.T) {
 	f := populated(t)
 	f.truncated = true
 	got := f.run(t, "history", "-n", "3")
-	if got.code != 0 || got.stderr != "rowel: there are more than 3: narrow the list, or raise --limit\n" {
+	if got.code != 0 || got.stderr != "rowel: output truncated to 3 jobs: add filters, or raise --limit\n" {
 		t.Errorf("exit code %d, stderr %q", got.code, got.stderr)
 	}
 	if f.asked.GetLimit() != 3 {
@@ -185,5 +185,5 @@ func TestHistoryAsksForATimeAndStates(t *testing.T) {
 	}
 	rowel(t, "history", "-n", "0").fails(t, 64, "--limit must be at least 1")
 	rowel(t, "history", "-n", "x").fails(t, 64, "history: invalid value \"x\"")
-	rowel(t, "history", "-E", "soon").fails(t, 64, `--endtime: "soon" is no point in time`)
+	rowel(t, "history", "-E", "soon").fails(t, 64, `--endtime: invalid time "soon"`)
 }

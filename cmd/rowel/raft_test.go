@@ -63,7 +63,7 @@ func TestRaftInspectPrintsAStoppedController(t *testing.T) {
 	t.Parallel()
 	dir := stoppedController(t)
 	text := rowel(t, "raft", "inspect", dir, "--entries", "100").ok(t)
-	for _, want := range []string{"Server         ctl-1#", "Log            entries 1 to ", "founded by this server", "ctl-1  voter 127.0.0.1:", "submit_jobs"} {
+	for _, want := range []string{"Server         ctl-1#", "Log            entries 1 to ", "founding member", "ctl-1  voter 127.0.0.1:", "submit_jobs"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
@@ -114,7 +114,7 @@ type verifyJSON struct {
 func TestRaftVerifyReplaysAStoppedController(t *testing.T) {
 	t.Parallel()
 	dir := stoppedController(t)
-	if text := rowel(t, "raft", "verify", dir).ok(t); !strings.Contains(text, "is whole.") {
+	if text := rowel(t, "raft", "verify", dir).ok(t); !strings.Contains(text, "is intact.") {
 		t.Error(text)
 	}
 	var out verifyJSON
@@ -165,7 +165,7 @@ func TestRaftRecoverKeepsWhatCanBeReadOfADamagedStore(t *testing.T) {
 	}
 	planned := rowel(t, "raft", "recover", dir)
 	planned.fails(t, core.ExitFailure, "not kept: raft.db at byte 0: corrupt: first meta page")
-	planned.fails(t, core.ExitFailure, "nothing was changed: say --accept-data-loss to do it")
+	planned.fails(t, core.ExitFailure, "nothing was changed: give --accept-data-loss to run the recovery")
 	var out struct {
 		Done         bool
 		Backup       *string

@@ -57,7 +57,7 @@ func TestRunTellsHowAJobEndedThatDidNotExit(t *testing.T) {
 		told    string
 	}{
 		{core.JobCompleted, 0, core.ReasonNone, "", 0, ""},
-		{core.JobFailed, 9, core.ReasonRaisedSignal, "", 137, "job 7 was ended by signal 9 (SIGKILL)"},
+		{core.JobFailed, 9, core.ReasonRaisedSignal, "", 137, "job 7 was killed by signal 9 (SIGKILL)"},
 		{core.JobFailed, 15, core.ReasonNone, "it wrote more than it may", 143, "job 7 ended as FAILED: it wrote more than it may"},
 		{core.JobFailed, 0, core.ReasonNonZeroExitCode, "its disk is full", 1, "job 7 ended as FAILED: NonZeroExitCode (its disk is full)"},
 		{core.JobFailed, 0, core.ReasonJobLaunchFailure, "no such directory", 1, "job 7 ended as FAILED: JobLaunchFailure (no such directory)"},
@@ -122,7 +122,7 @@ func TestRunSaysWhyAJobWaits(t *testing.T) {
 	waiting.State, waiting.Placements = core.JobPending, nil
 	waiting.Reason, waiting.Message = core.ReasonResources, "4 CPUs are not free"
 	a := attach(t, waiting)
-	a.stderr.until(t, "rowel: job 7 is waiting: Resources (4 CPUs are not free)\n")
+	a.stderr.until(t, "rowel: job 7 is pending: Resources (4 CPUs are not free)\n")
 
 	unlock := a.lock()
 	a.jobs = []*core.Job{endedJob(core.JobCompleted, 0, 0)}
@@ -153,7 +153,7 @@ func TestRunLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
 	a := attach(t, runningJob())
 	<-a.shown
 	a.interrupts <- unix.SIGINT
-	a.stderr.until(t, "rowel: cancelling job 7; interrupt again to leave it to itself\n")
+	a.stderr.until(t, "rowel: cancelling job 7; interrupt again to detach\n")
 	a.interrupts <- unix.SIGINT
 	if code := a.exitCode(t); code != 130 {
 		t.Errorf("exit code %d, want 130", code)
@@ -164,7 +164,7 @@ func TestRunTellsOfLostOutputUnlessTheJobNeverRan(t *testing.T) {
 	f := newFakeAPI(t)
 	f.loseOutput = true
 	f.jobs = []*core.Job{endedJob(core.JobCompleted, 0, 0)}
-	if got := f.run(t, "run", "true"); got.code != 0 || got.stderr != "rowel: the output of job 7 is lost to us: what the controller said\n" {
+	if got := f.run(t, "run", "true"); got.code != 0 || got.stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
 		t.Errorf("got %+v", got)
 	}
 
@@ -175,6 +175,6 @@ func TestRunTellsOfLostOutputUnlessTheJobNeverRan(t *testing.T) {
 }
 
 func TestRunRefusesNothingToRun(t *testing.T) {
-	rowel(t, "run").fails(t, 64, "run: the command is missing")
-	rowel(t, "run", "--array=1-3", "x").fails(t, 64, `run: no option "--array"`)
+	rowel(t, "run").fails(t, 64, "run: missing command")
+	rowel(t, "run", "--array=1-3", "x").fails(t, 64, `run: unknown option "--array"`)
 }

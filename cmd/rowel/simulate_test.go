@@ -20,7 +20,7 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	picture := filepath.Join(dir, "out.svg")
 	trace := "../../core/simulation/testdata/archive.swf"
 	text := rowel(t, "simulate", "--trace", trace, "--against", "backfill", "--against-config", strict, "--plot", picture).ok(t)
-	for _, want := range []string{"wait, p99 ", "wait, longest ", "3 jobs (" + trace + ") on 4 nodes with 16 CPUs\n", "jobs that ran                         3              3\n", "USER  JOBS CPU-HOURS     WAIT SLOWDOWN     WAIT SLOWDOWN\n"} {
+	for _, want := range []string{"wait, p99 ", "wait, longest ", "3 jobs (" + trace + ") on 4 nodes with 16 CPUs\n", "jobs that ran                        3              3\n", "USER  JOBS CPU-HOURS     WAIT SLOWDOWN     WAIT SLOWDOWN\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("it does not say %q:\n%s", want, text)
 		}
@@ -38,7 +38,7 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	if err := json.Unmarshal([]byte(rowel(t, "simulate", "--jobs", "20", "--nodes", "2x8x16G", "--json").ok(t)), &told); err != nil {
 		t.Fatal(err)
 	}
-	if told.Jobs != 20 || told.Policies[0].Jobs != 20 || told.CPUs != 16 || !strings.HasPrefix(told.Workload, "made up") {
+	if told.Jobs != 20 || told.Policies[0].Jobs != 20 || told.CPUs != 16 || !strings.HasPrefix(told.Workload, "synthetic") {
 		t.Errorf("of a made-up workload it says %+v", told)
 	}
 }
@@ -46,10 +46,10 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 func TestSimulateRefusesWhatItCannotDo(t *testing.T) {
 	t.Parallel()
 	small := writeFile(t, filepath.Join(t.TempDir(), "small.swf"), "1 0 0 10 4 0 0 4 300 0 1 3\n")
-	rowel(t, "simulate", "--trace", small).fails(t, core.ExitBadInput, "does not say how large its machine was: give --nodes")
+	rowel(t, "simulate", "--trace", small).fails(t, core.ExitBadInput, "does not give the size of its machine: give --nodes")
 	rowel(t, "simulate", "--node-labels", "rack").fails(t, core.ExitUsage, "such as rack=32")
-	rowel(t, "simulate", "--nodes", "12").fails(t, core.ExitUsage, `"12" is no number of nodes and their CPUs`)
-	rowel(t, "simulate", "--trace", small, "--from-history").fails(t, core.ExitUsage, "exclude each other")
+	rowel(t, "simulate", "--nodes", "12").fails(t, core.ExitUsage, `invalid node group "12"`)
+	rowel(t, "simulate", "--trace", small, "--from-history").fails(t, core.ExitUsage, "are mutually exclusive")
 	rowel(t, "simulate", "--policy", small).fails(t, core.ExitBadInput, "this is not a valid WebAssembly module")
 }
 

@@ -17,7 +17,7 @@ func TestSnapshotRestoreRecordsJobsSkipsIDsAndMentionsTokens(t *testing.T) {
 	on("submit", "--wrap", "true").ok(t)
 	on("snapshot", "restore", path, "--skip-jobs", "18446744073709551615").fails(t, core.ExitBadInput, "out of range")
 	r := on("snapshot", "restore", path, "--skip-jobs", "100", "--foreign")
-	if !strings.Contains(r.stdout, "the next is 101") || !strings.Contains(r.stdout, "tokens were dropped") {
+	if !strings.Contains(r.stdout, "the next job ID is 101") || !strings.Contains(r.stdout, "tokens were dropped") {
 		t.Errorf("got %+v", r)
 	}
 	if out := on("history", "-S", "0001-01-01").ok(t); !strings.Contains(out, "CANCELLED") {

@@ -49,7 +49,7 @@ func TestSnapshotSaveWritesWhatInspectReads(t *testing.T) {
 		t.Errorf("saved %+v", saved)
 	}
 	out := rowel(t, "snapshot", "inspect", path).ok(t)
-	for _, want := range []string{"Cluster   rowel (" + saved.ClusterID + ")", "Checksum  right, SHA-256 " + saved.SHA256, "Jobs      3 PENDING; the next is 4"} {
+	for _, want := range []string{"Cluster   rowel (" + saved.ClusterID + ")", "Checksum  valid, SHA-256 " + saved.SHA256, "Jobs      3 PENDING; the next job ID is 4"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}
@@ -98,7 +98,7 @@ func TestSnapshotRestoreReplacesTheQueue(t *testing.T) {
 	on("cancel", "1").ok(t)
 	on("submit", "--wrap", "true").ok(t)
 	out := on("snapshot", "restore", path).ok(t)
-	if want := "Restored " + path + ": 1 jobs; the next is 3\n"; out != want {
+	if want := "Restored " + path + ": 1 jobs; the next job ID is 3\n"; out != want {
 		t.Errorf("said %q, want %q", out, want)
 	}
 	if queue := on("queue", "--json").ok(t); !strings.Contains(queue, `"job_id": 1`) || strings.Contains(queue, `"job_id": 2`) {

@@ -26,5 +26,5 @@ func TestSlurmLinksMakeTheNamesOfSlurm(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(dir, "squeue"), "Slurm's own")
-	rowel(t, "slurm-links", dir).fails(t, core.ExitCannotOpen, "squeue exists and is no link to")
+	rowel(t, "slurm-links", dir).fails(t, core.ExitCannotOpen, "squeue exists and is not a link to")
 }

@@ -127,11 +127,11 @@ func TestSubmitRefusesBadScriptsWith65(t *testing.T) {
 		file("none", "echo hello\n"):                               "none: the script does not start with #!",
 		file("nul", "#!/bin/sh\n\x00\n"):                           "nul: the script has a NUL byte at offset 10",
 		file("empty", ""):                                          "empty: the script is empty",
-		file("hint", "#!/bin/sh\n#SBATCH --bb=2\n"):                "hint: line 2: --bb is not supported: there are no burst buffers",
-		file("time", "#!/bin/sh\n#SBATCH --time=-1\n"):             `time: --time: "-1" is negative`,
+		file("hint", "#!/bin/sh\n#SBATCH --bb=2\n"):                "hint: line 2: --bb is not supported: Rowel has no burst buffers",
+		file("time", "#!/bin/sh\n#SBATCH --time=-1\n"):             `time: --time: invalid time limit "-1" (negative)`,
 		file("large", "#!/bin/sh\n"+strings.Repeat("#", 4<<20)):    "large: the script is larger than 4 MiB",
 		file("cpus", "#!/bin/sh\n#SBATCH -n60000 -c60000\n"):       "the job asks for 3600000000 CPUs",
-		file("both", "#!/bin/sh\n#SBATCH --mem=1 --mem-per-cpu=1"): "both: --mem and --mem-per-cpu exclude each other",
+		file("both", "#!/bin/sh\n#SBATCH --mem=1 --mem-per-cpu=1"): "both: --mem and --mem-per-cpu are mutually exclusive",
 		filepath.Join(dir, "missing"):                              "missing: no such file or directory",
 		dir:                                                        "is a directory",
 	} {
@@ -141,20 +141,20 @@ func TestSubmitRefusesBadScriptsWith65(t *testing.T) {
 
 func TestSubmitRefusesBadOptionsWith64(t *testing.T) {
 	for want, words := range map[string][]string{
-		`submit: --time: "-1" is negative`:           {"--time=-1", "--wrap", "true"},
-		`submit: --ntasks: "0" is not`:               {"-n0", "--wrap", "true"},
-		`submit: --mem: "lots" is not`:               {"--mem", "lots", "--wrap", "true"},
-		`submit: --array: array "3-1"`:               {"-a", "3-1", "--wrap", "true"},
-		`submit: --nice: "-5" is not`:                {"--nice=-5", "--wrap", "true"},
-		`submit: --export: "A,,B" has an empty`:      {"--export=A,,B", "--wrap", "true"},
-		`submit: --wrap takes the place of`:          {"--wrap", "true", "x.sh"},
-		`submit: --wrap: the value is empty`:         {"--wrap", ""},
-		`submit: the command is missing`:             {"--"},
-		`submit: job name is 10000 bytes long`:       {"-J", strings.Repeat("x", 10000), "--wrap", "true"},
-		`submit: argument "\xff" is not valid UTF-8`: {"--", "echo", "\xff"},
-		`--mem and --mem-per-cpu exclude each`:       {"--mem=1", "--mem-per-cpu=1", "--wrap", "true"},
-		`submit: --bb is not supported: there`:       {"--bb=2", "--wrap", "true"},
-		`submit: "--mem-per" may mean --mem-per-cpu`: {"--mem-per=1", "--wrap", "true"},
+		`submit: --time: invalid time limit "-1" (negative)`:      {"--time=-1", "--wrap", "true"},
+		`submit: --ntasks: invalid value "0"`:                     {"-n0", "--wrap", "true"},
+		`submit: --mem: invalid memory size "lots"`:               {"--mem", "lots", "--wrap", "true"},
+		`submit: --array: array "3-1"`:                            {"-a", "3-1", "--wrap", "true"},
+		`submit: --nice: invalid value "-5"`:                      {"--nice=-5", "--wrap", "true"},
+		`submit: --export: missing variable name in "A,,B"`:       {"--export=A,,B", "--wrap", "true"},
+		`submit: --wrap and a script are`:                         {"--wrap", "true", "x.sh"},
+		`submit: --wrap: the value is empty`:                      {"--wrap", ""},
+		`submit: missing command`:                                 {"--"},
+		`submit: job name is 10000 bytes long`:                    {"-J", strings.Repeat("x", 10000), "--wrap", "true"},
+		`submit: argument "\xff" is not valid UTF-8`:              {"--", "echo", "\xff"},
+		`--mem and --mem-per-cpu are mutually exclusive`:          {"--mem=1", "--mem-per-cpu=1", "--wrap", "true"},
+		`submit: --bb is not supported: Rowel has`:                {"--bb=2", "--wrap", "true"},
+		`submit: ambiguous option "--mem-per": use --mem-per-cpu`: {"--mem-per=1", "--wrap", "true"},
 	} {
 		rowel(t, append([]string{"submit"}, words...)...).fails(t, 64, want)
 	}
@@ -182,7 +182,7 @@ func TestSubmitTakesTheEnvironmentOverTheScriptAndTheCommandLineOverBoth(t *test
 
 func TestSubmitTellsThatFewerNodesAreEnough(t *testing.T) {
 	got := newFakeAPI(t).run(t, "submit", "-N2", "-n1", "--quiet", "--wrap", "true")
-	if got.code != 0 || got.stdout != "" || got.stderr != "rowel: 2 nodes are too many for 1 tasks: the job asks for 1\n" {
+	if got.code != 0 || got.stdout != "" || got.stderr != "rowel: 2 nodes are too many for 1 tasks: the node count is reduced to 1\n" {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -44,7 +44,7 @@ func withGo(t *testing.T, m machine) {
 	must(t, os.Remove(wrapper))
 	m.want(0, "Already installed", "plugin", "install", "limits")
 	stop()
-	m.want(0, "that is WebAssembly", "dev", "--port", "0", "--data", "data", "--", "/bin/true")
+	m.want(0, "policy runtime: WebAssembly", "dev", "--port", "0", "--data", "data", "--", "/bin/true")
 }
 
 func withoutGo(t *testing.T, m machine) {
@@ -70,7 +70,7 @@ func withoutGo(t *testing.T, m machine) {
 	m.want(0, "plans     all equal", "plugin", "replay", "backfill", "cycles.bin")
 	m.want(0, "plans     all equal", "plugin", "replay", testguest.File(t, "plugins/policy/backfill"), "cycles.bin")
 	stop()
-	m.want(0, "that is native code", "dev", "--port", "0", "--", "/bin/true")
+	m.want(0, "policy runtime: native code", "dev", "--port", "0", "--", "/bin/true")
 }
 
 func TestDebianPackage(t *testing.T) {
@@ -80,7 +80,7 @@ func TestDebianPackage(t *testing.T) {
 	m.runJob("backfill", "wasm")
 	installLimits(t, m)
 	m.want(0, "priority@", "simulate", "--policy", "priority", "--jobs", "20")
-	m.want(0, "Trying fifo@", "plugin", "shadow", "fifo")
+	m.want(0, "Shadowing the active policy with fifo@", "plugin", "shadow", "fifo")
 	m.want(0, "Activated fifo@", "plugin", "activate", "fifo")
 	m.until("fifo is active", func() bool { return m.status().Policy.Name == "fifo" })
 	m.runJob("fifo", "wasm")

@@ -34,7 +34,7 @@ func allocOptions() []Option {
 			Usage: "signal for the command if the job ends first (default: HUP; without a value: TERM)",
 			set: func(r *Request, v string) error {
 				if r.Alloc.KillSignal = signalNumber(v); r.Alloc.KillSignal == 0 {
-					return fmt.Errorf("%.80q is not a signal: give a name or number, such as TERM", v)
+					return fmt.Errorf("invalid signal %.80q: give a name or number, such as TERM", v)
 				}
 				return nil
 			},

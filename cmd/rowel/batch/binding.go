@@ -27,7 +27,7 @@ func bindingOptions() []Option {
 	return []Option{
 		{
 			Name: "hint", Value: "HINT", Variable: "SBATCH_HINT", set: (*Request).setThreadHint,
-			Usage: "nomultithread, compute_bound or memory_bound: one thread of each core; multithread: all threads",
+			Usage: "nomultithread, compute_bound, memory_bound: one thread per core; multithread: all threads",
 		},
 		{
 			Name: "threads-per-core", Value: "N", Variable: "SBATCH_THREADS_PER_CORE",
@@ -54,7 +54,7 @@ func bindingOptions() []Option {
 		},
 		{
 			Name: "extra-node-info", Short: "B", Value: "S[:C[:T]]", set: (*Request).setNodeShape,
-			Usage: "--sockets-per-node, --cores-per-socket and --threads-per-core in one; *: any",
+			Usage: "set --sockets-per-node, --cores-per-socket and --threads-per-core at once; * means any",
 		},
 		{
 			Name: "gpus-per-socket", Value: "[TYPE:]N", Variable: "SBATCH_GPUS_PER_SOCKET",
@@ -63,9 +63,9 @@ func bindingOptions() []Option {
 		},
 		{
 			Name: "cpu-bind", Value: "[verbose,]TYPE", Variable: "SBATCH_CPU_BIND", set: setCPU,
-			Usage: "bind tasks to CPUs: none, threads, cores, sockets, ldoms, rank, map_cpu:LIST, mask_cpu:LIST",
+			Usage: "bind tasks to CPUs: none, threads, cores, sockets, ldoms, rank, map_cpu:LIST, mask_cpu:LIST (default: automatic)",
 		},
-		{Name: "cpu_bind", Value: "[verbose,]TYPE", Usage: "older spelling of --cpu-bind", set: setCPU},
+		{Name: "cpu_bind", Value: "[verbose,]TYPE", Usage: "older spelling of --cpu-bind (default: automatic)", set: setCPU},
 		{
 			Name: "mem-bind", Value: "[verbose,]TYPE", Variable: "SBATCH_MEM_BIND",
 			Usage: "bind tasks to NUMA memory: none, local, rank, map_mem:LIST, mask_mem:LIST",
@@ -81,7 +81,7 @@ func bindingOptions() []Option {
 		},
 		{
 			Name: "gres-flags", Value: "FLAG", Variable: "SBATCH_GRES_FLAGS", set: (*Request).setGresFlags,
-			Usage: "enforce-binding (default): prefer CPUs near the job's GPUs; disable-binding: do not",
+			Usage: "enforce-binding prefers CPUs near the job's GPUs, disable-binding does not (default: enforce-binding)",
 		},
 	}
 }

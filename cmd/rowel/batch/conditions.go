@@ -40,7 +40,7 @@ func nodeOptions() []Option {
 		},
 		{
 			Name: "tmp", Value: "SIZE",
-			Usage: "minimum size of each node's /tmp file system; unit K, M (default), G or T",
+			Usage: "minimum size of each node's /tmp file system, in MiB or with K, M, G or T",
 			set:   func(r *Request, v string) (err error) { r.terms.TmpMiB, err = notation.ParseMemory(v); return err },
 		},
 		{
@@ -112,7 +112,7 @@ func setText(to *string, text string) error {
 // setChoice reads one of two words.
 func setChoice(to *bool, text, no, yes string) error {
 	if *to = text == yes; text != yes && text != no {
-		return fmt.Errorf("%.80q is neither %s nor %s", text, yes, no)
+		return fmt.Errorf("invalid value %.80q: use %s or %s", text, yes, no)
 	}
 	return nil
 }

@@ -23,7 +23,8 @@ func containerOptions() []Option {
 			Usage: "run in this container image: a root directory, a tar archive or an OCI layout",
 			set: func(r *Request, v string) error {
 				if strings.Contains(v, "://") || strings.Contains(v, "#") {
-					return fmt.Errorf("%.80q is no path: fetch images beforehand, such as with skopeo copy docker://... oci:DIR", v)
+					return fmt.Errorf("invalid image path %.80q: download the image first, such as with skopeo copy docker://... oci:DIR",
+						v)
 				}
 				path, err := filepath.Abs(v)
 				r.contained[container.Image] = path

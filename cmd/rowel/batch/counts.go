@@ -27,7 +27,7 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 	case tasks == 0:
 		tasks = uint32(min(uint64(nodes)*uint64(cmp.Or(r.tasksPerNode, r.tasksOfLayout())), core.MaxTasksPerJob+1))
 	case tasks < nodes:
-		notes = append(notes, fmt.Sprintf("%d nodes are too many for %d tasks: the job asks for %[2]d", nodes, tasks))
+		notes = append(notes, fmt.Sprintf("%d nodes are too many for %d tasks: the node count is reduced to %[2]d", nodes, tasks))
 		nodes, most = tasks, tasks
 		if len(listed) > int(nodes) {
 			terms.NodeList = strings.Join(listed[:nodes], ",")
@@ -81,9 +81,11 @@ func (r *Request) countGPUs(spec *core.JobSpec, terms *core.Terms) error {
 	perNode, tasksThere := spec.Gres.Count("gpu"), over(spec.Tasks, spec.Nodes)
 	switch {
 	case perNode > 0 && r.gpusPerTask.Count("gpu")*tasksThere > perNode:
-		return fmt.Errorf("%d tasks on a node with %d GPUs each need more than its %d GPUs", tasksThere, r.gpusPerTask.Count("gpu"), perNode)
+		return fmt.Errorf("conflicting GPU counts: %d tasks on a node with %d GPUs per task exceed the %d GPUs per node",
+			tasksThere, r.gpusPerTask.Count("gpu"), perNode)
 	case perNode > 0 && r.gpus != "" && spec.MaxNodes == 0 && r.gpus.Count("gpu") != perNode*spec.Nodes:
-		return fmt.Errorf("%d nodes with %d GPUs each do not have %d together", spec.Nodes, perNode, r.gpus.Count("gpu"))
+		return fmt.Errorf("conflicting GPU counts: %d nodes with %d GPUs per node do not total %d GPUs",
+			spec.Nodes, perNode, r.gpus.Count("gpu"))
 	case perNode > 0:
 	case r.gpusPerTask != "":
 		terms.GresPerTask = r.gpusPerTask

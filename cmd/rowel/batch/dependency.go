@@ -45,13 +45,13 @@ func parseDependency(kind, text string) ([]core.Dependency, error) {
 	if delayed {
 		n, err := strconv.ParseUint(minutes, 10, 32)
 		if err != nil || kind != core.After {
-			return nil, fmt.Errorf("%.40q is no job: only after takes a delay, in minutes, as in after:7+10", text)
+			return nil, fmt.Errorf("invalid job ID %.40q: only after takes a delay, in minutes, as in after:7+10", text)
 		}
 		d.Delay = time.Duration(n) * time.Minute
 	}
 	refs, err := notation.ParseJobs(strings.TrimSuffix(job, "_*"))
 	if err == nil && len(refs) == 0 {
-		err = fmt.Errorf("a job is missing")
+		err = fmt.Errorf("missing job ID")
 	}
 	if err != nil {
 		return nil, err

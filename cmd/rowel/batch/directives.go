@@ -104,7 +104,7 @@ func splitWords(line string) ([]string, error) {
 	}
 	switch {
 	case quote != 0:
-		return nil, fmt.Errorf("a %c is not closed", quote)
+		return nil, fmt.Errorf("unterminated %c quote", quote)
 	case escaped:
 		return nil, fmt.Errorf("the line ends in a backslash")
 	case inWord:

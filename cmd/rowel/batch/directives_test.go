@@ -51,20 +51,20 @@ echo hello
 
 func TestDirectivesRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	for line, want := range map[string]string{
-		"#SBATCH --bb=2":              "line 2: --bb is not supported: there are no burst buffers",
+		"#SBATCH --bb=2":              "line 2: --bb is not supported: Rowel has no burst buffers",
 		"#SBATCH packjob":             "line 2: \"packjob\" is not supported: Rowel has no heterogeneous jobs",
-		"#SBATCH --exc=1":             `line 2: "--exc" may mean --exclusive or --exclude: write it out`,
-		"#SBATCH -é":                  `line 2: no option "-é" is known`,
-		"#SBATCH -":                   `line 2: no option "-" is known`,
-		"#SBATCH job.out":             `line 2: "job.out" is not an option`,
-		"#SBATCHnospace":              `line 2: "nospace" is not an option`,
+		"#SBATCH --exc=1":             `line 2: ambiguous option "--exc": use --exclusive or --exclude`,
+		"#SBATCH -é":                  `line 2: unknown option "-é"`,
+		"#SBATCH -":                   `line 2: unknown option "-"`,
+		"#SBATCH job.out":             `line 2: unexpected argument "job.out": expected an option`,
+		"#SBATCHnospace":              `line 2: unexpected argument "nospace": expected an option`,
 		"#SBATCH --time":              "line 2: --time needs a value",
 		"#SBATCH --wait=yes":          "line 2: --wait takes no value",
 		"#SBATCH --wrap=ls":           "line 2: --wrap can only be given on the command line",
-		"#SBATCH --comment=\"open":    `line 2: a " is not closed`,
+		"#SBATCH --comment=\"open":    `line 2: unterminated " quote`,
 		"#SBATCH --comment=x\\":       "line 2: the line ends in a backslash",
 		"#SBATCH --time=5\r":          "line 2 ends in a carriage return",
-		"# fine\n#SBATCH -t 1 --nope": `line 3: no option "--nope" is known`,
+		"# fine\n#SBATCH -t 1 --nope": `line 3: unknown option "--nope"`,
 	} {
 		_, err := Directives([]byte("#!/bin/sh\n" + line + "\n"))
 		if err == nil || !strings.Contains(err.Error(), want) || core.KindOf(err) != core.Invalid {

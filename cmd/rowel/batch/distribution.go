@@ -101,7 +101,7 @@ func (r *Request) distribute(request *wire.StepRequest, values map[string]string
 	case d.nodes == "plane":
 		request.Distribution, request.PlaneSize = wire.Distribution_DISTRIBUTION_PLANE, d.planeSize
 		if d.planeSize == 0 && setCount(&request.PlaneSize, values["SLURM_DIST_PLANESIZE"], core.MaxTasksPerJob) != nil {
-			return fmt.Errorf("--distribution: the plane has no size: write plane=N, or set SLURM_DIST_PLANESIZE")
+			return fmt.Errorf("--distribution: missing plane size: write plane=N, or set SLURM_DIST_PLANESIZE")
 		}
 	case d.pack:
 		request.Distribution = wire.Distribution_DISTRIBUTION_PACK

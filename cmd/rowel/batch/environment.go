@@ -130,10 +130,10 @@ func splitExport(list string) ([]string, error) {
 	}
 	for _, item := range items {
 		if item == "" || item[0] == '=' {
-			return nil, fmt.Errorf("%.80q has an empty name", list)
+			return nil, fmt.Errorf("missing variable name in %.80q", list)
 		}
 		if item == "NONE" && len(items) > 1 {
-			return nil, fmt.Errorf("NONE stands alone")
+			return nil, fmt.Errorf("NONE cannot be combined with other variables")
 		}
 	}
 	return items, nil
@@ -178,7 +178,7 @@ func readExportFile(name string) (map[string]string, error) {
 func (r *Request) setLoginTimeout(text string) error {
 	seconds := cmp.Or(strings.TrimRight(text, "SsLl"), "0")
 	if _, err := strconv.ParseUint(seconds, 10, 16); err != nil {
-		return fmt.Errorf("%.80q is not a timeout in seconds, such as 10 or 10L", text)
+		return fmt.Errorf("invalid timeout %.80q: give seconds, such as 10 or 10L", text)
 	}
 	r.loginTimeout = seconds
 	return nil

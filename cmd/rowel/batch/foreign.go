@@ -11,7 +11,7 @@ const heterogeneous = "Rowel has no heterogeneous jobs; use one job or step for 
 // would change what a job does, and are refused with an alternative. All take part in resolving abbreviations.
 func foreignOptions() []Option {
 	const (
-		noBurstSpace = "there are no burst buffers; copy the files in the script"
+		noBurstSpace = "Rowel has no burst buffers; copy the files in the script"
 		noContainers = "name an image with --container-image"
 	)
 	var options []Option
@@ -19,13 +19,13 @@ func foreignOptions() []Option {
 		{"batch", "the script runs on the job's first node; remove it"},
 		{"bb", noBurstSpace},
 		{"bbf", noBurstSpace},
-		{"cluster-constraint", "there is no federation of clusters; --address names the controllers of one"},
+		{"cluster-constraint", "Rowel has no federations; select a cluster with --address"},
 		{"container", noContainers},
 		{"container-id", noContainers},
-		{"container-name", "containers end with their program; unpack the image once, and name the directory"},
-		{"container-save", "containers end with their program; write to what --container-mounts names"},
-		{"extra", "it is for Slurm's own node records; use --comment"},
-		{"mcs-label", "there are no MCS labels; use --exclusive=user"},
+		{"container-name", "containers are not persistent; unpack the image once, and give its directory"},
+		{"container-save", "containers are not persistent; write to a path in --container-mounts"},
+		{"extra", "it is specific to Slurm's node records; use --comment"},
+		{"mcs-label", "Rowel has no MCS labels; use --exclusive=user"},
 		{"reboot", "nodes are never rebooted for a job; remove it"},
 	} {
 		options = append(options, Option{Name: o.name, Variable: sbatchVariable(o.name), Lacks: o.lacks})
@@ -53,7 +53,7 @@ func ignoredHints() (options []Option) {
 		{"cpu-freq", "", frequency, 0},
 		{"delay-boot", "", "nodes are never rebooted for a job", 0},
 		{"gpu-freq", "", frequency, 0},
-		{"msg-timeout", "", "messages are repeated until they arrive", OnRun},
+		{"msg-timeout", "", "messages are retried until they arrive", OnRun},
 		{"network", "", "Rowel does not configure the interconnect", 0},
 		{"power", "", frequency, 0},
 		{"profile", "", profiling, 0},

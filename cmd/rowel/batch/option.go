@@ -65,7 +65,7 @@ func match(options []Option, words []string) ([]Setting, error) {
 			return nil, RefuseComponent(word)
 		}
 		if !strings.HasPrefix(word, "-") {
-			return nil, fmt.Errorf("%.80q is not an option", word)
+			return nil, fmt.Errorf("unexpected argument %.80q: expected an option", word)
 		}
 		o, value, hasValue, err := find(options, word)
 		switch {
@@ -100,7 +100,7 @@ func find(options []Option, word string) (o *Option, value string, hasValue bool
 				return &options[i], strings.TrimPrefix(rest, "="), rest != "", nil
 			}
 		}
-		return nil, "", false, fmt.Errorf("no option %.80q is known: remove it", "-"+letter)
+		return nil, "", false, fmt.Errorf("unknown option %.80q: remove it", "-"+letter)
 	}
 	name, value, hasValue := strings.Cut(long, "=")
 	names := make([]string, len(options))
@@ -116,11 +116,11 @@ func find(options []Option, word string) (o *Option, value string, hasValue bool
 	}
 	switch len(found) {
 	case 0:
-		return nil, "", false, fmt.Errorf("no option %.80q is known: remove it", "--"+name)
+		return nil, "", false, fmt.Errorf("unknown option %.80q: remove it", "--"+name)
 	case 1:
 		return &options[found[0]], value, hasValue, nil
 	default:
-		return nil, "", false, fmt.Errorf("%.80q may mean --%s or --%s: write it out", "--"+name, names[found[0]], names[found[1]])
+		return nil, "", false, fmt.Errorf("ambiguous option %.80q: use --%s or --%s", "--"+name, names[found[0]], names[found[1]])
 	}
 }
 

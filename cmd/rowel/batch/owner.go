@@ -13,12 +13,12 @@ func ownerOptions() []Option {
 	return []Option{
 		{
 			Name: "uid", Value: "USER", Where: OnSubmit | InScript,
-			Usage: "run the job as this user name or UID; requires root on a controller's socket",
+			Usage: "run the job as this user name or UID; requires root on a controller's socket (default: you)",
 			set:   func(r *Request, v string) error { r.ForOther = true; return setText(&r.owner, v) },
 		},
 		{
 			Name: "gid", Value: "GROUP", Where: OnSubmit | InScript,
-			Usage: "run the job with this group name or GID; requires root on a controller's socket",
+			Usage: "run the job with this group name or GID; requires root on a controller's socket (default: yours)",
 			set:   func(r *Request, v string) error { r.ForOther = true; return setText(&r.group, v) },
 		},
 	}
@@ -27,7 +27,7 @@ func ownerOptions() []Option {
 // become makes the job that of the user and group that the options name.
 func (r *Request) become(spec *core.JobSpec, by Submitter) error {
 	if r.ForOther && by.UID != 0 {
-		return fmt.Errorf("only root submits jobs as somebody else, with --uid and --gid")
+		return fmt.Errorf("permission denied: --uid and --gid require root")
 	}
 	if r.owner != "" {
 		account, err := user.Lookup(r.owner)
@@ -35,7 +35,7 @@ func (r *Request) become(spec *core.JobSpec, by Submitter) error {
 			account, err = user.LookupId(r.owner)
 		}
 		if err != nil {
-			return fmt.Errorf("--uid: there is no user %.80q here", r.owner)
+			return fmt.Errorf("--uid: unknown user %.80q on this machine", r.owner)
 		}
 		if spec.UID, spec.GID, err = numbers(account.Uid, account.Gid); err != nil {
 			return err
@@ -50,7 +50,7 @@ func (r *Request) become(spec *core.JobSpec, by Submitter) error {
 		group, err = user.LookupGroupId(r.group)
 	}
 	if err != nil {
-		return fmt.Errorf("--gid: there is no group %.80q here", r.group)
+		return fmt.Errorf("--gid: unknown group %.80q on this machine", r.group)
 	}
 	_, spec.GID, err = numbers("0", group.Gid)
 	return err

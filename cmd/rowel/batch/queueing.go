@@ -49,7 +49,7 @@ func queueOptions() []Option {
 			set: func(r *Request, v string) error { return r.setNice(v) },
 		},
 		{
-			Name: "priority", Value: "N", Usage: "fixed priority, from 1, instead of the computed one; operators only",
+			Name: "priority", Value: "N", Usage: "fixed priority, from 1; requires the operator role (default: computed)",
 			set: func(r *Request, v string) error { return setCount(&r.terms.Priority, v, math.MaxUint32) },
 		},
 		{
@@ -77,7 +77,8 @@ func queueOptions() []Option {
 func (r *Request) setNice(text string) error {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n > core.BasePriority {
-		return fmt.Errorf("%.80q is not a whole number from 0 to %d; only operators raise a priority, with rowel update", text, core.BasePriority)
+		return fmt.Errorf("invalid value %.80q: use a whole number from 0 to %d; raising a priority requires an operator and rowel update",
+			text, core.BasePriority)
 	}
 	r.spec.Nice = uint32(n)
 	return nil

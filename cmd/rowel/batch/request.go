@@ -88,7 +88,7 @@ func (r *Request) Apply(settings []Setting) error {
 	}
 	for _, pair := range rivals {
 		if given[pair[0]] && given[pair[1]] {
-			return fmt.Errorf("--%s and --%s exclude each other: give one of them", pair[0], pair[1])
+			return fmt.Errorf("--%s and --%s are mutually exclusive: give one of them", pair[0], pair[1])
 		}
 	}
 	return nil

@@ -66,7 +66,7 @@ func TestFewerTasksThanNodesNeedFewerNodes(t *testing.T) {
 	if err != nil || spec.Nodes != 2 || spec.On().NodeList != "n1,n2" {
 		t.Errorf("%d nodes of %s, %v", spec.Nodes, spec.On().NodeList, err)
 	}
-	if diff := cmp.Diff([]string{"4 nodes are too many for 2 tasks: the job asks for 2"}, notes); diff != "" {
+	if diff := cmp.Diff([]string{"4 nodes are too many for 2 tasks: the node count is reduced to 2"}, notes); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -88,8 +88,8 @@ func TestGPUsAreCountedOnce(t *testing.T) {
 		}
 	}
 	for options, want := range map[string]string{
-		"-N2 --gpus-per-node=4 -G7":                   "2 nodes with 4 GPUs each do not have 7 together",
-		"-N1 -n4 --gpus-per-node=2 --gpus-per-task=1": "4 tasks on a node with 1 GPUs each need more than its 2 GPUs",
+		"-N2 --gpus-per-node=4 -G7":                   "conflicting GPU counts: 2 nodes with 4 GPUs per node do not total 7 GPUs",
+		"-N1 -n4 --gpus-per-node=2 --gpus-per-task=1": "conflicting GPU counts: 4 tasks on a node with 1 GPUs per task exceed the 2 GPUs per node",
 	} {
 		if _, _, err := submit(t, strings.Fields(options)...); err == nil || !strings.Contains(err.Error(), want) || core.KindOf(err) != core.Invalid {
 			t.Errorf("%s: %v, want %q", options, err, want)
@@ -154,7 +154,7 @@ func TestEveryOptionReachesTheJob(t *testing.T) {
 
 func TestOptionsThatExcludeEachOtherAreRefusedInOnePlaceOnly(t *testing.T) {
 	for _, options := range []string{"--mem=1 --mem-per-cpu=1", "--mem-per-gpu=1 --mem=1", "-c2 --cpus-per-gpu=2"} {
-		if err := New(testNow).try(strings.Fields(options)...); err == nil || !strings.Contains(err.Error(), "exclude each other") {
+		if err := New(testNow).try(strings.Fields(options)...); err == nil || !strings.Contains(err.Error(), "are mutually exclusive") {
 			t.Errorf("%s: %v", options, err)
 		}
 	}

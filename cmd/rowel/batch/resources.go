@@ -42,7 +42,7 @@ func resourceOptions() []Option {
 		},
 		{
 			Name: "mem", Value: "SIZE", Variable: "SBATCH_MEM_PER_NODE",
-			Usage: "memory per node; unit K, M (default), G or T; 0 sets no limit",
+			Usage: "memory per node, in MiB or with K, M, G or T; 0 sets no limit (default: by --mem-per-cpu)",
 			set:   func(r *Request, v string) error { return r.setMemory(&r.spec.MemoryMiB, v) },
 		},
 		{
@@ -52,7 +52,7 @@ func resourceOptions() []Option {
 		},
 		{
 			Name: "exclusive", Value: "user", Bare: "true", Variable: "SBATCH_EXCLUSIVE",
-			Usage: "allocate whole nodes; with =user, share them only with your other jobs",
+			Usage: "allocate whole nodes; with =user, share them only with your other jobs (default: shared)",
 			set:   func(r *Request, v string) error { return r.setExclusive(v) },
 		},
 		{
@@ -119,7 +119,7 @@ func nothing(*Request, string) error { return nil }
 func setCount(to *uint32, text string, most uint64) error {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n == 0 || n > most {
-		return fmt.Errorf("%.80q is not a whole number from 1 to %d", text, most)
+		return fmt.Errorf("invalid value %.80q: use a whole number from 1 to %d", text, most)
 	}
 	*to = uint32(n)
 	return nil
@@ -138,7 +138,7 @@ func (r *Request) setNodes(text string) error {
 		return err
 	}
 	if r.mostNodes < r.nodes {
-		return fmt.Errorf("%.80q: the most nodes are fewer than the least", text)
+		return fmt.Errorf("invalid node range %.80q: the maximum is less than the minimum", text)
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (r *Request) setPerTask(text string) error {
 		case "gres/gpu":
 			err = setGres(&r.gpusPerTask, "gpu:", cmp.Or(rest, "1"))
 		default:
-			err = fmt.Errorf("%.80q is not counted for each task: there are cpu=N and gres/gpu=[TYPE:]N", kind)
+			err = fmt.Errorf("unsupported resource %.80q: use cpu=N or gres/gpu=[TYPE:]N", kind)
 		}
 		if err != nil {
 			return err

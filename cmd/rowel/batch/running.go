@@ -18,7 +18,7 @@ func runOptions() []Option {
 		},
 		{
 			Name: "output", Short: "o", Value: "PATTERN", Variable: "SBATCH_OUTPUT",
-			Usage: "file for standard output, with %j, %A, %a, %x and others (batch default: slurm-%j.out)",
+			Usage: "file for standard output, with %j, %A, %a, %x and others (default: slurm-%j.out for a batch job)",
 			set:   func(r *Request, v string) error { return setText(&r.spec.Output, v) },
 		},
 		{
@@ -38,7 +38,7 @@ func runOptions() []Option {
 		},
 		{
 			Name: "export", Value: "LIST", Variable: "SBATCH_EXPORT",
-			Usage: "variables to export: ALL (default), NONE, or comma-separated NAME and NAME=value",
+			Usage: "variables to export: ALL, NONE, or comma-separated NAME and NAME=value (default: ALL)",
 			set:   func(r *Request, v string) error { r.export = v; _, err := splitExport(v); return err },
 		},
 		{
@@ -48,7 +48,7 @@ func runOptions() []Option {
 		},
 		{
 			Name: "get-user-env", Value: "SECONDS", Bare: "0", Where: OnSubmit | InScript, Variable: "SBATCH_GET_USER_ENV",
-			Usage: "add the variables of your login shell on the node to those of --export (default timeout: 120)",
+			Usage: "add the variables of your login shell on the node, with a timeout (default: off; without a value: 120)",
 			set:   func(r *Request, v string) error { return r.setLoginTimeout(v) },
 		},
 		{
@@ -108,7 +108,7 @@ func (r *Request) setPropagate(text string) error {
 		case slices.Contains(shellLimits, name):
 			r.propagate = append(r.propagate, name)
 		default:
-			return fmt.Errorf("%.80q is not passed on: there are ALL, NONE, %s", name, strings.Join(shellLimits, ", "))
+			return fmt.Errorf("unsupported limit %.80q: use ALL, NONE, %s", name, strings.Join(shellLimits, ", "))
 		}
 	}
 	return nil
@@ -204,12 +204,13 @@ func (r *Request) setSignal(text string) error {
 	if timed && seconds != "" {
 		n, err := strconv.ParseUint(seconds, 10, 16)
 		if err != nil {
-			return fmt.Errorf("%.80q is not a number of seconds up to 65535", seconds)
+			return fmt.Errorf("invalid time %.80q: use a number of seconds up to 65535", seconds)
 		}
 		notice = time.Duration(n) * time.Second
 	}
 	if number == 0 || strings.Trim(flags, "BR") != "" {
-		return fmt.Errorf("%.80q is no signal: write a name or number and seconds before the end, such as USR1@120 or B:USR1@120", text)
+		return fmt.Errorf("invalid signal %.80q: give a name or number and the seconds before the time limit, such as USR1@120 or B:USR1@120",
+			text)
 	}
 	r.terms.Signal, r.terms.Notice, r.terms.ToScript = int32(number), notice, strings.Contains(flags, "B")
 	return nil
@@ -227,7 +228,7 @@ func (r *Request) setMailType(text string) error {
 			continue
 		}
 		if !slices.Contains(mailEvents, event) {
-			return fmt.Errorf("%.80q is no event: there are NONE, %s", event, strings.Join(mailEvents, ", "))
+			return fmt.Errorf("invalid mail type %.80q: use NONE, %s", event, strings.Join(mailEvents, ", "))
 		}
 		events = append(events, event)
 	}

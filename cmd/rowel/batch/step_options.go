@@ -40,8 +40,9 @@ func stepOptions() []Option {
 	return []Option{
 		{
 			Name: "distribution", Short: "m", Value: "NODES[:SOCKETS[:CORES]][,pack]", Variable: "SBATCH_DISTRIBUTION",
-			Usage: "order of ranks: block (default), cyclic, plane=N or arbitrary over nodes; block, cyclic or fcyclic within them",
-			set:   (*Request).setDistribution,
+			Usage: "order of ranks: block, cyclic, plane=N or arbitrary over nodes; block, cyclic or fcyclic within them " +
+				"(default: block)",
+			set: (*Request).setDistribution,
 		},
 		{
 			Name: "mpi", Value: "TYPE", Where: OnRun, set: (*Request).setMPI,
@@ -65,11 +66,11 @@ func stepOptions() []Option {
 		},
 		{
 			Name: "relative", Short: "r", Value: "N", Where: OnRun, set: (*Request).setRelative,
-			Usage: "start the step at node N of the job, counted from 0",
+			Usage: "start the step at node N of the job, counted from 0 (default: 0)",
 		},
 		{
 			Name: "immediate", Short: "I", Value: "SECONDS", Bare: "1", Where: OnRun | OnAlloc,
-			Usage: "give up if the resources are not available within this time (without a value: 1)",
+			Usage: "fail if the resources are not available within this time (default: wait; without a value: 1)",
 			set: func(r *Request, v string) error {
 				err := setSeconds(&r.steps.immediate, v)
 				r.steps.immediate = max(r.steps.immediate, time.Second)
@@ -82,7 +83,7 @@ func stepOptions() []Option {
 		},
 		{
 			Name: "kill-on-bad-exit", Short: "K", Value: "0|1", Bare: "1", Where: OnRun,
-			Usage: "terminate all tasks when one fails",
+			Usage: "terminate all tasks when one fails (default: 0; without a value: 1)",
 			set: func(r *Request, v string) error {
 				n, err := strconv.ParseUint(v, 10, 32)
 				if r.steps.killOnBadExit = n != 0; err != nil {
@@ -111,19 +112,19 @@ func stepOptions() []Option {
 		},
 		{
 			Name: "task-prolog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.taskProlog }),
-			Usage: "run before each task; its lines \"export NAME=value\" change the task's environment",
+			Usage: `program to run before each task; its lines "export NAME=value" change the task's environment`,
 		},
 		{
 			Name: "task-epilog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.taskEpilog }),
-			Usage: "run after each task",
+			Usage: "program to run after each task",
 		},
 		{
 			Name: "prolog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.prolog }),
-			Usage: "run on this machine before the step, with the step's command as arguments",
+			Usage: "program to run on this machine before the step, with the step's command as arguments",
 		},
 		{
 			Name: "epilog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.epilog }),
-			Usage: "run on this machine after the step, with the step's command as arguments",
+			Usage: "program to run on this machine after the step, with the step's command as arguments",
 		},
 		{Name: "bcast", Where: OnRun, Lacks: "copy the program with sbcast first"},
 		{Name: "het-group", Where: OnRun, Lacks: heterogeneous},

@@ -13,13 +13,13 @@ func ParseJob(text string) (core.JobRef, error) {
 	idText, indexText, isElement := strings.Cut(text, "_")
 	id, err := strconv.ParseUint(idText, 10, 64)
 	if err != nil || id == 0 {
-		return core.JobRef{}, fmt.Errorf("%.80q is not a job: write its number, or number_index for an element of an array", text)
+		return core.JobRef{}, fmt.Errorf("invalid job ID %.80q: use a number, or NUMBER_INDEX for an array element", text)
 	}
 	ref := core.JobRef{ID: core.JobID(id)}
 	if isElement {
 		n, err := strconv.ParseUint(indexText, 10, 31)
 		if err != nil {
-			return core.JobRef{}, fmt.Errorf("%.80q is not an element of an array: write number_index, such as 7_3", text)
+			return core.JobRef{}, fmt.Errorf("invalid array element %.80q: use NUMBER_INDEX, such as 7_3", text)
 		}
 		index := uint32(n)
 		ref.Index = &index
@@ -59,7 +59,7 @@ func parseElements(text string) ([]core.JobRef, error) {
 	}
 	array, err := core.ParseArray(strings.TrimSuffix(set, "]"))
 	if err != nil || !strings.HasSuffix(set, "]") || array.MaxAtOnce > 0 {
-		return nil, fmt.Errorf("%.80q is not a set of elements: write it as 7_[1-3,5]", text)
+		return nil, fmt.Errorf("invalid array range %.80q: use a form such as 7_[1-3,5]", text)
 	}
 	var refs []core.JobRef
 	for _, r := range array.Indices.Ranges() {

@@ -12,20 +12,20 @@ import (
 // "1T", "65536K", and returns MiB, rounded up. Without a unit it is MiB.
 func ParseMemory(text string) (uint64, error) {
 	bad := func(what string) error {
-		return fmt.Errorf("%.80q %s: write a whole number and K, M, G or T (M if none)", text, what)
+		return fmt.Errorf("invalid memory size %.80q (%s): use a whole number with K, M, G or T (default: M)", text, what)
 	}
 	upper := strings.TrimSuffix(strings.ToUpper(text), "B")
 	digits := strings.TrimRight(upper, "KMGT")
 	kib, ok := map[string]uint64{"K": 1, "": 1 << 10, "M": 1 << 10, "G": 1 << 20, "T": 1 << 30}[upper[len(digits):]]
 	if !ok || strings.HasSuffix(strings.ToUpper(text), "B") && upper == digits {
-		return 0, bad("has no unit of memory that is known")
+		return 0, bad("unknown unit")
 	}
 	n, err := strconv.ParseUint(digits, 10, 63)
 	if err != nil {
-		return 0, bad("is not an amount of memory")
+		return 0, bad("not a whole number")
 	}
 	if n > core.MaxMemoryMiB<<10/kib {
-		return 0, bad(fmt.Sprintf("is more than %d MiB", uint64(core.MaxMemoryMiB)))
+		return 0, bad(fmt.Sprintf("more than %d MiB", uint64(core.MaxMemoryMiB)))
 	}
 	return (n*kib + 1<<10 - 1) >> 10, nil
 }

@@ -78,7 +78,7 @@ func parsePoint(text string, now time.Time) (point time.Time, given int, err err
 		}
 	}
 	if !known {
-		return time.Time{}, aPoint, fmt.Errorf("%.80q is no point in time: write 2006-01-02, 2006-01-02T15:04:05, 15:04, tomorrow or now+2hours", text)
+		return time.Time{}, aPoint, fmt.Errorf("invalid time %.80q: use 2006-01-02, 2006-01-02T15:04:05, 15:04, tomorrow or now+2hours", text)
 	}
 	hours, minutes, seconds := int(clock/time.Hour), int(clock/time.Minute)%60, int(clock/time.Second)%60
 	return time.Date(day.Year(), day.Month(), day.Day(), hours, minutes, seconds, 0, day.Location()), given, nil

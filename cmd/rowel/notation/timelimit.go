@@ -20,10 +20,10 @@ func ParseTimeLimit(text string) (time.Duration, error) {
 		return core.Unlimited, nil
 	}
 	bad := func(what string) error {
-		return fmt.Errorf("%.80q %s: write minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S or UNLIMITED", text, what)
+		return fmt.Errorf("invalid time limit %.80q (%s): use minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S or UNLIMITED", text, what)
 	}
 	if strings.HasPrefix(text, "-") {
-		return 0, bad("is negative")
+		return 0, bad("negative")
 	}
 	days, clock, hasDays := strings.Cut(text, "-")
 	if !hasDays {
@@ -31,7 +31,7 @@ func ParseTimeLimit(text string) (time.Duration, error) {
 	}
 	fields := strings.Split(clock, ":")
 	if len(fields) > 3 {
-		return 0, bad("has too many colons")
+		return 0, bad("too many colons")
 	}
 	limit, err := addUnits(0, days, Day)
 	if err != nil {
@@ -61,13 +61,13 @@ func clockUnits(fields int, afterDays bool) []time.Duration {
 func addUnits(sum time.Duration, digits string, unit time.Duration) (time.Duration, error) {
 	n, err := strconv.ParseUint(digits, 10, 63)
 	if err != nil {
-		return 0, fmt.Errorf("is not a time limit")
+		return 0, fmt.Errorf("bad format")
 	}
 	if n > uint64(core.MaxTimeLimit/unit) {
-		return 0, fmt.Errorf("is longer than ten years")
+		return 0, fmt.Errorf("longer than ten years")
 	}
 	if sum += time.Duration(n) * unit; sum > core.MaxTimeLimit {
-		return 0, fmt.Errorf("is longer than ten years")
+		return 0, fmt.Errorf("longer than ten years")
 	}
 	return sum, nil
 }

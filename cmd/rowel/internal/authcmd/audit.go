@@ -41,16 +41,25 @@ func Audit(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "audit",
 		Category: command.CategoryCluster,
-		Usage:    "list who did what to the cluster, and who was kept from it",
-		Description: command.Manual(`Lists what took an operator or an admin, tokens, and all that was denied, newest first. What users do with their own
-jobs stands in the jobs. It takes an admin. --json prints an object a line.`,
+		Usage:    "show the audit log",
+		Description: command.Manual(`Lists operator and admin requests, token changes and all denied requests, newest first. Users' changes to their
+own jobs are in the job records instead. --json prints one object per line. Requires the admin role.`,
 			`rowel audit --since today
 			rowel audit --denied --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only what these users did"},
-			&cli.StringFlag{Name: "since", Aliases: []string{"S"}, Usage: "`TIME` only what happened at or after it: 2006-01-02T15:04, today, now-2hours"},
-			&cli.BoolFlag{Name: "denied", Usage: "only what somebody may not"},
-			&cli.UintFlag{Name: "limit", Aliases: []string{"n"}, Value: 100, Usage: "`N` at most so many, the newest"},
+			&cli.StringSliceFlag{
+				Name: "user", Aliases: []string{"u"},
+				Usage: "`NAMES` only requests of these users (default: no filter)",
+			},
+			&cli.StringFlag{
+				Name: "since", Aliases: []string{"S"},
+				Usage: "`TIME` only requests from this time on, such as 2006-01-02T15:04, today or now-2hours (default: no filter)",
+			},
+			&cli.BoolFlag{Name: "denied", Usage: "only denied requests"},
+			&cli.UintFlag{
+				Name: "limit", Aliases: []string{"n"}, Value: 100,
+				Usage: "`N` maximum number of events, newest first (default: 100)",
+			},
 			command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),

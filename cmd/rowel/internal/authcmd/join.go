@@ -39,7 +39,10 @@ tls.join_token_file does this by itself.`,
 			command.ExitDone, "1 the token is invalid or does not cover the name, or the name is in use", command.ExitUsage,
 			command.ExitUnavailable, "73 a file cannot be written"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "dir", Value: "/etc/rowel/tls", Usage: "`DIR` for the certificate, the key and ca.pem"},
+			&cli.StringFlag{
+				Name: "dir", Value: "/etc/rowel/tls",
+				Usage: "`DIR` directory for the certificate, the key and ca.pem (default: /etc/rowel/tls)",
+			},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` to enrol as (default: the token's name, or the host name for a host list)"},
 			remote.PatienceFlag(), command.JSONFlag(),
 		},

@@ -20,21 +20,24 @@ func Login() *cli.Command {
 	return &cli.Command{
 		Name:      "login",
 		Category:  command.CategoryCluster,
-		Usage:     "reach a cluster from another machine",
+		Usage:     "save credentials for a remote cluster",
 		ArgsUsage: "ADDRESSES",
-		Description: command.Manual(`Remembers who you are to a cluster, in ~/.config/rowel/login.json or where ROWEL_LOGIN says, once a controller has
-taken it. From then on commands need no --address, and speak TLS to any controller by host:port. ADDRESSES are controllers
-by commas. Reads a token of rowel token create from standard input, unless you have a certificate; with --ca alone it is an ID
-token of your site's OpenID provider. On a controller's own machine nobody need log in.`,
+		Description: command.Manual(`Verifies your credentials with a controller, and saves them in ROWEL_LOGIN or ~/.config/rowel/login.json. Later
+commands need no --address, and use TLS for every host:port. ADDRESSES is a comma-separated list of controllers.
+Without --cert, reads an API token from "rowel token create" on standard input, or with --ca an ID token from your
+site's OpenID Connect (OIDC) provider. No login is needed on a controller's own machine.`,
 			`rowel login ctl-1.example.org:6817
 			rowel login ctl-1.example.org:6817 --ca ca.pem < id-token
 			rowel login ctl-1.example.org:6817 --ca ca.pem --cert ann.pem --key ann.key`,
-			command.ExitDone, "1 the cluster does not take the token or certificate", command.ExitUsage,
+			command.ExitDone, "1 authentication failed: the cluster rejected the token or certificate", command.ExitUsage,
 			"65 a file cannot be read", command.ExitUnavailable),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "ca", Usage: "`FILE` the certificate of the cluster's authority"},
-			&cli.StringFlag{Name: "cert", Usage: "`FILE` your certificate"},
-			&cli.StringFlag{Name: "key", Usage: "`FILE` its key"},
+			&cli.StringFlag{
+				Name:  "ca",
+				Usage: "`FILE` CA certificate of the cluster; required with --cert or an ID token (default: none)",
+			},
+			&cli.StringFlag{Name: "cert", Usage: "`FILE` your client certificate, for mutual TLS (default: use a token)"},
+			&cli.StringFlag{Name: "key", Usage: "`FILE` private key of the client certificate (default: none)"},
 			remote.PatienceFlag(),
 		},
 		Before: command.Args(1, 1),
@@ -45,11 +48,12 @@ token of your site's OpenID provider. On a controller's own machine nobody need 
 // Logout returns the command "rowel logout".
 func Logout() *cli.Command {
 	return &cli.Command{
-		Name:        "logout",
-		Category:    command.CategoryCluster,
-		Usage:       "forget what login remembered",
-		Description: command.Manual("Removes the file that login wrote.", "rowel logout", command.ExitDone, command.ExitUsage),
-		Before:      command.Args(0, 0),
+		Name:     "logout",
+		Category: command.CategoryCluster,
+		Usage:    "delete the saved credentials",
+		Description: command.Manual(`Deletes the file that "rowel login" wrote. The token or `+
+			"certificate stays valid.", "rowel logout", command.ExitDone, command.ExitUsage),
+		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error {
 			if err := os.Remove(remote.LoginPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
@@ -81,7 +85,7 @@ func runLogin(c *cli.Context) error {
 	if err := l.Save(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.App.Writer, "Logged in to cluster %s as %s, whose role is %s\n", l.Cluster,
+	_, err = fmt.Fprintf(c.App.Writer, "Logged in to cluster %s as %s with the role %s\n", l.Cluster,
 		status.GetUser(), status.GetUserRole())
 	return err
 }
@@ -100,7 +104,8 @@ func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 		return err
 	case 1, 2:
 		if given == 2 || c.String("ca") == "" {
-			return command.UsageErrorf("login: a certificate takes --ca, --cert and --key, an ID token --ca alone")
+			return command.UsageErrorf("login: invalid combination of options: use --ca, --cert and --key for a " +
+				"certificate, or only --ca for an ID token")
 		}
 	}
 	ca, err := inputfile.ReadSmall(c.String("ca"))

@@ -26,7 +26,7 @@ func readSecret(c *cli.Context, what string) (string, error) {
 	line, err := bufio.NewReader(io.LimitReader(c.App.Reader, 16<<10)).ReadString('\n')
 	if line = strings.TrimSpace(line); line == "" {
 		return "",
-			core.Errorf(core.Invalid, "%s: no %s came on standard input: %v", command.Name(c), strings.ToLower(what), err)
+			core.Errorf(core.Invalid, "%s: missing %s on standard input: %v", command.Name(c), strings.ToLower(what), err)
 	}
 	return line, nil
 }

@@ -44,7 +44,8 @@ func caDirFlag() cli.Flag {
 }
 
 func daysFlag(days int) cli.Flag {
-	return &cli.IntFlag{Name: "days", Value: days, Usage: "`N` days until the certificate expires"}
+	usage := fmt.Sprintf("`N` days until the certificate expires (default: %d)", days)
+	return &cli.IntFlag{Name: "days", Value: days, Usage: usage}
 }
 
 func lifetimeFlag() cli.Flag {
@@ -62,7 +63,7 @@ func validity(c *cli.Context) (time.Duration, error) {
 	if days := c.Int("days"); days >= 1 && days <= 36500 {
 		return time.Duration(days) * oneDay, nil
 	}
-	return 0, command.UsageErrorf("%s: --days is a number from 1 to 36500", command.Name(c))
+	return 0, command.UsageErrorf("%s: invalid --days: use a number from 1 to 36500", command.Name(c))
 }
 
 // filesOutput is the JSON output of tls init, issue and renew.
@@ -240,7 +241,7 @@ func readCA(dir string) (*pki.Authority, error) {
 			return pki.ReadAuthority(cert, key)
 		}
 	}
-	return nil, core.Errorf(core.Invalid, "read the authority: %w. rowel tls init makes one, --dir says where it is", err)
+	return nil, core.Errorf(core.Invalid, `read the CA: %w; create one with "rowel tls init", or give its directory with --dir`, err)
 }
 
 // checkAbsent fails if path.pem or path.key exists.

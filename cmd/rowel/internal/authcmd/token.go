@@ -122,7 +122,7 @@ Requires the admin role, and tls.ca_key on the controllers.`,
 
 func createToken(c *cli.Context, wanted api.NewToken) error {
 	if c.IsSet("for") && wanted.Life < time.Second {
-		return command.UsageErrorf("%s: --for %s is no time for which a token could be good: give at least 1s",
+		return command.UsageErrorf("%s: invalid --for %s: give at least 1s",
 			command.Name(c), wanted.Life)
 	}
 	return remote.Do(c, func(client *api.Client) error {
@@ -134,7 +134,7 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 			return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
 		}
 		command.Warn(c.App.ErrWriter,
-			fmt.Sprintf("token %s for %s %s, until %s. This is the only time that you see it:", token.ID, token.Role, token.Name, notation.Time(token.ExpiresAt)))
+			fmt.Sprintf("token %s for %s %s, valid until %s. The secret is shown only once:", token.ID, token.Role, token.Name, notation.Time(token.ExpiresAt)))
 		_, err = fmt.Fprintln(c.App.Writer, secret)
 		return err
 	})
@@ -143,8 +143,8 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 func tokenListCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "list",
-		Usage: "list your tokens, or everybody's as an admin",
-		Description: command.Manual("Lists tokens, never their secrets.", "rowel token list",
+		Usage: "list your tokens, or all tokens as an admin",
+		Description: command.Manual("Lists API and join tokens, without their secrets.", "rowel token list",
 			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(0, 0),

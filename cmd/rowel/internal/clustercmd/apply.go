@@ -89,7 +89,7 @@ func apply(c *cli.Context) error {
 				return err
 			}
 			if len(missing) > 0 && !c.Bool("yes") {
-				command.Warn(c.App.ErrWriter, "shipped plugins to install, whose settings are checked then: "+
+				command.Warn(c.App.ErrWriter, "shipped plugins to install; their settings are validated on installation: "+
 					strings.Join(missing, ", "))
 			}
 			if ask {

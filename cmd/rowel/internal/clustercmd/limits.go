@@ -43,7 +43,7 @@ usage. A per-user limit appears only for users with jobs under it. For per-job l
 		Flags: remote.Flags(
 			&cli.StringSliceFlag{
 				Name: "user", Aliases: []string{"u"},
-				Usage: "`NAMES` only limits of these users, comma-separated",
+				Usage: "`NAMES` only limits of these users, comma-separated (default: no filter)",
 			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),

@@ -77,7 +77,7 @@ raft.stabilization_time. A controller that lists a member in raft.peers joins wi
 func memberAdd(c *cli.Context) error {
 	address := c.Args().First()
 	if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
-		return command.UsageErrorf("%s: %.80q is no Raft address: write HOST:PORT", command.Name(c), address)
+		return command.UsageErrorf("%s: invalid Raft address %.80q: use HOST:PORT", command.Name(c), address)
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		member, err := client.AddMember(c.Context, address)
@@ -131,7 +131,7 @@ returns when it leads. Requests wait during the transfer. SERVER is a name, serv
 			if err != nil {
 				return err
 			}
-			return command.Printf(c, memberTransferOutput{Leader: leader}, "%s leads now\n", leader)
+			return command.Printf(c, memberTransferOutput{Leader: leader}, "%s is now the leader\n", leader)
 		}),
 	}
 }

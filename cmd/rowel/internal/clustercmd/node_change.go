@@ -27,14 +27,14 @@ func nodeDrainCommand() *cli.Command {
 			`rowel node drain 'n[1-2]' --reason "replacing the fan"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "reason", Aliases: []string{"r"}, Usage: "`TEXT` why the nodes are drained (required)"},
+			&cli.StringFlag{Name: "reason", Aliases: []string{"r"}, Usage: "`TEXT` reason for the drain (required)"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
 			reason := strings.TrimSpace(c.String("reason"))
 			if reason == "" {
-				return command.UsageErrorf("%s: --reason is missing: say why the nodes are drained", command.Name(c))
+				return command.UsageErrorf("%s: missing --reason: give the reason for the drain", command.Name(c))
 			}
 			return changeNodes(c, func(client *api.Client, names []string) ([]string, error) {
 				return nil, client.Drain(c.Context, names, reason)

@@ -73,7 +73,7 @@ func setPartitionState(c *cli.Context, client *api.Client) error {
 	for _, name := range c.Args().Tail() {
 		at := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == name })
 		if at < 0 {
-			return core.Errorf(core.NotFound, "there is no partition %.80q in the specification: rowel export shows it", name)
+			return core.Errorf(core.NotFound, "partition %.80q not found in the specification: see rowel export", name)
 		}
 		spec.Partitions[at].State = strings.ToLower(c.Args().First())
 	}

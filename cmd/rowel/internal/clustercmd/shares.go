@@ -42,7 +42,7 @@ in hours, weighted by the specification's billing block, and decays with its hal
 		Flags: remote.Flags(
 			&cli.StringSliceFlag{
 				Name: "user", Aliases: []string{"u"},
-				Usage: "`NAMES` only these users, comma-separated",
+				Usage: "`NAMES` only these users, comma-separated (default: no filter)",
 			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),

@@ -141,7 +141,7 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 func writeStatus(w io.Writer, s statusOutput) error {
 	var b strings.Builder
 	c := s.Controller
-	leader := "none known"
+	leader := "unknown"
 	if s.Leader != nil {
 		leader = *s.Leader
 	}
@@ -190,7 +190,7 @@ func certificatesText(c *certificatesOutput) string {
 }
 
 func policyText(p *policyOutput) string {
-	text := fmt.Sprintf("%s@%s (%.12s): %d cycles, the last took %s; %d strikes, %d fallbacks, circuit ",
+	text := fmt.Sprintf("%s@%s (%.12s): %d cycles, the last took %s; %d failures, %d fallbacks, circuit breaker ",
 		p.Name, p.Version, cmp.Or(p.SHA256, p.Runtime), p.Cycles, view.Seconds(p.LastCycleSeconds), p.Strikes, p.Fallbacks)
 	if p.CircuitOpen {
 		text += "OPEN"

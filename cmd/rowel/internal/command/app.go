@@ -85,9 +85,9 @@ func Args(minimum, maximum int) cli.BeforeFunc {
 func WantArgs(c *cli.Context, minimum, maximum int) error {
 	switch n := c.NArg(); {
 	case n < minimum:
-		return UsageErrorf("%s: %s is missing. Type \"rowel %[1]s --help\" for an example", Name(c), c.Command.ArgsUsage)
+		return UsageErrorf(`%s: missing argument %s. Type "rowel %[1]s --help" for an example`, Name(c), c.Command.ArgsUsage)
 	case maximum >= 0 && n > maximum:
-		return UsageErrorf("%s: %.80q is one argument too many", Name(c), c.Args().Get(maximum))
+		return UsageErrorf("%s: unexpected argument %.80q", Name(c), c.Args().Get(maximum))
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ directory.`,
 		Action: func(c *cli.Context) error {
 			script, ok := scripts[c.Args().First()]
 			if !ok {
-				return UsageErrorf("%s: %.80q is not one of bash, zsh and fish", Name(c), c.Args().First())
+				return UsageErrorf("%s: unsupported shell %.80q: use bash, zsh or fish", Name(c), c.Args().First())
 			}
 			_, err := fmt.Fprint(c.App.Writer, script)
 			return err
@@ -81,7 +81,7 @@ directory.`,
 func Complete() *cli.Command {
 	return &cli.Command{
 		Name:   completeName,
-		Usage:  "print what may follow the words up to the cursor",
+		Usage:  "print the completions of a command line",
 		Hidden: true,
 		Action: func(c *cli.Context) error {
 			for _, candidate := range complete(c.App, c.Args().Slice()) {

@@ -48,7 +48,7 @@ all commands.`,
 				return err
 			}
 			if len(line.Args) > 0 {
-				return UsageErrorf("%sno command %.80q", line.errorPrefix(), line.Args[0])
+				return UsageErrorf("%sunknown command %.80q", line.errorPrefix(), line.Args[0])
 			}
 			return writeHelp(c.App.Writer, c.App, line.Path)
 		},

@@ -52,7 +52,7 @@ func OptionFlags(at batch.Place) []cli.Flag {
 		if o.Alias != "" {
 			aliases = append(aliases, o.Alias)
 		}
-		text := &cli.StringFlag{Name: o.Name, Aliases: aliases, Usage: "`" + o.Value + "`" + o.Usage}
+		text := &cli.StringFlag{Name: o.Name, Aliases: aliases, Usage: "`" + o.Value + "`" + usageWithDefault(o)}
 		switch {
 		case o.Lacks != "":
 			flags = append(flags, &refusedFlag{text, o})
@@ -67,6 +67,14 @@ func OptionFlags(at batch.Place) []cli.Flag {
 		}
 	}
 	return flags
+}
+
+// usageWithDefault returns the help of a job option that takes a value. Most are simply absent from a job unless given.
+func usageWithDefault(o *batch.Option) string {
+	if strings.Contains(o.Usage, "(default: ") || strings.HasPrefix(o.Usage, "ignored ") {
+		return o.Usage
+	}
+	return o.Usage + " (default: not set)"
 }
 
 // dropUnusedOptions removes the job options that a line does not give from its command. urfave/cli takes time quadratic in

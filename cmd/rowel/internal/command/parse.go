@@ -183,7 +183,7 @@ func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 	for _, i := range found {
 		if owners[i] != owners[found[0]] {
 			return nil,
-				UsageErrorf("%s\"--%.80s\" may mean --%s or --%s: write it out", l.errorPrefix(), name, names[found[0]], names[i])
+				UsageErrorf(`%sambiguous option "--%.80s": use --%s or --%s`, l.errorPrefix(), name, names[found[0]], names[i])
 		}
 	}
 	if len(found) == 0 {
@@ -198,7 +198,7 @@ func (l *Line) missingCommand(commands []*cli.Command) error {
 		l.Help = true
 		return nil
 	}
-	return UsageErrorf("%sa command is missing: %s", l.errorPrefix(), strings.Join(commandNames(commands), ", "))
+	return UsageErrorf("%smissing command: %s", l.errorPrefix(), strings.Join(commandNames(commands), ", "))
 }
 
 // name returns the full command name, such as "rowel node drain".

@@ -13,7 +13,7 @@ func unknownCommand(l *Line, commands []*cli.Command, word string) error {
 	if near := nearest(word, commandNames(commands)); near != "" {
 		hint = "; did you mean \"" + near + "\"?"
 	}
-	return UsageErrorf("%sno command %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), word,
+	return UsageErrorf(`%sunknown command %.80q%s Type "%s --help" for a list`, l.errorPrefix(), word,
 		endSentence(hint), l.name())
 }
 
@@ -31,7 +31,7 @@ func unknownOption(l *Line, flags []cli.Flag, word string) error {
 	if near := nearest(strings.TrimLeft(name, "-"), names); near != "" {
 		hint = "; did you mean --" + near + "?"
 	}
-	return UsageErrorf("%sno option %.80q%s Type \"%s --help\" for what there is", l.errorPrefix(), name,
+	return UsageErrorf(`%sunknown option %.80q%s Type "%s --help" for a list`, l.errorPrefix(), name,
 		endSentence(hint), l.name())
 }
 

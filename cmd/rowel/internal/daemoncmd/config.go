@@ -58,7 +58,7 @@ column. Starts nothing.`,
 func configCheck(c *cli.Context) error {
 	role := c.String("role")
 	if !slices.Contains([]string{"", "controller", "agent"}, role) {
-		return command.UsageErrorf("%s: --role is controller or agent, not %.80q", command.Name(c), role)
+		return command.UsageErrorf("%s: invalid --role %.80q: use controller or agent", command.Name(c), role)
 	}
 	file := c.Args().First()
 	err := checkConfig(file, role)

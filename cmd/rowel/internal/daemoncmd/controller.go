@@ -78,7 +78,7 @@ func serveProbes(ctx context.Context, c *config.Config, reports io.Reader, logge
 	}
 	go func() {
 		if err := relay.Serve(ctx, listener); err != nil {
-			logger.Error("probes are no longer answered", "error", err)
+			logger.Error("probe server stopped", "error", err)
 		}
 	}()
 	return nil

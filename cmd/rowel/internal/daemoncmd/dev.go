@@ -115,7 +115,7 @@ func linkCodeCache(dataDir string) error {
 // bindLoopback moves all listeners to the loopback interface and removes the peers.
 func bindLoopback(c *config.Config, port int) error {
 	if port < 0 || port > 65535-6 {
-		return fmt.Errorf("--port %d is not a port that leaves room for six more", port)
+		return fmt.Errorf("invalid --port %d: the six ports after it must be valid too", port)
 	}
 	at := func(distance int) string {
 		if port == 0 {
@@ -226,7 +226,7 @@ func waitForNode(ctx context.Context, client *api.Client, name string) error {
 }
 
 func printDevBanner(to io.Writer, loaded *config.Config) {
-	fmt.Fprintf(to, `A cluster of one is up: node %s, data in %s.
+	fmt.Fprintf(to, `A single-node cluster is running: node %s, data in %s.
 In another terminal:
 
   export ROWEL_ADDR=unix:%s
@@ -235,7 +235,7 @@ In another terminal:
   rowel queue
   rowel status
 
-Ctrl-C ends it.
+Press Ctrl-C to stop it.
 `, loaded.Name, loaded.DataDir, filepath.Join(loaded.DataDir, controller.SocketName))
 }
 
@@ -263,6 +263,6 @@ func printRunSummary(ctx context.Context, client *api.Client, to io.Writer) {
 		if policy.GetSha256() == "" {
 			runtime = "native code (building the WebAssembly module requires Go on PATH)"
 		}
-		fmt.Fprintf(to, "that is %s; Raft log at index %d, term %d\n", runtime, status.GetAppliedIndex(), status.GetTerm())
+		fmt.Fprintf(to, "policy runtime: %s; Raft log at index %d, term %d\n", runtime, status.GetAppliedIndex(), status.GetTerm())
 	}
 }

@@ -51,7 +51,7 @@ func findOperator() (string, error) {
 	program, err := exec.LookPath(operatorProgram)
 	if err != nil {
 		return "",
-			core.Errorf(core.Unavailable, "%s is neither beside rowel nor on PATH: the container image has it, and `make operator` builds it", operatorProgram)
+			core.Errorf(core.Unavailable, "%s not found beside rowel or on PATH: use the container image, or build it with `make operator`", operatorProgram)
 	}
 	return program, nil
 }

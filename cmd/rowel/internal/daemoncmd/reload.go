@@ -29,14 +29,14 @@ func reloadOnSIGHUP(ctx context.Context, c *cli.Context, running *config.Config,
 			}
 			loaded, err := loadConfig(c, check)
 			if err != nil {
-				logger.Error("configuration not read again, the one from before counts", "error", err)
+				logger.Error("configuration reload failed, keeping the previous configuration", "error", err)
 				continue
 			}
 			logger.SetLevel(hclog.LevelFromString(loaded.Log.Level))
-			logger.Info("configuration was read again", "log_level", loaded.Log.Level)
+			logger.Info("configuration reloaded", "log_level", loaded.Log.Level)
 			later := slices.DeleteFunc(started.Changes(loaded), func(key string) bool { return key == "log.level" })
 			if len(later) > 0 {
-				logger.Warn("changed keys count after a restart only", "keys", later)
+				logger.Warn("changed keys take effect only after a restart", "keys", later)
 			}
 		}
 	}()

@@ -46,8 +46,8 @@ func TestSIGHUPAppliesLogLevelAndListsKeysNeedingRestart(t *testing.T) {
 	if !logger.IsDebug() {
 		t.Error("the level is as before")
 	}
-	hangUp(`log { level = "loud" }`, "the one from before counts")
-	hangUp(`data_dir = "/elsewhere"`, "was read again")
+	hangUp(`log { level = "loud" }`, "keeping the previous configuration")
+	hangUp(`data_dir = "/elsewhere"`, "configuration reloaded")
 	if line := <-log; !strings.Contains(line, "data_dir") || strings.Contains(line, "log.level") {
 		t.Errorf("of what needs a restart the log says %q", line)
 	}

@@ -56,7 +56,7 @@ func signalFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{
 			Name: "signal", Aliases: []string{"s"},
-			Usage: "`SIGNAL` send this signal, by name or number, instead of cancelling",
+			Usage: "`SIGNAL` send this signal, by name or number, instead of cancelling (default: cancel)",
 		},
 		&cli.BoolFlag{Name: "batch", Aliases: []string{"b"}, Usage: "send --signal only to the batch script"},
 		&cli.BoolFlag{
@@ -71,7 +71,7 @@ func parseSignal(c *cli.Context) (signal unix.Signal, scope wire.SignalScope, er
 	text := strings.ToUpper(c.String("signal"))
 	if !c.IsSet("signal") {
 		if c.Bool("batch") || c.Bool("full") {
-			return 0, 0, command.UsageErrorf("%s: --batch and --full say who gets a --signal: name one", command.Name(c))
+			return 0, 0, command.UsageErrorf("%s: --batch and --full require --signal", command.Name(c))
 		}
 		return 0, 0, nil
 	}
@@ -81,7 +81,7 @@ func parseSignal(c *cli.Context) (signal unix.Signal, scope wire.SignalScope, er
 	}
 	if number == 0 || number > 64 {
 		return 0, 0,
-			command.UsageErrorf("%s: --signal: %.80q is no signal: write a name or number, such as USR1 or 10", command.Name(c), text)
+			command.UsageErrorf("%s: --signal: invalid signal %.80q: give a name or number, such as USR1 or 10", command.Name(c), text)
 	}
 	switch signal = unix.Signal(number); {
 	case c.Bool("full"), signal == unix.SIGKILL && !c.Bool("batch"):

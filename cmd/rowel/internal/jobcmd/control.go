@@ -39,26 +39,32 @@ const (
 
 func selectionFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
 		&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
 		&cli.StringSliceFlag{
 			Name: "state", Aliases: []string{"t", "states"},
-			Usage: "`STATES` only jobs in these states",
+			Usage: "`STATES` only jobs in these states (default: no filter)",
 		},
 		&cli.StringSliceFlag{
 			Name: "name", Aliases: []string{"n", "jobname"},
-			Usage: "`NAMES` only jobs with these names",
+			Usage: "`NAMES` only jobs with these names (default: no filter)",
 		},
-		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` only jobs in these partitions"},
-		&cli.StringSliceFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAMES` only jobs of these accounts"},
-		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS"},
+		&cli.StringSliceFlag{
+			Name: "partition", Aliases: []string{"p"},
+			Usage: "`NAMES` only jobs in these partitions (default: no filter)",
+		},
+		&cli.StringSliceFlag{
+			Name: "account", Aliases: []string{"A"},
+			Usage: "`NAMES` only jobs of these accounts (default: no filter)",
+		},
+		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS (default: no filter)"},
 		&cli.StringSliceFlag{
 			Name: "reservation", Aliases: []string{"R"},
-			Usage: "`NAMES` only jobs in these reservations",
+			Usage: "`NAMES` only jobs in these reservations (default: no filter)",
 		},
 		&cli.StringFlag{
 			Name: "nodelist", Aliases: []string{"w"},
-			Usage: "`NODES` only jobs running on any of these nodes",
+			Usage: "`NODES` only jobs running on any of these nodes (default: no filter)",
 		},
 	}
 }
@@ -76,7 +82,7 @@ func selection(c *cli.Context) (core.JobSelection, error) {
 func filteredSelection(c *cli.Context, refs []core.JobRef) (core.JobSelection, error) {
 	filter, err := ParseFilter(c, jobflag.ParseStates)
 	if err == nil && len(refs) == 0 && filter.Empty() {
-		err = command.UsageErrorf("%s: name jobs by number, or pick them with a filter such as --user, --me, --state or --partition", command.Name(c))
+		err = command.UsageErrorf("%s: no jobs selected: give job IDs or a filter such as --user, --me, --state or --partition", command.Name(c))
 	}
 	return core.JobSelection{Refs: refs, Filter: filter}, err
 }

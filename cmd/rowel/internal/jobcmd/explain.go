@@ -52,15 +52,15 @@ func explain(c *cli.Context, now time.Time) error {
 
 func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 	j := e.Job
-	owner := "somebody else's" // the controller hides the owner
+	owner := "another user's" // the controller hides the owner
 	if j.Spec.User != "" {
-		owner = j.Spec.Name + ", of " + j.Spec.User
+		owner = j.Spec.Name + ", user " + j.Spec.User
 	}
-	fmt.Fprintf(w, "Job %s (%s, in partition %s) waits: %s", j.DisplayID(), owner, j.Spec.Partition, e.Reason)
+	fmt.Fprintf(w, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), owner, j.Spec.Partition, e.Reason)
 	if e.Message != "" {
 		fmt.Fprintf(w, ", %s", e.Message)
 	}
-	fmt.Fprintf(w, ".\nIt asks for %s with %v each.\n\nOf %s\n", countNodes(e.Nodes), e.Need, countNodes(e.Total))
+	fmt.Fprintf(w, ".\nIt requests %s with %v each.\n\nOf %s\n", countNodes(e.Nodes), e.Need, countNodes(e.Total))
 	t := view.NewTable(view.Right(""), view.Left(""))
 	for _, r := range e.Rules {
 		examples := core.FoldHosts(r.Examples)
@@ -69,20 +69,20 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 		}
 		t.Add("  "+strconv.FormatUint(uint64(r.Nodes), 10), r.Rule+": "+examples)
 	}
-	t.Add("  "+strconv.FormatUint(uint64(e.Free), 10), "have room now")
+	t.Add("  "+strconv.FormatUint(uint64(e.Free), 10), "can run it now")
 	if err := t.Write(w, false); err != nil {
 		return err
 	}
 	ahead := "\nNo job is ahead of it"
 	if e.Ahead > 0 {
-		ahead = fmt.Sprintf("\n%d jobs of its partition are looked at before it", e.Ahead)
+		ahead = fmt.Sprintf("\n%d jobs of its partition are ahead of it", e.Ahead)
 	}
-	expected := "when it starts nobody can say yet"
+	expected := "its start time is not known yet"
 	if !e.Expected.At.IsZero() {
 		expected = fmt.Sprintf("it is expected to start at %s on %s if every job runs to its time limit",
 			notation.Time(e.Expected.At), core.FoldHosts(e.Expected.Nodes))
 		if e.Expected.At.Before(now) {
-			expected = "it is expected to start any moment on " + core.FoldHosts(e.Expected.Nodes)
+			expected = "it is expected to start shortly on " + core.FoldHosts(e.Expected.Nodes)
 		}
 	}
 	_, err := fmt.Fprintf(w, "%s; %s.\n", ahead, expected)

@@ -41,19 +41,19 @@ sacct (docs/slurm.md). TIME is 2006-01-02, 2006-01-02T15:04:05, 15:04, today or 
 			rowel history -A physics --format jobid,elapsed,totalcpu,maxrss -P`,
 			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
-			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs"},
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs (default: no filter)"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
 			&cli.StringSliceFlag{
 				Name: "states", Aliases: []string{"s", "state"},
-				Usage: "`STATES` only jobs in these states, by name or code",
+				Usage: "`STATES` only jobs in these states, by name or code (default: no filter)",
 			},
 			&cli.StringFlag{
 				Name: "starttime", Aliases: []string{"S"},
-				Usage: "`TIME` only jobs that had not ended before this time",
+				Usage: "`TIME` only jobs that had not ended before this time (default: no filter)",
 			},
 			&cli.StringFlag{
 				Name: "endtime", Aliases: []string{"E"},
-				Usage: "`TIME` only jobs that started before this time",
+				Usage: "`TIME` only jobs that started before this time (default: no filter)",
 			},
 			&cli.UintFlag{
 				Name: "limit", Aliases: []string{"n"}, Value: defaultHistoryLimit,
@@ -109,7 +109,7 @@ func history(c *cli.Context, now time.Time) error {
 		}
 		if truncated {
 			command.Warn(c.App.ErrWriter,
-				fmt.Sprintf("there are more than %d: narrow the list, or raise --limit", filter.Limit))
+				fmt.Sprintf("output truncated to %d jobs: add filters, or raise --limit", filter.Limit))
 		}
 		return nil
 	})

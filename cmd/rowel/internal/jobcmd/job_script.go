@@ -41,7 +41,7 @@ func jobScript(c *cli.Context) error {
 		case err != nil:
 			return err
 		case payload == nil:
-			return core.Errorf(core.NotFound, "job %s: its script is not kept: it is over, or not yours", ref)
+			return core.Errorf(core.NotFound, "job %s: script not available: the job has finished or belongs to another user", ref)
 		case len(payload.Script) == 0:
 			return core.Errorf(core.NotFound, "job %s has no script: it runs a command", ref)
 		}

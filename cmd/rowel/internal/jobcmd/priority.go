@@ -42,10 +42,10 @@ by an operator appears under BASE.`,
 			`rowel priority
 			rowel priority --user ann --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
 			&cli.StringSliceFlag{
 				Name: "partition", Aliases: []string{"p"},
-				Usage: "`NAMES` only jobs in these partitions",
+				Usage: "`NAMES` only jobs in these partitions (default: no filter)",
 			},
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),

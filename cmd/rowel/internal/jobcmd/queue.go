@@ -27,13 +27,13 @@ func Queue(now command.Clock) *cli.Command {
 			`rowel queue --me
 			rowel queue -t PD,R --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
 			&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
 			&cli.StringSliceFlag{
 				Name: "states", Aliases: []string{"t", "state"},
-				Usage: "`STATES` only jobs in these states, by name or code, or all",
+				Usage: "`STATES` only jobs in these states, by name or code, or all (default: unfinished jobs)",
 			},
-			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs"},
+			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs (default: no filter)"},
 			&cli.BoolFlag{
 				Name: "all", Aliases: []string{"a"},
 				Usage: "include jobs that finished within jobs.retention",

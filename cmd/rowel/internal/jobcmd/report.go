@@ -62,13 +62,16 @@ own totals.`,
 				Usage: "`TIME` start of the period (default: a week ago)",
 			},
 			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` end of the period (default: now)"},
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users"},
-			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
+			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
+			&cli.StringSliceFlag{
+				Name: "accounts", Aliases: []string{"A", "account"},
+				Usage: "`NAMES` only jobs of these accounts (default: no filter)",
+			},
 			&cli.StringSliceFlag{
 				Name: "partition", Aliases: []string{"r"},
-				Usage: "`NAMES` only jobs in these partitions",
+				Usage: "`NAMES` only jobs in these partitions (default: no filter)",
 			},
-			&cli.StringFlag{Name: "plot", Usage: "`FILE` write an SVG plot of allocated CPUs and pending jobs"},
+			&cli.StringFlag{Name: "plot", Usage: "`FILE` write an SVG plot of allocated CPUs and pending jobs (default: none)"},
 			&cli.BoolFlag{
 				Name:  "archive",
 				Usage: "read from the PostgreSQL archive instead of the controller's history",
@@ -155,7 +158,7 @@ func toReportSum(s *wire.ReportSum) reportSumOutput {
 const reportRows = 20
 
 func writeReport(w io.Writer, r reportOutput) error {
-	part := "there are no nodes"
+	part := "no nodes"
 	if r.Utilisation != nil {
 		part = fmt.Sprintf("%.1f%% of %d CPUs", 100**r.Utilisation, r.CPUs)
 	}
@@ -212,7 +215,7 @@ func plotReport(r *wire.ReportResponse) []byte {
 				Curves: []view.Curve{{Step: step, Values: r.GetBusy()}},
 			},
 			{
-				Title: "jobs that wait", Max: maximum(r.GetWaiting(), 1),
+				Title: "pending jobs", Max: maximum(r.GetWaiting(), 1),
 				Curves: []view.Curve{{Step: step, Values: r.GetWaiting()}},
 			},
 		},

@@ -35,45 +35,48 @@ JOB is a job ID (7) or array elements (7_3, 7_[1-3]). Omitted options keep their
 		Flags: remote.Flags(
 			&cli.StringFlag{
 				Name: "time", Aliases: []string{"t"},
-				Usage: "`LIMIT` time limit, in the format of submit; +LIMIT adds and -LIMIT subtracts",
+				Usage: "`LIMIT` time limit, in the format of submit; +LIMIT adds and -LIMIT subtracts (default: unchanged)",
 			},
-			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` job name"},
-			&cli.StringFlag{Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` partition, or a comma-separated list"},
-			&cli.StringFlag{Name: "comment", Usage: "`TEXT` comment; empty clears it"},
-			&cli.StringFlag{Name: "nice", Usage: "`N` lower the computed priority by N; also undoes --priority"},
-			&cli.StringFlag{Name: "priority", Usage: "`N` fixed priority; higher starts first"},
+			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` job name (default: unchanged)"},
+			&cli.StringFlag{
+				Name: "partition", Aliases: []string{"p"},
+				Usage: "`NAMES` partition, or a comma-separated list (default: unchanged)",
+			},
+			&cli.StringFlag{Name: "comment", Usage: "`TEXT` comment; empty clears it (default: unchanged)"},
+			&cli.StringFlag{Name: "nice", Usage: "`N` lower the computed priority by N; also undoes --priority (default: unchanged)"},
+			&cli.StringFlag{Name: "priority", Usage: "`N` fixed priority; higher starts first (default: unchanged)"},
 			&cli.BoolFlag{
 				Name:  "first",
 				Usage: "move ahead of the owner's pending jobs with the same partition, account and QOS; operators only",
 			},
 			&cli.StringFlag{
 				Name:  "array-limit",
-				Usage: "`N` maximum number of array elements running at once; 0 is unlimited",
+				Usage: "`N` maximum number of array elements running at once; 0 is unlimited (default: unchanged)",
 			},
-			&cli.StringFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAME` account to charge"},
-			&cli.StringFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAME` quality of service"},
+			&cli.StringFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAME` account to charge (default: unchanged)"},
+			&cli.StringFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAME` quality of service (default: unchanged)"},
 			&cli.StringFlag{
 				Name: "constraint", Aliases: []string{"C"},
-				Usage: "`FEATURES` required node features; empty clears them",
+				Usage: "`FEATURES` required node features; empty clears them (default: unchanged)",
 			},
 			&cli.StringFlag{
 				Name: "nodelist", Aliases: []string{"w"},
-				Usage: "`NODES` nodes that the allocation must include; empty clears them",
+				Usage: "`NODES` nodes that the allocation must include; empty clears them (default: unchanged)",
 			},
 			&cli.StringFlag{
 				Name: "exclude", Aliases: []string{"x"},
-				Usage: "`NODES` nodes that the allocation must not include; empty clears them",
+				Usage: "`NODES` nodes that the allocation must not include; empty clears them (default: unchanged)",
 			},
 			&cli.StringFlag{
 				Name: "begin", Aliases: []string{"b"},
-				Usage: "`TIME` earliest start time; empty clears it",
+				Usage: "`TIME` earliest start time; empty clears it (default: unchanged)",
 			},
-			&cli.StringFlag{Name: "deadline", Usage: "`TIME` latest end time; empty clears it"},
+			&cli.StringFlag{Name: "deadline", Usage: "`TIME` latest end time; empty clears it (default: unchanged)"},
 			&cli.StringFlag{
 				Name: "dependency", Aliases: []string{"d"},
-				Usage: "`LIST` dependencies, such as afterok:7; empty clears them",
+				Usage: "`LIST` dependencies, such as afterok:7; empty clears them (default: unchanged)",
 			},
-			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty clears it"},
+			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty clears it (default: unchanged)"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, -1),
@@ -118,7 +121,7 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 		key := cluster.KeyOf(j.Job.Spec)
 		if named(j) && of != nil && *of != key {
 			return 0,
-				core.Errorf(core.Invalid, "the jobs have several owners, partitions, accounts or QOS: put them first one by one")
+				core.Errorf(core.Invalid, "the jobs have several owners, partitions, accounts or QOS: move them to the top separately")
 		} else if named(j) {
 			of = &key
 		}
@@ -155,7 +158,8 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 		n, err := strconv.ParseUint(c.String(name), 10, 32)
 		if err != nil {
 			return core.JobChanges{},
-				command.UsageErrorf("%s: --%s: %.80q is not a number from 0 on", command.Name(c), name, c.String(name))
+				command.UsageErrorf("%s: --%s: invalid value %.80q: use a non-negative whole number",
+					command.Name(c), name, c.String(name))
 		}
 		value := uint32(n)
 		*field = &value
@@ -188,7 +192,8 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 		changes.TimeLimit = &limit
 	}
 	if changes.Empty() && !c.Bool("first") {
-		return core.JobChanges{}, command.UsageErrorf("%s: say what to change, such as --time or --priority", command.Name(c))
+		return core.JobChanges{}, command.UsageErrorf("%s: nothing to change: give an option such as --time or --priority",
+			command.Name(c))
 	}
 	return changes, nil
 }

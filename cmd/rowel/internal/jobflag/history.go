@@ -15,13 +15,19 @@ import (
 // HistoryFlags returns the filter flags shared by history and sacct.
 func HistoryFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only jobs of these accounts"},
-		&cli.StringSliceFlag{Name: "partition", Aliases: []string{"r"}, Usage: "`NAMES` only jobs in these partitions"},
-		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS"},
-		&cli.StringSliceFlag{Name: "name", Usage: "`NAMES` only jobs with these names"},
+		&cli.StringSliceFlag{
+			Name: "accounts", Aliases: []string{"A", "account"},
+			Usage: "`NAMES` only jobs of these accounts (default: no filter)",
+		},
+		&cli.StringSliceFlag{
+			Name: "partition", Aliases: []string{"r"},
+			Usage: "`NAMES` only jobs in these partitions (default: no filter)",
+		},
+		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS (default: no filter)"},
+		&cli.StringSliceFlag{Name: "name", Usage: "`NAMES` only jobs with these names (default: no filter)"},
 		&cli.StringFlag{
 			Name: "nodelist", Aliases: []string{"N"},
-			Usage: "`NODES` only jobs that ran on any of these nodes, such as n[1-4]",
+			Usage: "`NODES` only jobs that ran on any of these nodes, such as n[1-4] (default: no filter)",
 		},
 		&cli.BoolFlag{Name: "duplicates", Aliases: []string{"D"}, Usage: "list every attempt of requeued jobs"},
 		&cli.BoolFlag{Name: "archive", Usage: "read from the PostgreSQL archive instead of the controller's history"},
@@ -67,7 +73,7 @@ func FormatFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{
 			Name: "format", Aliases: []string{"o"},
-			Usage: "`LIST` comma-separated columns with optional widths, such as jobid,state%20",
+			Usage: "`LIST` comma-separated columns with optional widths, such as jobid,state%20 (default: the standard columns)",
 		},
 		&cli.BoolFlag{
 			Name: "parsable", Aliases: []string{"p"},

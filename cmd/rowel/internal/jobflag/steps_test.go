@@ -15,7 +15,7 @@ func TestParseStepRefs(t *testing.T) {
 		".0":             "invalid step",
 		"7.0.1":          "invalid step",
 		"7.4294967291":   "invalid step",
-		"x.0":            "is not a job",
+		"x.0":            "invalid job ID",
 	} {
 		refs, err := ParseStepRefs([]string{text})
 		got := fmt.Sprint(refs)

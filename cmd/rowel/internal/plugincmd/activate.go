@@ -44,11 +44,11 @@ A shipped plugin needs no @VERSION unless several are installed. If none is, it 
 			},
 			&cli.StringSliceFlag{
 				Name:  "label",
-				Usage: "`KEY=VALUE` limit a health check to nodes with this label or feature; repeatable",
+				Usage: "`KEY=VALUE` limit a health check to nodes with this label or feature; repeatable (default: all nodes)",
 			},
 			&cli.StringSliceFlag{
 				Name:  "grant",
-				Usage: "`GRANT` let a health check read a path (read:PATH) or a command (command:NAME); repeatable",
+				Usage: "`GRANT` let a health check read a path (read:PATH) or a command (command:NAME); repeatable (default: none)",
 			},
 			&cli.IntFlag{
 				Name:  "position",
@@ -205,7 +205,7 @@ eight changes can be undone. The restored plugin is tested first, as by rowel pl
 			if err != nil {
 				return err
 			}
-			output, text := pluginRollbackOutput{}, "Rolled back: nothing is active there now"
+			output, text := pluginRollbackOutput{}, "Rolled back: the slot has no active plugin now"
 			if at != nil {
 				active := toActivationOutput(at)
 				output.Activation, text = &active, "Rolled back to "+at.PluginRef.String()

@@ -106,7 +106,7 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	for _, name := range []string{"nodes", "jobs"} {
 		if n := c.Int(name); n < 1 || n > maxSyntheticRows {
 			return nil, setup,
-				command.UsageErrorf("%s: --%s is from 1 to %d, not %d", command.Name(c), name, maxSyntheticRows, n)
+				command.UsageErrorf("%s: --%s must be from 1 to %d, not %d", command.Name(c), name, maxSyntheticRows, n)
 		}
 	}
 	memory, err := config.ParseSize(c.String("memory"))
@@ -115,7 +115,8 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	}
 	fuel, deadline := c.Int64("fuel"), c.Duration("deadline")
 	if fuel < 1 || fuel > 1_000_000 || deadline <= 0 {
-		return nil, setup, command.UsageErrorf("%s: --fuel is from 1 to 1000000, and --deadline positive", command.Name(c))
+		return nil, setup, command.UsageErrorf("%s: --fuel must be from 1 to 1000000, and --deadline must be positive",
+			command.Name(c))
 	}
 	setup = trial.Config{
 		Limits: plugin.Limits{Memory: int64(memory), Fuel: fuel * 1_000_000, Deadline: deadline},
@@ -173,16 +174,16 @@ func violationsError(r *trial.Report) error {
 	for _, p := range r.Problems {
 		lines = append(lines, p.Question+": "+p.Text)
 	}
-	return core.Errorf(core.Invalid, "%s@%s breaks a rule:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(lines, "\n"))
+	return core.Errorf(core.Invalid, "%s@%s failed the check:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(lines, "\n"))
 }
 
 func writeTrial(w io.Writer, r *trial.Report) error {
 	m := r.Manifest
-	takes := "nothing"
+	takes := "none"
 	if m.ConfigSchema != "" {
-		takes = "by its schema"
+		takes = "defined by its schema"
 	}
-	asks := "nothing"
+	asks := "none"
 	if len(m.Grants) > 0 {
 		asks = strings.Join(m.Grants, " ")
 	}
@@ -191,10 +192,10 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 		{"description", m.Description},
 		{"on failure", m.OnFailure},
 		{"configuration", takes},
-		{"asks for", asks},
+		{"grants", asks},
 		{"inputs", strings.Join(m.Inputs, " ")},
 		{"file", fmt.Sprintf("%s, sha256 %s", fileSize(int64(r.Bytes)), r.SHA256)},
-		{"load", fmt.Sprintf("%v with compiling", roundTime(r.Load))},
+		{"load", fmt.Sprintf("%v including compilation", roundTime(r.Load))},
 		{"start", fmt.Sprint(roundTime(r.Start))},
 		{"memory", fmt.Sprintf("%.1f MiB", float64(r.MemoryBytes)/(1<<20))},
 	}

@@ -153,7 +153,7 @@ func removeFeed(c *cli.Context) error {
 
 // feedFlag gives feeds to the commands that run a plugin without a cluster.
 func feedFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "feed", Usage: "`NAME=FILE` data feed for the plugin; repeatable"}
+	return &cli.StringSliceFlag{Name: "feed", Usage: "`NAME=FILE` data feed for the plugin; repeatable (default: none)"}
 }
 
 // readFeedFlag returns the content of the feeds of feedFlag, by name.

@@ -20,7 +20,7 @@ import (
 
 func fileFlag() cli.Flag {
 	return &cli.StringSliceFlag{
-		Name: "file", Usage: "`PATH` text file or directory to add to the configuration's key \"files\"; repeatable",
+		Name: "file", Usage: "`PATH` text file or directory to add to the configuration's key \"files\"; repeatable (default: none)",
 	}
 }
 

@@ -68,7 +68,7 @@ NAME is a shipped plugin. If it is not prebuilt, the Go on PATH builds it once. 
 			rowel plugin install strict.wasm --sha256 "$(cut -d' ' -f1 strict.wasm.sha256)"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, exitModule, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless it has this SHA-256"},
+			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless it has this SHA-256 (default: no check)"},
 			&cli.StringFlag{
 				Name:  "signature",
 				Usage: "`FILE` minisign signature of the plugin (default: FILE.wasm.minisig, if it exists)",

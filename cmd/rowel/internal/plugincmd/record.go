@@ -64,7 +64,7 @@ func pluginRecord(c *cli.Context) error {
 	defer stop()
 	if d := c.Duration("duration"); d != 0 {
 		if d < 0 {
-			return command.UsageErrorf("%s: --duration must be longer than zero", command.Name(c))
+			return command.UsageErrorf("%s: --duration must be positive", command.Name(c))
 		}
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, d)
@@ -82,7 +82,7 @@ func pluginRecord(c *cli.Context) error {
 		}
 		missed := ""
 		if out.Missed > 0 {
-			missed = fmt.Sprintf("; %d came too fast and are missing", out.Missed)
+			missed = fmt.Sprintf("; %d dropped because the recording fell behind", out.Missed)
 		}
 		_, err = fmt.Fprintf(c.App.Writer, "Recorded %d calls in %s, %s%s\n", out.Calls, out.File, fileSize(out.Bytes), missed)
 		return err
@@ -103,7 +103,7 @@ type recorder struct {
 }
 
 // errSizeLimit stops a recording that has reached --size.
-var errSizeLimit = errors.New("the recording has its size")
+var errSizeLimit = errors.New("size limit of the recording reached")
 
 // begin creates the file when the first leader starts streaming.
 func (r *recorder) begin() error {
@@ -116,7 +116,7 @@ func (r *recorder) begin() error {
 	if r.writer, r.err = recording.NewWriter(r.file); r.err != nil {
 		return r.err
 	}
-	fmt.Fprintf(r.stderr, "Recording to %s; Ctrl-C ends it\n", r.path)
+	fmt.Fprintf(r.stderr, "Recording to %s; press Ctrl-C to stop\n", r.path)
 	return nil
 }
 
@@ -160,7 +160,7 @@ func (r *recorder) end(ctx context.Context, err error) (pluginRecordOutput, erro
 		return r.out,
 			&command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.err))}
 	case err == nil && r.file == nil:
-		return r.out, core.Errorf(core.Unavailable, "no leader had any cycles to tell: nothing was recorded")
+		return r.out, core.Errorf(core.Unavailable, "nothing was recorded: no leader streamed its scheduling cycles")
 	}
 	return r.out, err
 }

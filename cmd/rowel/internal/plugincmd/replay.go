@@ -149,13 +149,13 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 			fmt.Sprintf("%d calls of %s from %s to %s", of.Calls, of.Policy, notation.Time(of.First), notation.Time(of.Last)))
 	}
 	if r.Missed > 0 {
-		recorded = append(recorded, fmt.Sprintf("%d are missing", r.Missed))
+		recorded = append(recorded, fmt.Sprintf("%d calls were dropped", r.Missed))
 	}
 	policy := r.Policy.String()
 	if r.SHA256 == "" {
 		policy += ", as native code"
 	} else if r.Same {
-		policy += ", the very file that was recorded"
+		policy += ", the recorded module"
 	}
 	lines := [][2]string{
 		{"recorded", strings.Join(recorded, "; ")},
@@ -163,9 +163,9 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 		{"plans", plansText(r)},
 		{
 			"fuel",
-			fmt.Sprintf("%s; %s million units then, %s now", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel)),
+			fmt.Sprintf("%s; %s million units recorded, %s replayed", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel)),
 		},
-		{"time", fmt.Sprintf("median %v then, %v now; slowest %v then, %v now",
+		{"time", fmt.Sprintf("median %v recorded, %v replayed; slowest %v recorded, %v replayed",
 			roundTime(r.Then.Median), roundTime(r.Now.Median), roundTime(r.Then.Slowest), roundTime(r.Now.Slowest))},
 	}
 	for _, line := range lines {
@@ -218,7 +218,7 @@ func writeDifferences(w io.Writer, differences []trial.Difference) error {
 	if err := rows.Write(w, true); err != nil || left == 0 {
 		return err
 	}
-	_, err := fmt.Fprintf(w, "and %d more: --json has all\n", left)
+	_, err := fmt.Fprintf(w, "and %d more: use --json to list all\n", left)
 	return err
 }
 
@@ -231,7 +231,7 @@ func faultText(kind string) string {
 
 func orNothing(decision string) string {
 	if decision == "" {
-		return "says nothing"
+		return "no decision"
 	}
 	return decision
 }

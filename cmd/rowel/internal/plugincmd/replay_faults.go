@@ -41,7 +41,7 @@ func writeFaults(w io.Writer, faults []trial.Fault) error {
 		}
 		if shown[when]++; shown[when] > shownFaults {
 			if shown[when] == shownFaults+1 {
-				fmt.Fprintf(&text, "\nmore %s faults: --json has all\n", when)
+				fmt.Fprintf(&text, "\nmore %s faults: use --json to list all\n", when)
 			}
 			continue
 		}

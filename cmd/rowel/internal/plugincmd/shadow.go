@@ -95,7 +95,7 @@ func pluginShadow(c *cli.Context) error {
 			return err
 		}
 		return command.Printf(c, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged},
-			"Trying %s beside the policy that decides: rowel plugin shadow report\n", at.PluginRef)
+			"Shadowing the active policy with %s: see rowel plugin shadow report\n", at.PluginRef)
 	})
 }
 
@@ -112,12 +112,12 @@ func shadowStop(c *cli.Context, client *api.Client) error {
 		if err := client.DeactivatePlugin(c.Context, slot.Active.Name, core.ShadowSlot); err != nil {
 			return err
 		}
-		return command.Printf(c, pluginResetOutput{Name: slot.Active.Name}, "Stopped trying %s\n", slot.Active.PluginRef)
+		return command.Printf(c, pluginResetOutput{Name: slot.Active.Name}, "Stopped shadowing with %s\n", slot.Active.PluginRef)
 	}
 	return errNoShadow
 }
 
-var errNoShadow = core.Errorf(core.NotFound, "no policy is being tried: rowel plugin shadow NAME@VERSION begins it")
+var errNoShadow = core.Errorf(core.NotFound, "no shadow policy: start one with rowel plugin shadow NAME@VERSION")
 
 func shadowReport(c *cli.Context, client *api.Client) error {
 	r, err := client.ShadowReport(c.Context)
@@ -146,7 +146,7 @@ func writeShadow(w io.Writer, r shadow.Report) error {
 	}
 	wait := "none started yet"
 	if r.Same+r.Earlier+r.Later > 0 {
-		wait = fmt.Sprintf("%v on average, with it %v", roundTime(r.Deciding.Waited), roundTime(r.Shadow.Waited))
+		wait = fmt.Sprintf("%v on average; with the shadow policy %v", roundTime(r.Deciding.Waited), roundTime(r.Shadow.Waited))
 		if r.Later > 0 {
 			wait += " or more"
 		}
@@ -158,15 +158,15 @@ func writeShadow(w io.Writer, r shadow.Report) error {
 		{"same jobs started", share(r.SameJobs, r.Cycles)},
 		{"on the same nodes", share(r.SameNodes, r.Cycles)},
 		{"", ""},
-		{"of the jobs that were started, it would have started", ""},
+		{"started jobs that the shadow policy would have started", ""},
 		{"  in the same cycle", fmt.Sprint(r.Same)},
 		{"  earlier", earlier},
-		{"  later", fmt.Sprintf("%d, nobody knows how much", r.Later)},
-		{"  unknown", fmt.Sprintf("%d, in cycles that were skipped", r.Unjudged)},
-		{"and jobs that wait yet", fmt.Sprint(r.Ahead)},
-		{"started jobs waited", wait},
+		{"  later", fmt.Sprintf("%d, by an unknown time", r.Later)},
+		{"  unknown", fmt.Sprintf("%d, in skipped cycles", r.Unjudged)},
+		{"pending jobs that it would have started", fmt.Sprint(r.Ahead)},
+		{"wait of started jobs", wait},
 		{"", ""},
-		{"after a cycle", "deciding | " + r.Policy.Name},
+		{"after a cycle", "active | " + r.Policy.Name},
 		{"  CPUs in use", fmt.Sprintf("%.1f%% | %.1f%%", 100*r.Deciding.Busy, 100*r.Shadow.Busy)},
 		{"  time", fmt.Sprintf("%v | %v", roundTime(r.Deciding.Took), roundTime(r.Shadow.Took))},
 		{"  fuel, millions", megafuel(r.Deciding.Fuel) + " | " + megafuel(r.Shadow.Fuel)},

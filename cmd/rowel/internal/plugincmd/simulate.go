@@ -50,17 +50,26 @@ same trace.`,
 				Name:  "config",
 				Usage: "`FILE.json` configuration of --policy (default: its active configuration, if any)",
 			},
-			&cli.StringFlag{Name: "against", Usage: "`POLICY` second policy to run on the same workload"},
-			&cli.StringFlag{Name: "against-config", Usage: "`FILE.json` configuration of the --against policy"},
+			&cli.StringFlag{Name: "against", Usage: "`POLICY` second policy to run on the same workload (default: none)"},
+			&cli.StringFlag{
+				Name:  "against-config",
+				Usage: "`FILE.json` configuration of the --against policy (default: its active configuration, if any)",
+			},
 			feedFlag(),
-			&cli.StringFlag{Name: "trace", Usage: "`FILE` output of sacct -P, or an SWF trace; may be compressed with gzip"},
+			&cli.StringFlag{
+				Name:  "trace",
+				Usage: "`FILE` output of sacct -P, or an SWF trace; may be compressed with gzip (default: a synthetic workload)",
+			},
 			&cli.BoolFlag{Name: "from-history", Usage: "use the cluster's nodes and up to 100000 of its latest jobs"},
 			&cli.StringFlag{
 				Name:  "nodes",
 				Usage: "`NxCPUS[xMEMORY]` comma-separated groups, such as 200x64x256G (default: the trace's, or 100x64)",
 			},
-			&cli.StringFlag{Name: "slurm-conf", Usage: "`FILE` take the nodes, with their GPUs, from this slurm.conf"},
-			&cli.StringFlag{Name: "node-labels", Usage: "`KEY=N` give each N consecutive nodes one value of a label; comma-separated, such as row=128,rack=32"},
+			&cli.StringFlag{Name: "slurm-conf", Usage: "`FILE` take the nodes, with their GPUs, from this slurm.conf (default: none)"},
+			&cli.StringFlag{
+				Name:  "node-labels",
+				Usage: "`KEY=N` give each N consecutive nodes one value of a label; comma-separated, such as row=128,rack=32 (default: none)",
+			},
 			&cli.IntFlag{
 				Name: "jobs", Value: 5000,
 				Usage: "`N` number of jobs in a synthetic workload (default: 5000)",
@@ -70,7 +79,7 @@ same trace.`,
 				Usage: "`PART` offered load of a synthetic workload, as a fraction of capacity (default: 0.9)",
 			},
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload (default: 1)"},
-			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` write a plot of utilisation and queue length over time"},
+			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` write a plot of utilisation and queue length over time (default: none)"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(0, 0),
@@ -128,7 +137,7 @@ func openSimulation(c *cli.Context) (*workload, error) {
 	}
 	if c.IsSet("slurm-conf") {
 		if s.nodes != nil {
-			return nil, command.UsageErrorf("%s: --nodes and --slurm-conf exclude each other: give one of them", command.Name(c))
+			return nil, command.UsageErrorf("%s: --nodes and --slurm-conf are mutually exclusive: give one of them", command.Name(c))
 		}
 		if err := s.readSlurmNodes(c.String("slurm-conf")); err != nil {
 			return nil, err
@@ -136,7 +145,7 @@ func openSimulation(c *cli.Context) (*workload, error) {
 	}
 	switch {
 	case c.IsSet("trace") && c.Bool("from-history"):
-		return nil, command.UsageErrorf("%s: --trace and --from-history exclude each other: give one of them", command.Name(c))
+		return nil, command.UsageErrorf("%s: --trace and --from-history are mutually exclusive: give one of them", command.Name(c))
 	case c.IsSet("trace"):
 		err = s.read(c, c.String("trace"))
 	case c.Bool("from-history"):
@@ -158,7 +167,7 @@ func parseNodes(text string) ([]simulation.Nodes, error) {
 			cpus, err = strconv.ParseUint(parts[1], 10, 16)
 		}
 		if err != nil || count == 0 || cpus == 0 {
-			return nil, fmt.Errorf("%.80q is no number of nodes and their CPUs, such as 200x64 or 200x64x256G", kind)
+			return nil, fmt.Errorf("invalid node group %.80q: use NxCPUS[xMEMORY], such as 200x64 or 200x64x256G", kind)
 		}
 		memory := uint64(core.MaxMemoryMiB) // effectively unlimited
 		if len(parts) == 3 {
@@ -208,7 +217,7 @@ func (s *workload) read(c *cli.Context, path string) error {
 	}
 	nodes, cpus := s.trace.MaxNodes, s.trace.MaxCPUs
 	if cpus == 0 {
-		return core.Errorf(core.Invalid, "%s does not say how large its machine was: give --nodes", path)
+		return core.Errorf(core.Invalid, "%s does not give the size of its machine: give --nodes", path)
 	}
 	if nodes = max(nodes, 1); nodes > cpus {
 		nodes = cpus
@@ -233,7 +242,7 @@ func (s *workload) fetch(c *cli.Context) error {
 		}
 		s.trace, s.title = simulation.FromHistory(jobs), "the cluster's history"
 		if len(s.trace.Jobs) == 0 {
-			return core.Errorf(core.NotFound, "the cluster's history has no job that ran and is over")
+			return core.Errorf(core.NotFound, "the cluster's history has no finished job that ran")
 		}
 		if s.nodes != nil {
 			s.ignoreMissingGres()
@@ -258,7 +267,7 @@ func (s *workload) fetch(c *cli.Context) error {
 func (s *workload) generate(c *cli.Context) error {
 	jobs, load := c.Int("jobs"), c.Float64("load")
 	if jobs < 1 || jobs > 10_000_000 || load <= 0 || load > 10 {
-		return command.UsageErrorf("%s: --jobs is from 1 to 10000000, --load above 0 and at most 10", command.Name(c))
+		return command.UsageErrorf("%s: --jobs must be from 1 to 10000000, and --load above 0 and at most 10", command.Name(c))
 	}
 	if s.nodes == nil {
 		s.nodes = []simulation.Nodes{{Count: 100, Capacity: core.Resources{CPUs: 64, MemoryMiB: core.MaxMemoryMiB}}}
@@ -268,7 +277,7 @@ func (s *workload) generate(c *cli.Context) error {
 		cpus += uint64(nodes.Count) * uint64(nodes.Capacity.CPUs)
 	}
 	s.trace = simulation.Synthetic(c.Uint64("seed"), jobs, uint32(min(cpus, 1<<31)), load)
-	s.title = fmt.Sprintf("made up, seed %d, load %g", c.Uint64("seed"), load)
+	s.title = fmt.Sprintf("synthetic, seed %d, load %g", c.Uint64("seed"), load)
 	return nil
 }
 

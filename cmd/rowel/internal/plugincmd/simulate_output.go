@@ -110,8 +110,8 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 		{"preemptions", func(r *simulation.Result) string { return fmt.Sprint(r.Preemptions) }},
 		{"fairness among users", func(r *simulation.Result) string { return fmt.Sprintf("%.3f", r.Fairness) }},
 		{"cycles", func(r *simulation.Result) string { return fmt.Sprint(r.Cycles) }},
-		{"cycles that failed", func(r *simulation.Result) string { return fmt.Sprint(r.Fallbacks) }},
-		{"policy's time in a cycle", func(r *simulation.Result) string {
+		{"failed cycles", func(r *simulation.Result) string { return fmt.Sprint(r.Fallbacks) }},
+		{"policy time per cycle", func(r *simulation.Result) string {
 			return fmt.Sprint(roundTime(r.PolicyTime / time.Duration(max(r.Cycles, 1))))
 		}},
 	} {

@@ -12,7 +12,7 @@ import (
 func plotSimulations(results []*simulation.Result) []byte {
 	p := &view.Plot{
 		TimeLabel: view.Duration,
-		Panels:    []view.Panel{{Title: "CPUs in use, %", Max: 100}, {Title: "jobs that wait", Max: 1}},
+		Panels:    []view.Panel{{Title: "CPUs in use, %", Max: 100}, {Title: "pending jobs", Max: 1}},
 	}
 	busy, waiting := &p.Panels[0], &p.Panels[1]
 	for _, r := range results {

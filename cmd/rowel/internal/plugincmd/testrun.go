@@ -40,7 +40,7 @@ func pluginTest(c *cli.Context) error {
 	}
 	scratch, err := os.MkdirTemp("", "rowel-plugin-test-")
 	if err != nil {
-		return core.Errorf(core.Unavailable, "make a directory for the build: %w", err)
+		return core.Errorf(core.Unavailable, "create the build directory: %w", err)
 	}
 	defer os.RemoveAll(scratch)
 	built, err := scaffold.Build(c.Context, dir, filepath.Join(scratch, "plugin.wasm"), c.App.ErrWriter)

@@ -186,7 +186,7 @@ func writeInspection(w io.Writer, i consensus.Inspection) error {
 			s.Index, s.Term, s.Bytes, notation.Time(s.WrittenAt), s.Configuration.Index)
 	}
 	for _, name := range i.Unfinished {
-		fact("Unfinished", "snapshot %s, half written or half removed when a process ended; of no use", name)
+		fact("Unfinished", "snapshot %s is unusable: a process ended while writing or removing it", name)
 	}
 	if i.Configuration != nil {
 		fact("Members", "as of entry %d", i.Configuration.Index)
@@ -211,7 +211,7 @@ func clusterText(i consensus.Inspection) string {
 	case i.InvitedAt > 0:
 		return fmt.Sprintf("%s, joined as of entry %d", i.ClusterID, i.InvitedAt)
 	}
-	return i.ClusterID + ", founded by this server or with it"
+	return i.ClusterID + ", founding member"
 }
 
 func writeConfigured(w io.Writer, servers []consensus.Server) error {

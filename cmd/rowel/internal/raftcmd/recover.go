@@ -88,7 +88,7 @@ func raftRecover(c *cli.Context, now time.Time) error {
 		command.Warn(c.App.ErrWriter, "not kept: "+view.Printable(d.String()))
 	}
 	if !done && !c.Bool("dry-run") {
-		return core.Errorf(core.Conflict, "nothing was changed: say --accept-data-loss to do it")
+		return core.Errorf(core.Conflict, "nothing was changed: give --accept-data-loss to run the recovery")
 	}
 	return nil
 }
@@ -118,11 +118,11 @@ func writeRecovery(w io.Writer, r consensus.Recovery, done bool) error {
 	fact("Server", "%s of cluster %s", r.OldServer, r.OldID)
 	fact("Kept", "the state as of entry %d of term %d, last changed %s", r.StateIndex, r.StateTerm, notation.Time(r.StateAt))
 	if r.LastIndex > r.StateIndex {
-		fact("Unreadable", "entries %d to %d of its log are not kept, at least one of them is damaged", r.StateIndex+1,
+		fact("Unreadable", "log entries %d to %d are discarded because at least one of them is corrupt", r.StateIndex+1,
 			r.LastIndex)
 	}
 	if r.Unconfirmed > 0 {
-		fact("Unconfirmed", "the last %d entries are kept, and may be newer than what was acknowledged", r.Unconfirmed)
+		fact("Unconfirmed", "the last %d entries are kept, but may never have been acknowledged", r.Unconfirmed)
 	}
 	for _, s := range r.LeftBehind {
 		fact("Left behind", "%s (%s) at %s: must join with an empty directory; entries that only it holds are lost",

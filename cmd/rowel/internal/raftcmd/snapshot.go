@@ -189,11 +189,11 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 		return err
 	}
 	if s.SHA256 != nil {
-		fact("Checksum", "right, SHA-256 %s", *s.SHA256)
+		fact("Checksum", "valid, SHA-256 %s", *s.SHA256)
 	} else {
-		fact("Checksum", "right")
+		fact("Checksum", "valid")
 	}
-	fact("Jobs", "%s; the next is %d", view.StateCounts(s.Jobs, view.JobStateNames()), s.NextJob)
+	fact("Jobs", "%s; the next job ID is %d", view.StateCounts(s.Jobs, view.JobStateNames()), s.NextJob)
 	fact("Nodes", "%d", s.Nodes)
 	fact("Plugins", "%d", s.Plugins)
 	_, err := io.WriteString(w, b.String())

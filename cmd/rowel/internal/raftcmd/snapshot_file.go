@@ -22,7 +22,7 @@ type snapshotFile struct {
 // newSnapshotFile creates a temporary file with mode 0600 beside path.
 func newSnapshotFile(path string) (*snapshotFile, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, cannotCreate(fmt.Errorf("%s is not a file", path))
+		return nil, cannotCreate(fmt.Errorf("%s is not a regular file", path))
 	}
 	file, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)))
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *snapshotFile) complete() (contents controller.SnapshotContents, size in
 		contents, err = controller.InspectSnapshot(s.file)
 	}
 	if err != nil {
-		return contents, 0, fmt.Errorf("what the controller sent is not whole, and was thrown away: %w", err)
+		return contents, 0, fmt.Errorf("the snapshot received from the controller is corrupt and was discarded: %w", err)
 	}
 	info, err := s.file.Stat()
 	if err != nil {

@@ -75,7 +75,7 @@ func snapshotRestore(c *cli.Context) error {
 		restored, err := client.RestoreSnapshot(c.Context, snapshot, options, bar.Update)
 		bar.Finish()
 		if core.KindOf(err) == core.Unknown {
-			return core.Errorf(core.Unknown, "the state may have been restored or not, look at the queue: %w", err)
+			return core.Errorf(core.Unknown, "restore outcome unknown, check the queue before retrying: %w", err)
 		}
 		if err != nil {
 			return err
@@ -87,7 +87,7 @@ func snapshotRestore(c *cli.Context) error {
 				TokensDropped: restored.TokensDropped,
 			})
 		}
-		_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next is %d\n", path, restored.Jobs, restored.NextJob)
+		_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next job ID is %d\n", path, restored.Jobs, restored.NextJob)
 		if err == nil && (options.Foreign || restored.TokensDropped > 0) {
 			_, err = fmt.Fprintln(c.App.Writer,
 				`The snapshot's tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"`)

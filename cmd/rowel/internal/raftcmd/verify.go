@@ -72,13 +72,13 @@ func verificationText(v consensus.Verification) string {
 	if v.FirstIndex > 0 {
 		log = fmt.Sprintf("entries %d to %d", v.FirstIndex, v.LastIndex)
 	}
-	text := fmt.Sprintf("Read %s in %d pages, and %d snapshots to their end; replayed the state up to entry %d.\n",
+	text := fmt.Sprintf("Verified %s in %d pages, and %d snapshots; replayed the state up to entry %d.\n",
 		log, v.Pages, v.Snapshots, v.StateIndex)
 	if v.Quarantine != "" {
-		text += fmt.Sprintf("It is quarantined: %s; %s.\n", v.Quarantine, v.Diagnosis)
+		text += fmt.Sprintf("The replica is quarantined: %s; %s.\n", v.Quarantine, v.Diagnosis)
 	}
 	if len(v.Damage) == 0 {
-		text += v.Dir + " is whole.\n"
+		text += v.Dir + " is intact.\n"
 	}
 	return text
 }

@@ -66,7 +66,7 @@ func Action(run func(*cli.Context, *api.Client) error) cli.ActionFunc {
 func NewClient(c *cli.Context) (*api.Client, error) {
 	patience := c.Duration("patience")
 	if patience <= 0 {
-		return nil, command.UsageErrorf("--patience must be longer than zero, such as 15s")
+		return nil, command.UsageErrorf("--patience (--retry-timeout) must be positive, such as 15s")
 	}
 	login, err := loadLogin()
 	if err != nil {

@@ -41,7 +41,7 @@ func LoginPath() string {
 func (l *Login) Save() error {
 	path := LoginPath()
 	if path == "" {
-		return command.UsageErrorf("login: there is no home directory: set ROWEL_LOGIN to a file")
+		return command.UsageErrorf("login: home directory not found: set ROWEL_LOGIN to a file")
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}

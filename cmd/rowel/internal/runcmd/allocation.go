@@ -33,7 +33,7 @@ func insideJob() bool { return os.Getenv("ROWEL_JOB_ID") != "" }
 func allocationFromEnv() (*allocation, error) {
 	id, err := strconv.ParseUint(os.Getenv("ROWEL_JOB_ID"), 10, 64)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "ROWEL_JOB_ID is %.80q, which is no job's number", os.Getenv("ROWEL_JOB_ID"))
+		return nil, core.Errorf(core.Invalid, "invalid ROWEL_JOB_ID %.80q: expected a job ID", os.Getenv("ROWEL_JOB_ID"))
 	}
 	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
 	a := &allocation{job: core.JobID(id), attempt: uint32(restarts) + 1, localNode: os.Getenv("ROWEL_NODENAME")}
@@ -44,7 +44,7 @@ func allocationFromEnv() (*allocation, error) {
 	cpus, err := expandCounts(os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
 	if err != nil || len(cpus) != len(names) || len(names) == 0 {
 		return nil,
-			core.Errorf(core.Invalid, "the variables of job %d do not say what it has: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q",
+			core.Errorf(core.Invalid, "invalid environment of job %d: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q",
 				id, os.Getenv("ROWEL_JOB_NODELIST"), os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
 	}
 	for i, name := range names {
@@ -71,7 +71,7 @@ func expandCounts(text string) (counts []uint32, err error) {
 			n, err = strconv.ParseUint(times, 10, 16)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%.80q is no list of counts such as 4(x2),3", text)
+			return nil, fmt.Errorf("invalid count list %.80q: expected a list such as 4(x2),3", text)
 		}
 		counts = append(counts, slices.Repeat([]uint32{uint32(count)}, int(n))...)
 	}

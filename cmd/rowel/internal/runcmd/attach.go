@@ -55,7 +55,7 @@ func attachJob(c *cli.Context) error {
 		case err != nil:
 			return errors.Join(err, streamErr)
 		case streamErr != nil && !neverRan(jobs):
-			command.Warn(c.App.ErrWriter, fmt.Sprintf("the output of job %s is lost to us: %v", c.Args().First(), streamErr))
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("cannot read the output of job %s: %v", c.Args().First(), streamErr))
 		}
 		return exitWithJobs(jobs, c.App.ErrWriter)
 	})

@@ -41,7 +41,7 @@ SBCAST_FORCE, SBCAST_PRESERVE, SBCAST_COMPRESS and SBCAST_TIMEOUT set the defaul
 				Usage: "`JOB` ID of a running job (default: the current job)",
 			},
 			command.OptionalValue(&cli.StringFlag{
-				Name: "compress", Aliases: []string{"C"}, Usage: "`TYPE` compress in transit, unless TYPE is none",
+				Name: "compress", Aliases: []string{"C"}, Usage: "`TYPE` compress in transit, unless TYPE is none (default: none)",
 			}),
 			&cli.StringFlag{
 				Name: "timeout", Aliases: []string{"t"},
@@ -106,7 +106,7 @@ func broadcastOptions(c *cli.Context) (o filecopy.Options, timeout time.Duration
 	if text, given := broadcastSetting(c, "timeout"); given {
 		seconds, err := strconv.ParseUint(text, 10, 31)
 		if err != nil {
-			return o, 0, fmt.Errorf("--timeout: %.80q is not a number of seconds", text)
+			return o, 0, fmt.Errorf("--timeout: invalid value %.80q: give a number of seconds", text)
 		}
 		timeout = time.Duration(seconds) * time.Second
 	}

@@ -15,9 +15,9 @@ func Contain() *cli.Command {
 	return &cli.Command{
 		Name:      "contain",
 		Hidden:    true,
-		Usage:     "run a program in the image that the job asks for; agents start it",
+		Usage:     "run a program in the job's container image (internal, started by agents)",
 		ArgsUsage: "[--] COMMAND [arguments]",
-		Flags:     []cli.Flag{&cli.BoolFlag{Name: "script", Usage: "the command is a file of the node's"}},
+		Flags:     []cli.Flag{&cli.BoolFlag{Name: "script", Usage: "the command is a file on the node, not in the image"}},
 		Before:    command.Args(1, -1),
 		Action: func(c *cli.Context) error {
 			return core.Errorf(core.Invalid, "%w", container.Exec(c.Args().Slice(), os.Environ(), c.Bool("script")))

@@ -35,7 +35,7 @@ func endMessage(j *core.Job) string {
 	case j.State == core.JobCompleted, j.State == core.JobFailed && j.Reason == core.ReasonNonZeroExitCode && j.Message == "":
 		return ""
 	case j.State == core.JobFailed && j.Signal != 0 && (j.Reason == core.ReasonRaisedSignal || j.Message == ""):
-		return fmt.Sprintf("job %s was ended by signal %d (%s)", j.DisplayID(), j.Signal,
+		return fmt.Sprintf("job %s was killed by signal %d (%s)", j.DisplayID(), j.Signal,
 			unix.SignalName(unix.Signal(j.Signal)))
 	}
 	text := fmt.Sprintf("job %s ended as %s", j.DisplayID(), j.State)

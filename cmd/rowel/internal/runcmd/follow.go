@@ -47,7 +47,7 @@ func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *At
 		return orInterrupted(ctx, err)
 	}
 	if streamErr != nil && !neverRan(jobs) {
-		command.Warn(a.Stderr, fmt.Sprintf("the output of job %d is lost to us: %v", ref.ID, streamErr))
+		command.Warn(a.Stderr, fmt.Sprintf("cannot read the output of job %d: %v", ref.ID, streamErr))
 	}
 	return exitWithJobs(jobs, a.Stderr)
 }
@@ -88,7 +88,7 @@ func (a *Attachment) watchInterrupts(ctx context.Context, detach context.CancelC
 	}
 	select {
 	case id := <-ids:
-		command.Warn(a.Stderr, fmt.Sprintf("cancelling job %d; interrupt again to leave it to itself", id))
+		command.Warn(a.Stderr, fmt.Sprintf("cancelling job %d; interrupt again to detach", id))
 		var cancelling sync.WaitGroup
 		defer cancelling.Wait()
 		cancelling.Go(func() { a.cancelJob(ctx, client, id) })
@@ -96,11 +96,11 @@ func (a *Attachment) watchInterrupts(ctx context.Context, detach context.CancelC
 		case <-ctx.Done():
 		case <-a.Interrupts:
 			command.Warn(a.Stderr,
-				fmt.Sprintf("leaving job %d to itself; \"rowel job show %d\" says what became of it", id, id))
+				fmt.Sprintf(`detached from job %d; "rowel job show %d" shows its state`, id, id))
 			detach(errDetached)
 		}
 	default:
-		command.Warn(a.Stderr, "interrupted while submitting: the job may be queued; \"rowel queue --me\" tells")
+		command.Warn(a.Stderr, `interrupted while submitting, outcome unknown: check "rowel queue --me"`)
 		detach(errDetached)
 	}
 }
@@ -136,7 +136,7 @@ func (a *Attachment) reportPendingReason(ctx context.Context, client *api.Client
 		}
 		if j := jobs[0]; j.Reason != core.ReasonNone && j.Reason != reported {
 			reported = j.Reason
-			command.Warn(a.Stderr, fmt.Sprintf("job %s is waiting%s", j.DisplayID(), reasonSuffix(j)))
+			command.Warn(a.Stderr, fmt.Sprintf("job %s is pending%s", j.DisplayID(), reasonSuffix(j)))
 		}
 	}
 }

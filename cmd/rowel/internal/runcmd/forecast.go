@@ -16,7 +16,7 @@ func writeForecast(c *cli.Context, e *core.Explanation) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, view.ToExplanation(e))
 	}
-	sentence := fmt.Sprintf("Job %d would wait: %s, %s", e.Job.ID, e.Reason, e.Message)
+	sentence := fmt.Sprintf("Job %d would be pending: %s, %s", e.Job.ID, e.Reason, e.Message)
 	if at := e.Expected.At; !at.IsZero() {
 		sentence = fmt.Sprintf("Job %d to start at %s using %d processors on nodes %s in partition %s",
 			e.Job.ID, notation.Time(at), e.Nodes*e.Need.CPUs, core.FoldHosts(e.Expected.Nodes), e.Job.Spec.Partition)

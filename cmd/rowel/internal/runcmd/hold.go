@@ -21,7 +21,7 @@ import (
 )
 
 // errJobFinished is the cancellation cause when the job ends while its allocation is in use.
-var errJobFinished = errors.New("the job is over")
+var errJobFinished = errors.New("the job has finished")
 
 // withAllocation submits a job that only holds nodes, calls use once it runs, and ends the job with the exit code of
 // use. variables are the job's environment variables.

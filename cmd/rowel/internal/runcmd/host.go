@@ -19,7 +19,7 @@ func Host() *cli.Command {
 	return &cli.Command{
 		Name:   "host",
 		Hidden: true,
-		Usage:  "run tasks of a job for callers on other nodes; agents start it",
+		Usage:  "run a job's tasks for srun on other nodes (internal, started by agents)",
 		Action: func(c *cli.Context) error {
 			collectLess()
 			a, err := allocationFromEnv()
@@ -27,7 +27,7 @@ func Host() *cli.Command {
 				return err
 			}
 			if a.spool == "" {
-				return core.Errorf(core.Invalid, "a host is started by an agent, within a job")
+				return core.Errorf(core.Invalid, "this command is internal: an agent starts it within a job")
 			}
 			ctx, stop := signal.NotifyContext(c.Context, unix.SIGTERM) // the host still waits for running tasks
 			defer stop()

@@ -33,7 +33,7 @@ func isNullDevice(info os.FileInfo) bool {
 // checkInputTask rejects an --input task number that is out of range.
 func checkInputTask(c *cli.Context, input batch.Input, tasks uint32) error {
 	if input.Reader != nil && *input.Reader >= tasks {
-		return command.UsageErrorf("%s: --input: there is no task %d, they are numbered from 0 to %d", command.Name(c),
+		return command.UsageErrorf("%s: --input: invalid task %d: ranks are from 0 to %d", command.Name(c),
 			*input.Reader, tasks-1)
 	}
 	return nil

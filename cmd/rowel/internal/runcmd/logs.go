@@ -43,7 +43,7 @@ func logs(c *cli.Context) error {
 		"stderr": wire.OutputStream_OUTPUT_STREAM_STDERR,
 	}[c.String("stream")]
 	if !ok {
-		return command.UsageErrorf("%s: --stream is stdout or stderr, not %.80q", command.Name(c), c.String("stream"))
+		return command.UsageErrorf("%s: invalid --stream %.80q: use stdout or stderr", command.Name(c), c.String("stream"))
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		show := &Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}

@@ -23,7 +23,7 @@ import (
 // Sattach returns the command "rowel sattach".
 func Sattach() *cli.Command {
 	filter := func(name, usage string) cli.Flag {
-		return &cli.UintFlag{Name: name, Usage: "`TASK` " + usage + " only; default: all tasks"}
+		return &cli.UintFlag{Name: name, Usage: "`TASK` " + usage + " only (default: all tasks)"}
 	}
 	return &cli.Command{
 		Name:      "sattach",
@@ -54,7 +54,7 @@ func sattach(c *cli.Context) error {
 	job, number, _ := strings.Cut(c.Args().First(), ".")
 	id, err := strconv.ParseUint(number, 10, 32)
 	if err != nil || job == "" {
-		return command.UsageErrorf("sattach: %.80q is not a step: give JOB.STEP as squeue -s lists it, such as 7.0", c.Args().First())
+		return command.UsageErrorf("sattach: invalid step %.80q: give JOB.STEP as squeue -s lists it, such as 7.0", c.Args().First())
 	}
 	a, err := findAllocation(c, job, &batch.Submitter{Environment: os.Environ()})
 	if core.KindOf(err) == core.NotFound {

@@ -11,7 +11,7 @@ func Shim() *cli.Command {
 	return &cli.Command{
 		Name:      "shim",
 		Hidden:    true,
-		Usage:     "own the processes of one job; agents start it",
+		Usage:     "supervise the processes of one job (internal, started by agents)",
 		ArgsUsage: "SPOOL NAME",
 		Action:    func(c *cli.Context) error { return shim.Serve(c.Args().Slice()) },
 	}

@@ -68,7 +68,7 @@ func submit(c *cli.Context, now time.Time) error {
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		if r.ForOther && client.Remote() {
-			return command.UsageErrorf("%s: --uid and --gid work through the socket of a controller on this machine alone",
+			return command.UsageErrorf("%s: --uid and --gid require the Unix socket of a controller on this machine",
 				command.Name(c))
 		}
 		if err := checkClusters(c, client, r); err != nil {
@@ -176,7 +176,7 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 		return core.Payload{}, "", command.UsageErrorf("%s: %w", command.Name(c), batch.RefuseComponent(":"))
 	case c.IsSet("wrap") && len(args) > 0:
 		return core.Payload{}, "",
-			command.UsageErrorf("%s: --wrap takes the place of a script: give one of them", command.Name(c))
+			command.UsageErrorf("%s: --wrap and a script are mutually exclusive: give one of them", command.Name(c))
 	case c.IsSet("wrap"):
 		return core.Payload{Script: []byte("#!/bin/sh\n# made by rowel submit --wrap\n\n" + c.String("wrap") + "\n")},
 			"wrap", nil
@@ -210,7 +210,7 @@ func batchPayload(c *cli.Context) (core.Payload, string, error) {
 func CommandPayload(c *cli.Context, argv []string) (core.Payload, error) {
 	if len(argv) == 0 || argv[0] == "" {
 		return core.Payload{},
-			command.UsageErrorf("%s: the command is missing. Type \"rowel %[1]s --help\" for an example", command.Name(c))
+			command.UsageErrorf(`%s: missing command. Type "rowel %[1]s --help" for an example`, command.Name(c))
 	}
 	return core.Payload{Argv: argv}, cmp.Or(refuseComponents(c, argv), checkUTF8(c, argv))
 }
@@ -234,7 +234,7 @@ func readScript(from io.Reader, name string) ([]byte, error) {
 		return nil, core.Errorf(core.Invalid, "%s: the script is empty", name)
 	case len(script) > maxScriptBytes:
 		return nil,
-			core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in files of its own", name, maxScriptBytes>>20)
+			core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in separate files", name, maxScriptBytes>>20)
 	}
 	if problem := cmp.Or(inputfile.CheckEncoding(script), inputfile.CheckCharacter(script, 0)); problem != nil {
 		return nil, core.Errorf(core.Invalid, "%s: %w", name, problem)

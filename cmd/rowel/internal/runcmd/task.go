@@ -17,7 +17,7 @@ func Task() *cli.Command {
 	return &cli.Command{
 		Name:      "task",
 		Hidden:    true,
-		Usage:     "run the node's task prolog and become the task; rowel run starts it",
+		Usage:     "run the node's task prolog, then execute the task (internal, started by rowel run)",
 		ArgsUsage: "[--] PROGRAM COMMAND [arguments]",
 		Flags:     []cli.Flag{&cli.StringFlag{Name: "prolog", Usage: "the user's `PROGRAM` to run after the node's"}},
 		Before:    command.Args(2, -1),

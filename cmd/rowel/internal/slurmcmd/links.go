@@ -47,12 +47,12 @@ func SlurmLinks() *cli.Command {
 	return &cli.Command{
 		Name:      "slurm-links",
 		Category:  command.CategorySlurm,
-		Usage:     "make links by the names of Slurm's commands",
+		Usage:     "create symbolic links named after Slurm's commands",
 		ArgsUsage: "DIR",
-		Description: command.Manual(fmt.Sprintf(`Makes links to this program in a directory: %s. Called by one of these names, rowel is
-that command. A directory that is missing is made; what is in it already is left alone, and an error if it is
-something else.`, strings.Join(slurmNames, ", ")),
-			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be made", command.ExitUsage),
+		Description: command.Manual(fmt.Sprintf(`Creates symbolic links to this program in DIR. Invoked through a link, rowel acts as that Slurm command.
+DIR is created if needed. Existing links to this program are kept; any other file with such a name is an error.
+The links are: %s.`, strings.Join(slurmNames, ", ")),
+			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be created", command.ExitUsage),
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
 			program, err := os.Executable()
@@ -81,5 +81,5 @@ func linkTo(program, link string) error {
 	if target, err := os.Readlink(link); err == nil && target == program {
 		return nil
 	}
-	return fmt.Errorf("%s exists and is no link to %s: remove it first", link, program)
+	return fmt.Errorf("%s exists and is not a link to %s: remove it first", link, program)
 }

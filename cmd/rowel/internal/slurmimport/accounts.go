@@ -93,7 +93,7 @@ func (im *importer) readAssociations(records []slurmconf.Record) {
 			im.rest(line, nil, Restriction)
 		case parent == nil || !isName(first.Value):
 			leftOut[name] = true
-			im.leaveOut(first, line, "left out for its name or its account's: "+nameRule)
+			im.leaveOut(first, line, "left out because its name or its account's name is invalid: "+nameRule)
 		case title == "user":
 			im.readUser(im.readAssociation(&association{name: first.Value, at: first, isUser: true}, parent, line), line)
 		case im.accounts[name] != nil:

@@ -178,7 +178,7 @@ func TestConversions(t *testing.T) {
 		},
 		{conf: partition, dump: "User - ann:GrpTRES=gres/gpu:a100=0", want: "restriction GrpTRES: gres/gpu:a100=0 is not enforced"},
 		{conf: partition, dump: "User - ann:GrpTRES=mem=1G", want: "restriction PartitionName: has no default memory"},
-		{conf: partition, dump: "User - ann\nUser - '${x}'", want: "restriction User: left out for its name"},
+		{conf: partition, dump: "User - ann\nUser - '${x}'", want: "restriction User: left out because its name"},
 	} {
 		result := must(importText(t, nodes+test.conf, test.dump))(t)
 		var all strings.Builder

@@ -115,7 +115,7 @@ func (im *importer) reserveCPUs(h *hardware, line settings) {
 		im.note(Changed, s, "these are Slurm's CPU numbers, and agent.reserved_cpus takes the kernel's: check them")
 	} else if s = im.take(line, "corespeccount"); im.number(s) > 0 {
 		reserved = uint64(im.number(s)) * uint64(threads)
-		im.note(Changed, s, "the node offers that many cores less; set agent.reserved_cpus to choose which")
+		im.note(Changed, s, "the node offers that many fewer cores; set agent.reserved_cpus to choose which")
 	}
 	if reserved >= uint64(h.cpus) {
 		im.invalid(s, "fewer CPUs than the node has")

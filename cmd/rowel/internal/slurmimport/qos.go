@@ -52,7 +52,7 @@ func (im *importer) readQOS(first *setting, line settings) {
 			case "requiresreservation", "relative":
 				im.note(Restriction, s, "the flag %s is not enforced", flag)
 			default:
-				im.note(Unsupported, s, "Rowel has no flag %s; every limit that a job comes under applies", flag)
+				im.note(Unsupported, s, "Rowel has no flag %s; all limits that cover a job apply", flag)
 			}
 		}
 	}

@@ -30,17 +30,21 @@ type condition struct {
 func conditions() []condition {
 	type job = *core.Job
 	return []condition{
-		{"group", "g", "`LIST` only these groups or GIDs", anyOf(
+		{"group", "g", "`LIST` only jobs of these groups or GIDs (default: no filter)", anyOf(
 			func(j job) string { return view.Decimal(j.Spec.GID) },
 			func(j job) string { return slurmfmt.GroupName(j.Spec.GID) },
 		)},
-		{"wckeys", "W", "`LIST` only these workload keys", anyOf(func(j job) string { return j.Spec.On().WCKey })},
-		{"reason", "R", "`LIST` only these reasons", anyOf(func(j job) string { return j.Reason.String() })},
-		{"flags", "F", "`LIST` only these scheduler flags; started jobs have SchedMain", anyOf(acctfields.Flags)},
-		{"associations", "x", "`LIST` only these association IDs; all jobs have 0", anyOf(func(job) string { return "0" })},
-		{"constraints", "C", "`LIST` only jobs that requested all these features", allFeatures},
-		{"nnodes", "i", "`MIN[-MAX]` only jobs with this many nodes", countRange(view.NodeCount)},
-		{"ncpus", "I", "`MIN[-MAX]` only jobs with this many CPUs", countRange(view.CPUCount)},
+		{"wckeys", "W", "`LIST` only jobs with these workload characterization keys " +
+			"(default: no filter)", anyOf(func(j job) string { return j.Spec.On().WCKey })},
+		{"reason", "R", "`LIST` only jobs with these reasons " +
+			"(default: no filter)", anyOf(func(j job) string { return j.Reason.String() })},
+		{"flags", "F", "`LIST` only jobs with these scheduler flags; started jobs have SchedMain " +
+			"(default: no filter)", anyOf(acctfields.Flags)},
+		{"associations", "x", "`LIST` only jobs with these association IDs; all jobs have 0 " +
+			"(default: no filter)", anyOf(func(job) string { return "0" })},
+		{"constraints", "C", "`LIST` only jobs that requested all these features (default: no filter)", allFeatures},
+		{"nnodes", "i", "`MIN[-MAX]` only jobs with this many nodes (default: no filter)", countRange(view.NodeCount)},
+		{"ncpus", "I", "`MIN[-MAX]` only jobs with this many CPUs (default: no filter)", countRange(view.CPUCount)},
 	}
 }
 
@@ -54,8 +58,14 @@ func conditionFlags() []cli.Flag {
 		flags = append(flags, flag)
 	}
 	return append(flags,
-		&cli.StringFlag{Name: "timelimit-min", Aliases: []string{"k"}, Usage: "`TIME` only jobs with this time limit"},
-		&cli.StringFlag{Name: "timelimit-max", Aliases: []string{"K"}, Usage: "`TIME` extend -k to a range up to this"},
+		&cli.StringFlag{
+			Name: "timelimit-min", Aliases: []string{"k"},
+			Usage: "`TIME` only jobs with this time limit (default: no filter)",
+		},
+		&cli.StringFlag{
+			Name: "timelimit-max", Aliases: []string{"K"},
+			Usage: "`TIME` only jobs with a time limit from --timelimit-min up to this (default: no range)",
+		},
 	)
 }
 

@@ -33,15 +33,27 @@ type query struct {
 
 func selectionFlags() []cli.Flag {
 	return append(jobflag.HistoryFlags(),
-		&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`LIST` only these jobs or steps: 7,8.0,9.batch"},
-		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u", "uid", "users"}, Usage: "`LIST` only these users"},
+		&cli.StringSliceFlag{
+			Name: "jobs", Aliases: []string{"j"},
+			Usage: "`LIST` only these jobs or steps: 7,8.0,9.batch (default: no filter)",
+		},
+		&cli.StringSliceFlag{
+			Name: "user", Aliases: []string{"u", "uid", "users"},
+			Usage: "`LIST` only jobs of these users (default: you; all users for root or with --jobs)",
+		},
 		&cli.BoolFlag{Name: "allusers", Aliases: []string{"a"}, Usage: "jobs of all users"},
-		&cli.StringSliceFlag{Name: "state", Aliases: []string{"s", "states"}, Usage: "`STATES` only jobs in these states"},
+		&cli.StringSliceFlag{
+			Name: "state", Aliases: []string{"s", "states"},
+			Usage: "`STATES` only jobs in these states (default: no filter)",
+		},
 		&cli.StringFlag{
 			Name: "starttime", Aliases: []string{"S"},
-			Usage: "`TIME` omit jobs that ended before it; default: midnight, or no limit with --jobs",
+			Usage: "`TIME` omit jobs that ended before this time (default: midnight, or no limit with --jobs)",
 		},
-		&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` only jobs that started before it"},
+		&cli.StringFlag{
+			Name: "endtime", Aliases: []string{"E"},
+			Usage: "`TIME` only jobs that started before this time (default: now)",
+		},
 		&cli.BoolFlag{Name: "completion", Aliases: []string{"c"}, Usage: "only finished jobs, without steps"},
 		&cli.StringFlag{Name: "file", Aliases: []string{"f"}, Usage: "`PATH` refused: Rowel has no job completion files"},
 		&cli.BoolFlag{Name: "allclusters", Aliases: []string{"L"}, Usage: "use all clusters, which is this one"},

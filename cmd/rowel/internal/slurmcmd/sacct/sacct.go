@@ -57,11 +57,11 @@ The default is your jobs since midnight, or all users' jobs for root. A job's li
 
 func outputFlags() []cli.Flag {
 	return append(slurmcli.ReportFlags(),
-		&cli.StringFlag{Name: "delimiter", Value: "|", Usage: "`TEXT` separator of -p and -P"},
+		&cli.StringFlag{Name: "delimiter", Value: "|", Usage: "`TEXT` column separator for --parsable and --parsable2 (default: |)"},
 		&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 		&cli.StringSliceFlag{
 			Name: "format", Aliases: []string{"o", "fields"},
-			Usage: "`LIST` of fields, such as jobid,state%20 or ALL; default: SACCT_FORMAT",
+			Usage: "`LIST` comma-separated fields, such as jobid,state%20 or ALL (default: SACCT_FORMAT, or Slurm's fields)",
 		},
 		&cli.BoolFlag{Name: "brief", Aliases: []string{"b"}, Usage: "print the ID, state and exit code"},
 		&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "print all usage fields"},
@@ -70,7 +70,7 @@ func outputFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "allocations", Aliases: []string{"X"}, Usage: "print jobs without their steps"},
 		&cli.BoolFlag{Name: "array", Usage: "print a line for each pending array element"},
 		&cli.BoolFlag{Name: "truncate", Aliases: []string{"T"}, Usage: "limit Start, End and Elapsed to the time window"},
-		&cli.StringFlag{Name: "units", Usage: "`UNIT` of memory: K, M, G, T or P"},
+		&cli.StringFlag{Name: "units", Usage: "`UNIT` print memory in K, M, G, T or P (default: chosen for each value)"},
 		&cli.BoolFlag{Name: "noconvert", Usage: "print allocated memory in MiB and used memory in bytes"},
 		&cli.BoolFlag{Name: "expand-patterns", Usage: "replace the filename patterns in StdIn, StdOut and StdErr"},
 		&cli.BoolFlag{Name: "use-local-uid", Usage: "print the UID that the user's name has on this machine"},

@@ -29,7 +29,7 @@ texts of Slurm's scancel. In strict mode, cancelling an unknown job is not an er
 			`rowel scancel --me --state=PENDING`, "0 every job is cancelled or has finished",
 			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(jobcmd.CancelFlags(), []cli.Flag{
-			&cli.StringFlag{Name: "wckey", Usage: "`KEY` jobs with this workload characterization key"},
+			&cli.StringFlag{Name: "wckey", Usage: "`KEY` only jobs with this workload characterization key (default: no filter)"},
 			&cli.BoolFlag{Name: "interactive", Aliases: []string{"i"}, Usage: "ask before each job or step"},
 			&cli.BoolFlag{Name: "quiet", Aliases: []string{"Q"}, Usage: "do not report unknown or finished jobs"},
 			&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print each job or step"},

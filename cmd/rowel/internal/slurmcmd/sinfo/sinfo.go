@@ -71,12 +71,13 @@ func flags() []cli.Flag {
 	}
 	return []cli.Flag{
 		&cli.StringSliceFlag{
-			Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` only these partitions; default: SINFO_PARTITION",
+			Name: "partition", Aliases: []string{"p"}, Usage: "`NAMES` only these partitions (default: SINFO_PARTITION, or all)",
 		},
 		&cli.StringSliceFlag{
-			Name: "states", Aliases: []string{"t"}, Usage: "`STATES` only nodes in these states; a&b for both, ~a for not a",
+			Name: "states", Aliases: []string{"t"}, Usage: "`STATES` only nodes in these states; a&b for both, ~a " +
+				"for not a (default: no filter)",
 		},
-		value("nodes", "n", "`NODES` only these nodes"),
+		value("nodes", "n", "`NODES` only these nodes (default: no filter)"),
 		toggle("dead", "d", "only nodes that are not responding"),
 		toggle("responding", "r", "only nodes that are responding"),
 		toggle("all", "a", "include hidden partitions; Rowel has none"),
@@ -86,12 +87,15 @@ func flags() []cli.Flag {
 		toggle("summarize", "s", "print a line for each partition"),
 		toggle("list-reasons", "R", "list down and drained nodes with their reasons"),
 		toggle("reservation", "T", "list reservations instead of nodes"),
-		toggle("exact", "e", "share a line only if size, load and free memory are equal too"),
+		toggle("exact", "e", "group nodes only if their size, load and free memory are also equal"),
 		toggle("long", "l", "print more fields"),
-		value("format", "o", "`FORMAT` of field letters, such as \"%P %.6t %N\"; default: SINFO_FORMAT"),
-		value("Format", "O", "`LIST` of field names, such as nodelist:30,statelong"),
-		value("sort", "S", "`LETTERS` to sort by, such as P,-m; default: SINFO_SORT, or #P,-t"),
-		&cli.UintFlag{Name: "iterate", Aliases: []string{"i"}, Usage: "`SECONDS` between listings, until interrupted"},
+		value("format", "o", "`FORMAT` columns by letter, such as \"%P %.6t %N\" (default: SINFO_FORMAT, or Slurm's columns)"),
+		value("Format", "O", "`LIST` columns by name, such as nodelist:30,statelong (default: those of --format)"),
+		value("sort", "S", "`LETTERS` sort by these format letters, such as P,-m (default: SINFO_SORT, or #P,-t)"),
+		&cli.UintFlag{
+			Name: "iterate", Aliases: []string{"i"},
+			Usage: "`SECONDS` repeat at this interval until interrupted (default: print once)",
+		},
 		toggle("noconvert", "", "print memory in MiB (always the case)"),
 		toggle("helpformat", "", "list the letters of --format"),
 		toggle("helpFormat", "", "list the names of --Format"),

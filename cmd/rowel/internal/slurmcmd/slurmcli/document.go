@@ -20,7 +20,7 @@ import (
 
 // DocumentFlags returns --json and --yaml, whose optional value names the layout.
 func DocumentFlags() []cli.Flag {
-	const usage = "`PARSER` print %s in the layout of Slurm's data parser " + slurmfmt.DataParser
+	const usage = "`PARSER` print %s in the layout of Slurm's data parser " + slurmfmt.DataParser + " (default: text)"
 	return []cli.Flag{
 		command.OptionalValue(&cli.StringFlag{Name: "json", Usage: fmt.Sprintf(usage, "JSON")}),
 		command.OptionalValue(&cli.StringFlag{Name: "yaml", Usage: fmt.Sprintf(usage, "YAML")}),

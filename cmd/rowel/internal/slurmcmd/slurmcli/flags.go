@@ -21,7 +21,7 @@ func ClusterFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{
 			Name: "clusters", Aliases: []string{"M", "cluster"},
-			Usage: "`NAMES` fail unless each is this cluster's name or \"all\"; default: SLURM_CLUSTERS",
+			Usage: "`NAMES` fail unless each is this cluster's name or \"all\" (default: SLURM_CLUSTERS)",
 		},
 		&cli.BoolFlag{Name: "local", Usage: "use only this cluster (always the case)"},
 		&cli.BoolFlag{Name: "federation", Usage: "use the federation, which consists of this cluster"},

@@ -65,7 +65,7 @@ func outputFlags() []cli.Flag {
 	return []cli.Flag{
 		command.OptionalValue(&cli.StringFlag{
 			Name: "steps", Aliases: []string{"s"},
-			Usage: "`LIST` list running steps instead of jobs: all, or those such as 7.0,8.batch",
+			Usage: "`LIST` list running steps instead of jobs: all, or those such as 7.0,8.batch (default: list jobs)",
 		}),
 		&cli.BoolFlag{Name: "start", Usage: "list pending jobs with their expected start"},
 		&cli.BoolFlag{Name: "only-job-state", Usage: "list only IDs and states; an unknown job is not an error"},
@@ -73,16 +73,21 @@ func outputFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "priority", Aliases: []string{"P"}, Usage: "print a pending job once for each of its partitions"},
 		&cli.StringFlag{
 			Name: "sort", Aliases: []string{"S"},
-			Usage: "`FIELDS` sort by these letters or names, - for descending; default: P,t,-p",
+			Usage: "`FIELDS` sort by these letters or names, - for descending (default: P,t,-p)",
 		},
-		&cli.UintFlag{Name: "iterate", Aliases: []string{"i"}, Usage: "`SECONDS` repeat at this interval until interrupted"},
+		&cli.UintFlag{
+			Name: "iterate", Aliases: []string{"i"},
+			Usage: "`SECONDS` repeat at this interval until interrupted (default: print once)",
+		},
 		&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "add the time limit, the full state and a timestamp"},
 		&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print a timestamp before the header"},
 		&cli.StringFlag{
-			Name: "format", Aliases: []string{"o"}, Usage: "`FORMAT` columns by letter, such as \"%.18i %t\" or %all",
+			Name: "format", Aliases: []string{"o"}, Usage: "`FORMAT` columns by letter, such as \"%.18i %t\" or %all " +
+				"(default: SQUEUE_FORMAT, or Slurm's columns)",
 		},
 		&cli.StringFlag{
-			Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns as NAME[:[.]WIDTH[SUFFIX]], such as jobid:8,state",
+			Name: "Format", Aliases: []string{"O"}, Usage: "`LIST` columns as NAME[:[.]WIDTH[SUFFIX]], such as " +
+				"jobid:8,state (default: those of --format)",
 		},
 		&cli.BoolFlag{Name: "noconvert", Usage: "print memory sizes in MiB"},
 		&cli.BoolFlag{Name: "expand-patterns", Usage: "expand filename patterns in STDIN, STDOUT and STDERR"},

@@ -26,22 +26,26 @@ func filterFlags() []cli.Flag {
 		return &cli.StringSliceFlag{Name: name, Aliases: aliases, Usage: usage}
 	}
 	return []cli.Flag{
-		list("user", "`USERS` only jobs of these user names or UIDs", "u", "users"),
+		list("user", "`USERS` only jobs of these user names or UIDs (default: no filter)", "u", "users"),
 		&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
 		&cli.BoolFlag{Name: "notme", Usage: "only jobs of other users"},
-		list("states", "`STATES` only jobs in these states, or all; default: unfinished jobs", "t", "state"),
+		list("states", "`STATES` only jobs in these states, or all (default: unfinished jobs)", "t", "state"),
 		command.OptionalList(&cli.StringSliceFlag{
-			Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`IDS` only these jobs; unknown ones in a list are skipped",
+			Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`IDS` only these jobs; unknown ones in a list are " +
+				"skipped (default: no filter)",
 		}),
-		list("partition", "`NAMES` only jobs of these partitions", "p", "partitions"),
-		list("account", "`NAMES` only jobs of these accounts", "A", "accounts"),
-		list("qos", "`NAMES` only jobs of these QOS", "q"),
-		list("name", "`NAMES` only jobs with these names", "n", "names"),
-		list("reservation", "`NAMES` only jobs of these reservations", "R"),
-		list("licenses", "`NAMES` only jobs that request one of these licenses", "L"),
-		&cli.StringFlag{Name: "nodelist", Aliases: []string{"w", "nodes"}, Usage: "`NODES` only jobs on one of these nodes"},
-		&cli.StringFlag{Name: "running-over", Usage: "`TIME` only jobs that have run at least this long"},
-		&cli.StringFlag{Name: "running-under", Usage: "`TIME` only started jobs that have run less than this"},
+		list("partition", "`NAMES` only jobs of these partitions (default: no filter)", "p", "partitions"),
+		list("account", "`NAMES` only jobs of these accounts (default: no filter)", "A", "accounts"),
+		list("qos", "`NAMES` only jobs of these QOS (default: no filter)", "q"),
+		list("name", "`NAMES` only jobs with these names (default: no filter)", "n", "names"),
+		list("reservation", "`NAMES` only jobs of these reservations (default: no filter)", "R"),
+		list("licenses", "`NAMES` only jobs that request one of these licenses (default: no filter)", "L"),
+		&cli.StringFlag{
+			Name: "nodelist", Aliases: []string{"w", "nodes"},
+			Usage: "`NODES` only jobs on one of these nodes (default: no filter)",
+		},
+		&cli.StringFlag{Name: "running-over", Usage: "`TIME` only jobs that have run at least this long (default: no filter)"},
+		&cli.StringFlag{Name: "running-under", Usage: "`TIME` only started jobs that have run less than this (default: no filter)"},
 		&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions (Rowel has none)"},
 		&cli.BoolFlag{Name: "hide", Usage: "omit hidden partitions (Rowel has none)"},
 		&cli.BoolFlag{Name: "sibling", Usage: "include the sibling jobs of a federation (Rowel has none)"},

@@ -43,13 +43,16 @@ func Command() *cli.Command {
 			`rowel sshare -a
 			rowel sshare -n -P -u alice -o account,fairshare`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat([]cli.Flag{
-			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only these accounts"},
-			&cli.StringSliceFlag{Name: "users", Aliases: []string{"u", "user"}, Usage: "`NAMES` these users instead of you"},
+			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only these accounts (default: no filter)"},
+			&cli.StringSliceFlag{Name: "users", Aliases: []string{"u", "user"}, Usage: "`NAMES` list these users (default: you)"},
 			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list all users"},
 			&cli.BoolFlag{Name: "Users", Aliases: []string{"U"}, Usage: "omit the lines of whole accounts"},
 			&cli.BoolFlag{Name: "long", Aliases: []string{"l"}, Usage: "print more fields"},
 			&cli.BoolFlag{Name: "partition", Aliases: []string{"m"}, Usage: "add the Partition field, which is empty"},
-			&cli.StringFlag{Name: "format", Aliases: []string{"o"}, Usage: "`LIST` of fields, such as account,user%10"},
+			&cli.StringFlag{
+				Name: "format", Aliases: []string{"o"},
+				Usage: "`LIST` comma-separated fields, such as account,user%10 (default: Slurm's fields)",
+			},
 			&cli.BoolFlag{Name: "helpformat", Aliases: []string{"e"}, Usage: "list the fields of --format"},
 			command.NoHeaderFlag("n"),
 			slurmcli.VerboseFlag(),

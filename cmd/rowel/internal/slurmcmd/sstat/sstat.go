@@ -45,10 +45,14 @@ its lowest running step, or for its batch script if it has none. A step that is 
 			`rowel sstat -a -j 7
 			rowel sstat -n -P -o jobid,maxrss,avecpu 7.batch`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(slurmcli.ReportFlags(),
-			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`LIST` of jobs or steps: 7,8.0,9.batch"},
+			&cli.StringSliceFlag{
+				Name: "jobs", Aliases: []string{"j"},
+				Usage: "`LIST` jobs or steps to show, such as 7,8.0,9.batch (default: the arguments)",
+			},
 			&cli.BoolFlag{Name: "allsteps", Aliases: []string{"a"}, Usage: "show all running steps of each job"},
 			&cli.StringSliceFlag{
-				Name: "format", Aliases: []string{"o", "fields"}, Usage: "`LIST` of fields, such as jobid,maxrss%20",
+				Name: "format", Aliases: []string{"o", "fields"}, Usage: "`LIST` comma-separated fields, such as " +
+					"jobid,maxrss%20 (default: Slurm's fields)",
 			},
 			&cli.BoolFlag{Name: "pidformat", Aliases: []string{"i"}, Usage: "print " + pidFormat + "; Pids is empty"},
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
