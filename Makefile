@@ -39,7 +39,7 @@ help: ## list the targets
 # What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
 deb image: REPRODUCIBLE = -trimpath
 
-build: plugins ## build bin/rowel, the shipped plugins and, with libpmix, bin/rowel-pmix (what plain `make` does)
+build: plugins ## build bin/rowel, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
 	go build $(REPRODUCIBLE) -ldflags '-X main.version=$(VERSION)' -o bin/rowel ./cmd/rowel
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
@@ -76,7 +76,7 @@ test-install: ## test `go install` and the Debian package
 	go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) --version >/dev/null
 	go test -tags install -count=1 -timeout 20m $(TESTFLAGS) ./test/install
 
-demo: build ## run examples/hello.sh as a job on a throw-away cluster in one process
+demo: build ## run examples/hello.sh as a job on a temporary single-process cluster
 	bin/rowel dev --port 0 -- examples/hello.sh
 
 # The race detector looks at the core's goroutines: at packages that have some, and in them at our code. Compiling guests
@@ -120,10 +120,10 @@ test-kubernetes:
 test-slurm:
 	@go $(GOTEST) ./test/ecosystem
 
-test-ecosystem: plugins ## install the tools that drive Slurm from Debian and conda-forge, and test with them, as root
+test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them; requires root
 	CI=true test/tools.sh go $(GOTEST) -parallel 2 -tags ecosystem ./test/ecosystem
 
-torture: plugins ## power cuts, partitions and kills for up to two hours, as root
+torture: plugins ## inject power cuts, network partitions and process kills for up to two hours; requires root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
 
@@ -148,20 +148,20 @@ deb image vuln: export GOTOOLCHAIN = auto
 
 VULNDB = golang.org/x/vulndb
 
-vuln: ## ask the Go vulnerability database about this code and all that it is built of
+vuln: ## scan the code and its dependencies for known vulnerabilities with govulncheck
 	go mod verify
 	go -C kubernetes mod verify
 	go mod download $(VULNDB)@latest
 	rm -rf bin/vulndb
 	go run $(VULNDB)/cmd/indexdb@latest -vulns "$$(go list -m -f '{{.Dir}}' $(VULNDB)@latest)/data/osv" -out bin/vulndb
-	@go list -m -f 'The database is that of {{.Time.Format "2 January 2006"}}.' $(VULNDB)@latest
+	@go list -m -f 'Vulnerability database as of {{.Time.Format "2 January 2006"}}.' $(VULNDB)@latest
 	go run golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK) -db file://$(CURDIR)/bin/vulndb ./...
 	go -C kubernetes run golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK) -db file://$(CURDIR)/bin/vulndb ./...
 
 # Each is DIRECTORY:TEST, of what a controller decodes before it knows who is there.
 STRANGERS = core/api:FuzzStrangersRequest core/api/internal/rpc:FuzzParseToken core/pki:FuzzReadCertificates core/consensus/internal/transport:FuzzReadFrame core/oidc:FuzzIDToken
 
-fuzz: ## send what strangers can reach nonsense; FUZZTIME=10m for longer
+fuzz: ## fuzz the parsers that unauthenticated clients can reach; FUZZTIME=10m runs longer
 	for test in $(STRANGERS); do \
 		go test -run '^$$' -fuzz "^$${test#*:}\$$" -fuzztime $(FUZZTIME) -parallel 1 ./$${test%:*} || exit; \
 	done
@@ -171,10 +171,10 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 		$$(grep -rl --include='*_test.go' '^func Benchmark' . | xargs -r -n1 dirname | sort -u)
 
 .PHONY: bench-peers
-bench-peers: build ## time job steps beside Slurm; requires root, slurm-wlm and munge
+bench-peers: build ## benchmark job steps against Slurm; requires root, slurm-wlm and munge
 	test/bench-peers.sh bin/rowel
 
-proto: ## generate core/wire and docs/api.md from the .proto files, and what Kubernetes needs to know of RowelJobs
+proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
 	go run github.com/bufbuild/buf/cmd/buf@$(BUF) generate
 	go run mvdan.cc/gofumpt@$(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
 	cd kubernetes && go run sigs.k8s.io/controller-tools/cmd/controller-gen@$(CONTROLLER) object \
@@ -197,5 +197,5 @@ $(EMBEDDED): bin/plugins/backfill.wasm
 $(CHECKSUMS): $(SHIPPED) $(EMBEDDED)
 	@sha256sum $(sort $(filter-out go.mod,$(GUEST_SOURCES)) $(SHIPPED)) >$@
 
-clean: ## remove what was built
+clean: ## remove build outputs
 	rm -rf bin $(EMBEDDED) $(CHECKSUMS)
