@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: core/wire/access.proto
 
-// Who is let in from elsewhere, and what everybody did.
+// Authentication of remote clients (tokens and enrolment) and the audit log.
 
 package wire
 
@@ -261,7 +261,7 @@ type CreateTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Role          string                 `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"` // user, controller, agent
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // empty: the caller; a host list for the role agent
-	Most          string                 `protobuf:"bytes,3,opt,name=most,proto3" json:"most,omitempty"` // a role; empty: all that the user has
+	Most          string                 `protobuf:"bytes,3,opt,name=most,proto3" json:"most,omitempty"` // highest role granted; empty: the user's own role
 	Comment       string                 `protobuf:"bytes,4,opt,name=comment,proto3" json:"comment,omitempty"`
 	LifeSeconds   uint64                 `protobuf:"varint,5,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"`
 	Reusable      bool                   `protobuf:"varint,6,opt,name=reusable,proto3" json:"reusable,omitempty"` // agent join tokens only
@@ -556,7 +556,7 @@ func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
 type EnrolRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Secret        string                 `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
-	Request       []byte                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"` // PKCS #10, DER: only its key counts
+	Request       []byte                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"` // certificate signing request, PKCS #10 in DER; only its key is used
 	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`       // refused unless the token covers it; empty: the token's name, or default_name for a host list
 	DefaultName   string                 `protobuf:"bytes,4,opt,name=default_name,json=defaultName,proto3" json:"default_name,omitempty"`
 	Role          string                 `protobuf:"bytes,5,opt,name=role,proto3" json:"role,omitempty"` // refused unless it is the token's; empty: any
@@ -707,9 +707,9 @@ func (x *EnrolResponse) GetAuthorities() []byte {
 
 type ListEventsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Users         []string               `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"` // empty: everybody's
+	Users         []string               `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"` // empty: all users
 	Since         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
-	Denied        bool                   `protobuf:"varint,3,opt,name=denied,proto3" json:"denied,omitempty"` // these alone
+	Denied        bool                   `protobuf:"varint,3,opt,name=denied,proto3" json:"denied,omitempty"` // only denied requests
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`   // 0: 100
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -775,7 +775,7 @@ func (x *ListEventsRequest) GetLimit() uint32 {
 
 type ListEventsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Events        []*AuditEvent          `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"` // the newest first
+	Events        []*AuditEvent          `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"` // newest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

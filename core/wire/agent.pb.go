@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/agent.proto
 
-// What an agent and a controller say to each other, over one stream that the agent
-// opens. Jobs are named by id and attempt, so that nothing late can touch a newer run.
+// The protocol between an agent and a controller, on one stream that the agent opens. Jobs are identified by ID
+// and attempt, so that a late message cannot affect a newer attempt.
 
 package wire
 
@@ -86,7 +86,7 @@ type SignalScope int32
 
 const (
 	SignalScope_SIGNAL_SCOPE_UNSPECIFIED SignalScope = 0 // all but the batch script itself
-	SignalScope_SIGNAL_SCOPE_SCRIPT      SignalScope = 1 // that alone
+	SignalScope_SIGNAL_SCOPE_SCRIPT      SignalScope = 1 // only the batch script
 	SignalScope_SIGNAL_SCOPE_ALL         SignalScope = 2
 )
 
@@ -337,7 +337,7 @@ func (*AgentMessage_StepAnswer) isAgentMessage_Kind() {}
 type AgentHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                              // everything whose end is not acknowledged
+	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                              // all jobs whose end has not been acknowledged
 	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                              // not set: the node has never registered, or its agent is older than this field
 	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"`     // not set: the node cannot change the time limit of a running job
 	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"` // the agent answers StepQuery
@@ -535,11 +535,11 @@ type Heartbeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	SentAt        *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
 	LoadAverage   float64                `protobuf:"fixed64,2,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"`        // one minute
-	Lacks         []string               `protobuf:"bytes,3,rep,name=lacks,proto3" json:"lacks,omitempty"`                                         // what the node should have and has not, a sentence each
+	Lacks         []string               `protobuf:"bytes,3,rep,name=lacks,proto3" json:"lacks,omitempty"`                                         // warnings about features that the node lacks
 	FreeMemoryMib uint64                 `protobuf:"varint,4,opt,name=free_memory_mib,json=freeMemoryMib,proto3" json:"free_memory_mib,omitempty"` // unused by the operating system; 0: unknown
-	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // of every active check that was asked here
-	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts in JSON, where Checks asked for them
-	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // to be answered with LeaderTime
+	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // latest results of the active health checks on this node
+	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts as JSON, if Checks requested them
+	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -955,7 +955,7 @@ type Welcome struct {
 	HeartbeatSeconds uint32                 `protobuf:"varint,2,opt,name=heartbeat_seconds,json=heartbeatSeconds,proto3" json:"heartbeat_seconds,omitempty"`
 	Cluster          *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                    // not set: the controller is older than this field and has not checked the hello's
 	StepJobs         bool                   `protobuf:"varint,4,opt,name=step_jobs,json=stepJobs,proto3" json:"step_jobs,omitempty"` // the controller sends StepJob messages
-	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`                     // not set: none is active
+	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`                     // not set: no health check is active
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1025,11 +1025,11 @@ func (x *Welcome) GetChecks() *Checks {
 	return nil
 }
 
-// The checks that are to be asked on this node, in place of those of before.
+// The health checks to run on this node. They replace the previous list.
 type Checks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*ActiveCheck         `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
-	FactsSeconds  uint32                 `protobuf:"varint,2,opt,name=facts_seconds,json=factsSeconds,proto3" json:"facts_seconds,omitempty"` // how often the leader wants to be told what was measured; 0: not at all
+	FactsSeconds  uint32                 `protobuf:"varint,2,opt,name=facts_seconds,json=factsSeconds,proto3" json:"facts_seconds,omitempty"` // interval at which to send measurements to the leader; 0: never
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1080,10 +1080,10 @@ func (x *Checks) GetFactsSeconds() uint32 {
 
 type ActiveCheck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Activation    *Activation            `protobuf:"bytes,1,opt,name=activation,proto3" json:"activation,omitempty"`                    // its module is fetched from a controller by name
-	Signature     string                 `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`                      // of the module, in minisign's form; empty: not signed
-	ResetIndex    uint64                 `protobuf:"varint,3,opt,name=reset_index,json=resetIndex,proto3" json:"reset_index,omitempty"` // changes when an operator closes its circuit
-	Claim         uint64                 `protobuf:"varint,4,opt,name=claim,proto3" json:"claim,omitempty"`                             // the node is the check's alone and it is to be asked now; 0: it is not
+	Activation    *Activation            `protobuf:"bytes,1,opt,name=activation,proto3" json:"activation,omitempty"`                    // the agent fetches its module from a controller by name
+	Signature     string                 `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`                      // minisign signature of the module; empty: not signed
+	ResetIndex    uint64                 `protobuf:"varint,3,opt,name=reset_index,json=resetIndex,proto3" json:"reset_index,omitempty"` // changes when an operator resets its circuit breaker
+	Claim         uint64                 `protobuf:"varint,4,opt,name=claim,proto3" json:"claim,omitempty"`                             // the check has exclusive use of the node and must run now; 0: no claim
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1146,7 +1146,7 @@ func (x *ActiveCheck) GetClaim() uint64 {
 	return 0
 }
 
-// The leader's clock as it answers a heartbeat that asked for it.
+// The leader's time, in reply to a heartbeat that requested it.
 type LeaderTime struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AskedAt       *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=asked_at,json=askedAt,proto3" json:"asked_at,omitempty"` // the heartbeat's sent_at
@@ -1344,8 +1344,8 @@ func (x *SlurmSettings) GetClusterName() string {
 	return ""
 }
 
-// End a job: SIGTERM, the agent's grace, SIGKILL, each to the whole group. An agent
-// that does not know the job reports nothing.
+// Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
+// the job reports nothing.
 type Terminate struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1520,7 +1520,7 @@ func (x *TimeLimitSupport) GetExcept() []*RunningJob {
 	return nil
 }
 
-// Stop a job's processes, or let them run on. It may be repeated.
+// Suspends or resumes a job's processes. It may be repeated.
 type SuspendJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1650,7 +1650,7 @@ func (x *SignalJob) GetScope() SignalScope {
 	return SignalScope_SIGNAL_SCOPE_UNSPECIFIED
 }
 
-// The named ends are durable: the agent may forget them.
+// Acknowledges reports that are durably stored, so that the agent can discard them.
 type ReportsAck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*RunningJob          `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
@@ -1706,11 +1706,11 @@ func (x *ReportsAck) GetSteps() []*StepRange {
 // Send a job's output from an offset on, in chunks of at most 64 KiB.
 type ReadOutput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"` // of the controller's choosing, echoed in each chunk
-	Job           *Job                   `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`          // names the files; the job may be over
+	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"` // chosen by the controller, and echoed in each chunk
+	Job           *Job                   `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`          // identifies the output files; the job may have finished
 	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"`
 	Offset        uint64                 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
-	Follow        bool                   `protobuf:"varint,5,opt,name=follow,proto3" json:"follow,omitempty"` // until the job is over, else until the end of the file
+	Follow        bool                   `protobuf:"varint,5,opt,name=follow,proto3" json:"follow,omitempty"` // continue until the job finishes; otherwise stop at the end of the file
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1830,7 +1830,7 @@ type OutputChunk struct {
 	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
 	Offset        uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // of data's first byte
 	Done          bool                   `protobuf:"varint,4,opt,name=done,proto3" json:"done,omitempty"`     // the last chunk
-	Error         string                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`    // a sentence; done is set
+	Error         string                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`    // error message; done is set too
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/api.proto
 
-// The API on :6817, over Connect: gRPC, gRPC-Web and plain JSON over HTTP. Any
-// controller answers; what only the leader can answer is passed on to it.
+// The API on port 6817, served with Connect: gRPC, gRPC-Web and JSON over HTTP. Any controller accepts any
+// request, and forwards it to the leader if necessary.
 
 package wire
 
@@ -29,9 +29,9 @@ const (
 
 type SubmitRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestKey    string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"` // random, kept through retries: makes them harmless
+	RequestKey    string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"` // idempotency key: random, and the same in every retry
 	Jobs          []*Submission          `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	TestOnly      bool                   `protobuf:"varint,3,opt,name=test_only,json=testOnly,proto3" json:"test_only,omitempty"` // judge the one job and foretell its start, but do not queue it
+	TestOnly      bool                   `protobuf:"varint,3,opt,name=test_only,json=testOnly,proto3" json:"test_only,omitempty"` // validate the single job and estimate its start, without submitting it
 	Options       []*GivenOptions        `protobuf:"bytes,4,rep,name=options,proto3" json:"options,omitempty"`                    // for admission rules, one per job; none: values other than the default count as given
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -143,8 +143,8 @@ type SubmitResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"` // one for each submission, in order
 	Duplicate     bool                   `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`       // what admission rules tell who submits, without repetition
-	Forecast      *ExplainResponse       `protobuf:"bytes,4,opt,name=forecast,proto3" json:"forecast,omitempty"` // of test_only, which gives no IDs
+	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`       // messages from admission rules, without duplicates
+	Forecast      *ExplainResponse       `protobuf:"bytes,4,opt,name=forecast,proto3" json:"forecast,omitempty"` // only with test_only, which assigns no IDs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,9 +297,9 @@ func (x *SubmitEachResponse) GetOutcomes() []*SubmitOutcome {
 
 type SubmitOutcome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Response      *SubmitResponse        `protobuf:"bytes,1,opt,name=response,proto3" json:"response,omitempty"` // unset: it was refused, or nobody knows
+	Response      *SubmitResponse        `protobuf:"bytes,1,opt,name=response,proto3" json:"response,omitempty"` // unset: rejected, or the outcome is unknown
 	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
-	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"` // of the error, as in the header of a call that fails
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"` // error kind, as in the header of a failed call
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -357,11 +357,11 @@ func (x *SubmitOutcome) GetKind() string {
 
 type ListJobsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                 // answer from this replica, whatever it has
-	States        []JobState             `protobuf:"varint,2,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"` // none: all that are not over
+	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                 // read this controller's replica, which may lag
+	States        []JobState             `protobuf:"varint,2,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"` // none: all unfinished states
 	Users         []string               `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
 	Ids           []uint64               `protobuf:"varint,4,rep,packed,name=ids,proto3" json:"ids,omitempty"` // an array's ID gives all its records
-	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`        // also those that are over and still kept
+	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`        // include finished jobs that are still retained
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -434,7 +434,7 @@ func (x *ListJobsRequest) GetAll() bool {
 type ListJobsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`    // running first, then pending by priority, then the rest
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // of the state that was read
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // log index of the state that was read
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -538,7 +538,7 @@ func (x *GetJobRequest) GetStale() bool {
 type GetJobResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`       // several for an array
-	Payload       *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"` // while any of them is not over
+	Payload       *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"` // only while one of the records is unfinished
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -590,7 +590,7 @@ func (x *GetJobResponse) GetPayload() *Payload {
 type CancelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []*JobRef              `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
-	Filter        *JobFilter             `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"` // narrows refs, or picks among all jobs that are not over
+	Filter        *JobFilter             `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"` // narrows refs; without refs, selects among all unfinished jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,7 +694,7 @@ func (x *CancelResponse) GetChanged() uint32 {
 type HoldRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
-	Releasable    bool                   `protobuf:"varint,2,opt,name=releasable,proto3" json:"releasable,omitempty"` // by the owner, also when an operator asks
+	Releasable    bool                   `protobuf:"varint,2,opt,name=releasable,proto3" json:"releasable,omitempty"` // the owner can release the job, even if an operator holds it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -790,7 +790,7 @@ func (x *ReleaseRequest) GetJobs() *JobSelection {
 type RequeueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
-	Hold          bool                   `protobuf:"varint,2,opt,name=hold,proto3" json:"hold,omitempty"` // do not start again before a release
+	Hold          bool                   `protobuf:"varint,2,opt,name=hold,proto3" json:"hold,omitempty"` // also hold the jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1043,7 +1043,7 @@ type ControlResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Outcomes      []*CancelOutcome       `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"` // one for each reference, in order
 	Changed       uint32                 `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`  // jobs; each element of an array counts
-	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`       // of admission rules, about an update
+	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`       // messages from admission rules about an update
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1251,7 +1251,7 @@ type LogsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Follow        bool                   `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"`
-	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"` // unspecified: both, as they come
+	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"` // unspecified: both streams, interleaved
 	StdoutOffset  uint64                 `protobuf:"varint,4,opt,name=stdout_offset,json=stdoutOffset,proto3" json:"stdout_offset,omitempty"`
 	StderrOffset  uint64                 `protobuf:"varint,5,opt,name=stderr_offset,json=stderrOffset,proto3" json:"stderr_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1512,16 +1512,16 @@ type HistoryRequest struct {
 	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
 	Users         []string               `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
 	States        []JobState             `protobuf:"varint,3,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"`
-	Since         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`  // ended, or still running, at or after
-	Until         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`  // started before
-	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"` // newest first; 0: 1000
+	Since         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`  // only jobs that had not ended before this time
+	Until         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`  // only jobs that started before this time
+	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of jobs, newest first; 0: 1000
 	Stale         bool                   `protobuf:"varint,7,opt,name=stale,proto3" json:"stale,omitempty"`
 	Accounts      []string               `protobuf:"bytes,8,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Partitions    []string               `protobuf:"bytes,9,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Names         []string               `protobuf:"bytes,10,rep,name=names,proto3" json:"names,omitempty"`
 	Qos           []string               `protobuf:"bytes,11,rep,name=qos,proto3" json:"qos,omitempty"`
-	Nodes         []string               `protobuf:"bytes,12,rep,name=nodes,proto3" json:"nodes,omitempty"`        // that had a part of them
-	Attempts      bool                   `protobuf:"varint,13,opt,name=attempts,proto3" json:"attempts,omitempty"` // also those whose jobs were queued again
+	Nodes         []string               `protobuf:"bytes,12,rep,name=nodes,proto3" json:"nodes,omitempty"`        // only jobs that ran on any of these nodes
+	Attempts      bool                   `protobuf:"varint,13,opt,name=attempts,proto3" json:"attempts,omitempty"` // include the earlier attempts of requeued jobs
 	Archive       bool                   `protobuf:"varint,14,opt,name=archive,proto3" json:"archive,omitempty"`   // from the PostgreSQL database instead of the controllers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1658,7 +1658,7 @@ func (x *HistoryRequest) GetArchive() bool {
 type HistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	Truncated     bool                   `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"` // the limit cut some off
+	Truncated     bool                   `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"` // more jobs match than limit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1709,7 +1709,7 @@ func (x *HistoryResponse) GetTruncated() bool {
 
 type EndedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         []byte                 `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`  // last of an earlier answer; empty: from the beginning
+	After         []byte                 `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`  // the "last" of the previous response; empty: from the beginning
 	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // jobs, at most 1000
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1761,8 +1761,8 @@ func (x *EndedRequest) GetLimit() uint32 {
 
 type EndedResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"` // none: there are no more
-	Last          []byte                 `protobuf:"bytes,2,opt,name=last,proto3" json:"last,omitempty"` // where the last of them stands
+	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"` // none: the end of the history
+	Last          []byte                 `protobuf:"bytes,2,opt,name=last,proto3" json:"last,omitempty"` // position of the last job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1907,15 +1907,15 @@ type ReportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Since         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=since,proto3" json:"since,omitempty"`
 	Until         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`
-	Cpus          uint64                 `protobuf:"varint,3,opt,name=cpus,proto3" json:"cpus,omitempty"` // of all nodes now
+	Cpus          uint64                 `protobuf:"varint,3,opt,name=cpus,proto3" json:"cpus,omitempty"` // current total of all nodes
 	All           *ReportSum             `protobuf:"bytes,4,opt,name=all,proto3" json:"all,omitempty"`
-	Users         []*ReportSum           `protobuf:"bytes,5,rep,name=users,proto3" json:"users,omitempty"` // the most CPU time first
+	Users         []*ReportSum           `protobuf:"bytes,5,rep,name=users,proto3" json:"users,omitempty"` // by CPU time, descending
 	Accounts      []*ReportSum           `protobuf:"bytes,6,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Partitions    []*ReportSum           `protobuf:"bytes,7,rep,name=partitions,proto3" json:"partitions,omitempty"`
-	Waits         []*Job                 `protobuf:"bytes,8,rep,name=waits,proto3" json:"waits,omitempty"` // that waited longest, the longest first
+	Waits         []*Job                 `protobuf:"bytes,8,rep,name=waits,proto3" json:"waits,omitempty"` // jobs with the longest waits, descending
 	Step          *durationpb.Duration   `protobuf:"bytes,9,opt,name=step,proto3" json:"step,omitempty"`
-	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`       // CPUs that jobs had, the mean of each step
-	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"` // jobs, likewise
+	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`       // mean number of allocated CPUs in each interval
+	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"` // mean number of pending jobs in each interval
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2027,16 +2027,16 @@ func (x *ReportResponse) GetWaiting() []float64 {
 	return nil
 }
 
-// Times count as far as they are in the span.
+// Usage totals. Only the time within the period counts.
 type ReportSum struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Name               string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Jobs               uint64                 `protobuf:"varint,2,opt,name=jobs,proto3" json:"jobs,omitempty"`                                // that started in the span
-	Failed             uint64                 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`                            // attempts that ended in it, and neither completed nor were cancelled or queued again
-	CpuSeconds         float64                `protobuf:"fixed64,4,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"` // that jobs had CPUs
+	Jobs               uint64                 `protobuf:"varint,2,opt,name=jobs,proto3" json:"jobs,omitempty"`                                // jobs that started in the period
+	Failed             uint64                 `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`                            // attempts that ended in the period and were not completed, cancelled or requeued
+	CpuSeconds         float64                `protobuf:"fixed64,4,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"` // allocated CPU time
 	GpuSeconds         float64                `protobuf:"fixed64,5,opt,name=gpu_seconds,json=gpuSeconds,proto3" json:"gpu_seconds,omitempty"`
-	UsedCpuSeconds     float64                `protobuf:"fixed64,6,opt,name=used_cpu_seconds,json=usedCpuSeconds,proto3" json:"used_cpu_seconds,omitempty"` // that processes used, of attempts that ended in the span
-	WaitSeconds        float64                `protobuf:"fixed64,7,opt,name=wait_seconds,json=waitSeconds,proto3" json:"wait_seconds,omitempty"`            // from submission to start, of all that started together
+	UsedCpuSeconds     float64                `protobuf:"fixed64,6,opt,name=used_cpu_seconds,json=usedCpuSeconds,proto3" json:"used_cpu_seconds,omitempty"` // consumed CPU time of the attempts that ended in the period
+	WaitSeconds        float64                `protobuf:"fixed64,7,opt,name=wait_seconds,json=waitSeconds,proto3" json:"wait_seconds,omitempty"`            // total time from submission to start of the jobs that started
 	LongestWaitSeconds float64                `protobuf:"fixed64,8,opt,name=longest_wait_seconds,json=longestWaitSeconds,proto3" json:"longest_wait_seconds,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -2179,11 +2179,11 @@ type ExplainResponse struct {
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	Nodes         uint32                 `protobuf:"varint,4,opt,name=nodes,proto3" json:"nodes,omitempty"`
-	Need          *Resources             `protobuf:"bytes,5,opt,name=need,proto3" json:"need,omitempty"`    // on each node
-	Total         uint32                 `protobuf:"varint,6,opt,name=total,proto3" json:"total,omitempty"` // nodes there are
+	Need          *Resources             `protobuf:"bytes,5,opt,name=need,proto3" json:"need,omitempty"`    // resources per node
+	Total         uint32                 `protobuf:"varint,6,opt,name=total,proto3" json:"total,omitempty"` // number of nodes in the cluster
 	Rules         []*RuleCount           `protobuf:"bytes,7,rep,name=rules,proto3" json:"rules,omitempty"`
-	Free          uint32                 `protobuf:"varint,8,opt,name=free,proto3" json:"free,omitempty"`         // nodes with room now
-	Ahead         uint32                 `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`       // jobs
+	Free          uint32                 `protobuf:"varint,8,opt,name=free,proto3" json:"free,omitempty"`         // number of nodes that can run the job now
+	Ahead         uint32                 `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`       // number of jobs ahead of it
 	Expected      *ExpectedStart         `protobuf:"bytes,10,opt,name=expected,proto3" json:"expected,omitempty"` // not set: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2291,8 +2291,8 @@ func (x *ExplainResponse) GetExpected() *ExpectedStart {
 
 type RuleCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rule          string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`    // as in "are not in partition gpu"
-	Nodes         uint32                 `protobuf:"varint,2,opt,name=nodes,proto3" json:"nodes,omitempty"` // that it keeps from the job
+	Rule          string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`    // description of the scheduling rule
+	Nodes         uint32                 `protobuf:"varint,2,opt,name=nodes,proto3" json:"nodes,omitempty"` // number of nodes that the rule excludes
 	Examples      []string               `protobuf:"bytes,3,rep,name=examples,proto3" json:"examples,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2491,7 +2491,7 @@ func (x *ExpectedStart) GetNodes() []string {
 
 type PrioritiesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"` // none: all that wait
+	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"` // none: all pending jobs
 	Users         []string               `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
 	Partitions    []string               `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Stale         bool                   `protobuf:"varint,4,opt,name=stale,proto3" json:"stale,omitempty"`
@@ -2559,8 +2559,8 @@ func (x *PrioritiesRequest) GetStale() bool {
 
 type PrioritiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`       // the first of the queue first
-	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"` // the most that each factor adds
+	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`       // in queue order
+	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"` // maximum contribution of each factor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2974,12 +2974,12 @@ func (x *GetNodeRequest) GetStale() bool {
 type GetNodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *Node                  `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Jobs          []*Job                 `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`                                    // that hold resources on it
+	Jobs          []*Job                 `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`                                    // jobs with resources on the node
 	LoadAverage   float64                `protobuf:"fixed64,3,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"` // of the last heartbeat
-	HeardAt       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=heard_at,json=heardAt,proto3" json:"heard_at,omitempty"`               // unset: not since this leader started
-	ClockSkew     *durationpb.Duration   `protobuf:"bytes,5,opt,name=clock_skew,json=clockSkew,proto3" json:"clock_skew,omitempty"`         // the node's clock less the leader's
-	Lacks         []string               `protobuf:"bytes,6,rep,name=lacks,proto3" json:"lacks,omitempty"`                                  // what the node should have and has not, a sentence each
-	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                               // of every active check that was asked
+	HeardAt       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=heard_at,json=heardAt,proto3" json:"heard_at,omitempty"`               // last heartbeat; unset: none since this leader started
+	ClockSkew     *durationpb.Duration   `protobuf:"bytes,5,opt,name=clock_skew,json=clockSkew,proto3" json:"clock_skew,omitempty"`         // the node's clock minus the leader's
+	Lacks         []string               `protobuf:"bytes,6,rep,name=lacks,proto3" json:"lacks,omitempty"`                                  // warnings about features that the node lacks
+	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                               // latest results of the active health checks
 	Certificate   *CertificateStatus     `protobuf:"bytes,20,opt,name=certificate,proto3" json:"certificate,omitempty"`                     // not set: unknown, or no TLS
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3205,7 +3205,7 @@ func (x *ResumeRequest) GetNames() []string {
 
 type ResumeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // why some of the nodes take no jobs yet, a sentence each
+	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // reasons why some of the nodes still accept no jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3301,7 +3301,7 @@ func (x *RemoveNodesRequest) GetForce() bool {
 
 type RemoveNodesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // what still refers to the nodes
+	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // remaining references to the nodes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3391,24 +3391,24 @@ type StatusResponse struct {
 	state                protoimpl.MessageState `protogen:"open.v1"`
 	Cluster              string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	ClusterId            string                 `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Name                 string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // of the controller that answers
+	Name                 string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // name of the responding controller
 	Version              string                 `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
-	Live                 string                 `protobuf:"bytes,5,opt,name=live,proto3" json:"live,omitempty"`   // the word of /livez
-	Ready                string                 `protobuf:"bytes,6,opt,name=ready,proto3" json:"ready,omitempty"` // the word of /readyz
+	Live                 string                 `protobuf:"bytes,5,opt,name=live,proto3" json:"live,omitempty"`   // liveness, as /livez reports it
+	Ready                string                 `protobuf:"bytes,6,opt,name=ready,proto3" json:"ready,omitempty"` // readiness, as /readyz reports it
 	Role                 string                 `protobuf:"bytes,7,opt,name=role,proto3" json:"role,omitempty"`   // leader, follower, candidate, shutdown
 	Term                 uint64                 `protobuf:"varint,8,opt,name=term,proto3" json:"term,omitempty"`
 	LastIndex            uint64                 `protobuf:"varint,9,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	CommitIndex          uint64                 `protobuf:"varint,10,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
 	AppliedIndex         uint64                 `protobuf:"varint,11,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Leader               string                 `protobuf:"bytes,12,opt,name=leader,proto3" json:"leader,omitempty"` // name; empty: none known
+	Leader               string                 `protobuf:"bytes,12,opt,name=leader,proto3" json:"leader,omitempty"` // name; empty: unknown
 	Members              []*MemberStatus        `protobuf:"bytes,13,rep,name=members,proto3" json:"members,omitempty"`
-	Jobs                 map[string]uint32      `protobuf:"bytes,14,rep,name=jobs,proto3" json:"jobs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`   // by state, of those still kept
+	Jobs                 map[string]uint32      `protobuf:"bytes,14,rep,name=jobs,proto3" json:"jobs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`   // retained jobs by state
 	Nodes                map[string]uint32      `protobuf:"bytes,15,rep,name=nodes,proto3" json:"nodes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by state
 	Policy               *PolicyStatus          `protobuf:"bytes,16,opt,name=policy,proto3" json:"policy,omitempty"`                                                                          // of the leader; unset elsewhere
-	Warnings             []string               `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`                                                                      // a sentence each
+	Warnings             []string               `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`                                                                      // one message each
 	SnapshotIndex        uint64                 `protobuf:"varint,18,opt,name=snapshot_index,json=snapshotIndex,proto3" json:"snapshot_index,omitempty"`
 	StartedAt            *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
-	User                 string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // who asked, as this controller knows them
+	User                 string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // the authenticated caller
 	UserRole             string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
 	Statistics           *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"`                                                      // only if requested
 	JobRetentionSeconds  uint64                 `protobuf:"varint,50,opt,name=job_retention_seconds,json=jobRetentionSeconds,proto3" json:"job_retention_seconds,omitempty"`      // its jobs.retention
@@ -3818,8 +3818,8 @@ func (x *CallStatistics) GetTotalMicroseconds() uint64 {
 
 type EventsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`    // what happened later than this comes first, as far as the state has it
-	Follow        bool                   `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"` // go on with what happens
+	After         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`    // first send the retained events after this time
+	Follow        bool                   `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"` // keep streaming new events
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3870,7 +3870,7 @@ func (x *EventsRequest) GetFollow() bool {
 
 type EventsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Events        []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"` // in the order in which they happened
+	Events        []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"` // oldest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3916,11 +3916,11 @@ type Event struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	At            *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=at,proto3" json:"at,omitempty"`
 	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`           // job, node, controller, cluster
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`           // a job's number as squeue shows it, or a name
-	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`         // that it came to
-	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`           // more, in words
-	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`           // of a job
-	Partition     string                 `protobuf:"bytes,7,opt,name=partition,proto3" json:"partition,omitempty"` // likewise
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`           // job ID as squeue shows it, or a name
+	State         string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`         // new state
+	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`           // details
+	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`           // job events only
+	Partition     string                 `protobuf:"bytes,7,opt,name=partition,proto3" json:"partition,omitempty"` // job events only
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: core/wire/cycle.proto
 
-// Scheduling cycles as they leave the cluster: to who records them, and in the file that comes of it.
+// Recorded scheduling cycles, as streamed to a client and stored in a recording file.
 
 package wire
 
@@ -112,7 +112,7 @@ func (x *RecordCyclesResponse) GetData() []byte {
 	return nil
 }
 
-// What stands first in a file of recorded cycles.
+// The first record of a recording file.
 type RecordingHeader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Format        uint32                 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
@@ -157,22 +157,22 @@ func (x *RecordingHeader) GetFormat() uint32 {
 	return 0
 }
 
-// One call of a policy: what it was asked, what it answered, what it took.
+// One call of a policy: its input, its plan and its cost.
 type RecordedCycle struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
-	Missed          uint64                 `protobuf:"varint,1,opt,name=missed,proto3" json:"missed,omitempty"` // calls after the one recorded last, and before this one, that are not recorded
+	Missed          uint64                 `protobuf:"varint,1,opt,name=missed,proto3" json:"missed,omitempty"` // calls dropped between the previous recorded call and this one
 	Policy          *PluginRef             `protobuf:"bytes,2,opt,name=policy,proto3" json:"policy,omitempty"`
 	Sha256          string                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"` // of the module, hex
 	Config          string                 `protobuf:"bytes,4,opt,name=config,proto3" json:"config,omitempty"` // JSON
 	FuelLimit       int64                  `protobuf:"varint,5,opt,name=fuel_limit,json=fuelLimit,proto3" json:"fuel_limit,omitempty"`
 	MemoryLimit     int64                  `protobuf:"varint,6,opt,name=memory_limit,json=memoryLimit,proto3" json:"memory_limit,omitempty"` // bytes
 	Fresh           bool                   `protobuf:"varint,7,opt,name=fresh,proto3" json:"fresh,omitempty"`                                // an instance was started for this call
-	Picture         []byte                 `protobuf:"bytes,8,opt,name=picture,proto3" json:"picture,omitempty"`                             // as sdk/abi encodes it
-	Plan            []byte                 `protobuf:"bytes,9,opt,name=plan,proto3" json:"plan,omitempty"`                                   // likewise; empty: the call failed
-	Fault           string                 `protobuf:"bytes,10,opt,name=fault,proto3" json:"fault,omitempty"`                                // its kind
+	Picture         []byte                 `protobuf:"bytes,8,opt,name=picture,proto3" json:"picture,omitempty"`                             // scheduling input, in the encoding of sdk/abi
+	Plan            []byte                 `protobuf:"bytes,9,opt,name=plan,proto3" json:"plan,omitempty"`                                   // in the encoding of sdk/abi; empty: the call failed
+	Fault           string                 `protobuf:"bytes,10,opt,name=fault,proto3" json:"fault,omitempty"`                                // kind of fault; empty: none
 	Cause           string                 `protobuf:"bytes,11,opt,name=cause,proto3" json:"cause,omitempty"`
 	Fuel            int64                  `protobuf:"varint,12,opt,name=fuel,proto3" json:"fuel,omitempty"`
-	Meter           uint32                 `protobuf:"varint,13,opt,name=meter,proto3" json:"meter,omitempty"` // the version of what counts fuel
+	Meter           uint32                 `protobuf:"varint,13,opt,name=meter,proto3" json:"meter,omitempty"` // version of the fuel meter
 	TookNanoseconds int64                  `protobuf:"varint,14,opt,name=took_nanoseconds,json=tookNanoseconds,proto3" json:"took_nanoseconds,omitempty"`
 	Data            *RecordedData          `protobuf:"bytes,15,opt,name=data,proto3" json:"data,omitempty"` // absent: the policy reads no state and no feeds
 	unknownFields   protoimpl.UnknownFields

@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/log.proto
 
-// What stands in the Raft log and in snapshots. A replica that reads a command it does
-// not know refuses to apply it and dies honestly: skipping would make replicas differ.
+// The contents of the Raft log and of snapshots. A replica exits rather than skip an unknown command, because
+// skipping it would cause state divergence.
 
 package wire
 
@@ -26,13 +26,13 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// One Raft log entry: commands that waited together, applied in order at one time.
+// One Raft log entry: a batch of commands, applied in order with one timestamp.
 type Entry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	TimeUnixNano  int64                  `protobuf:"varint,1,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // stamped by the leader, never going back
-	Commands      [][]byte               `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`                                // each a Command; none: a checkpoint, where replicas note their state to compare it
-	Restores      bool                   `protobuf:"varint,3,opt,name=restores,proto3" json:"restores,omitempty"`                               // one of them replaces the state, which may take long
-	FeatureLevel  uint32                 `protobuf:"varint,4,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`   // of the cluster from here on; 0: as before
+	TimeUnixNano  int64                  `protobuf:"varint,1,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // set by the leader; never decreases
+	Commands      [][]byte               `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`                                // encoded Commands; none: a checkpoint, at which replicas record their state for comparison
+	Restores      bool                   `protobuf:"varint,3,opt,name=restores,proto3" json:"restores,omitempty"`                               // one of the commands replaces the state, which may be slow
+	FeatureLevel  uint32                 `protobuf:"varint,4,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`   // the cluster's level from this entry on; 0: unchanged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,7 +142,7 @@ type Command struct {
 	//	*Command_RevokeCertificates
 	//	*Command_RemoveNodes
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
-	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // that the command is; none: it is nobody's to answer for
+	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // audit event of the command; not set: it is not audited
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -857,7 +857,7 @@ func (x *CreateToken) GetToken() *Token {
 type RevokeToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"` // who may revoke only their own; empty: an admin
+	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"` // revoke only if the token is this user's; empty: the caller is an admin
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1937,9 +1937,9 @@ type ApplyPlan struct {
 	Cycle         uint64                 `protobuf:"varint,2,opt,name=cycle,proto3" json:"cycle,omitempty"`
 	Starts        []*Start               `protobuf:"bytes,3,rep,name=starts,proto3" json:"starts,omitempty"`
 	Waits         []*Wait                `protobuf:"bytes,4,rep,name=waits,proto3" json:"waits,omitempty"`
-	Expired       []uint64               `protobuf:"varint,5,rep,packed,name=expired,proto3" json:"expired,omitempty"` // jobs that can no longer be over by their deadline
+	Expired       []uint64               `protobuf:"varint,5,rep,packed,name=expired,proto3" json:"expired,omitempty"` // jobs that can no longer finish by their deadline
 	Preempts      []*Preempt             `protobuf:"bytes,6,rep,name=preempts,proto3" json:"preempts,omitempty"`
-	Promises      []*Promise             `protobuf:"bytes,7,rep,name=promises,proto3" json:"promises,omitempty"` // that changed
+	Promises      []*Promise             `protobuf:"bytes,7,rep,name=promises,proto3" json:"promises,omitempty"` // backfill reservations that changed
 	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"`      // of the policy
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2031,13 +2031,13 @@ func (x *ApplyPlan) GetState() []*StateChange {
 	return nil
 }
 
-// When and where a job that waits is to start at the latest.
+// A backfill reservation: the latest start time and the nodes of a pending job.
 type Promise struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
-	Nodes         string                 `protobuf:"bytes,3,opt,name=nodes,proto3" json:"nodes,omitempty"`         // host list; empty: there is no promise any more
-	Partition     string                 `protobuf:"bytes,4,opt,name=partition,proto3" json:"partition,omitempty"` // of several that the job may run in; empty: its own
+	Nodes         string                 `protobuf:"bytes,3,opt,name=nodes,proto3" json:"nodes,omitempty"`         // host list; empty: the reservation is withdrawn
+	Partition     string                 `protobuf:"bytes,4,opt,name=partition,proto3" json:"partition,omitempty"` // chosen among the job's eligible partitions; empty: its current one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2100,7 +2100,7 @@ func (x *Promise) GetPartition() string {
 	return ""
 }
 
-// Running jobs make way for one that then starts.
+// Preempts running jobs for a job that then starts.
 type Preempt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Start         *Start                 `protobuf:"bytes,1,opt,name=start,proto3" json:"start,omitempty"`
@@ -2157,8 +2157,8 @@ type Start struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Job              uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Nodes            []string               `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Partition        string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"`                                          // of several that the job may run in; empty: its own
-	TimeLimitSeconds uint64                 `protobuf:"varint,4,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: its own
+	Partition        string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"`                                          // chosen among the job's eligible partitions; empty: its current one
+	TimeLimitSeconds uint64                 `protobuf:"varint,4,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: the job's own limit
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2334,10 +2334,10 @@ type JobReport struct {
 	Message        string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
 	ExitCode       int32                  `protobuf:"varint,6,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
 	Signal         int32                  `protobuf:"varint,7,opt,name=signal,proto3" json:"signal,omitempty"`
-	Unstarted      bool                   `protobuf:"varint,8,opt,name=unstarted,proto3" json:"unstarted,omitempty"`                                  // nothing of it ran
-	Drain          string                 `protobuf:"bytes,9,opt,name=drain,proto3" json:"drain,omitempty"`                                           // why the node must take no more jobs; empty: it may
+	Unstarted      bool                   `protobuf:"varint,8,opt,name=unstarted,proto3" json:"unstarted,omitempty"`                                  // the job never started on the node
+	Drain          string                 `protobuf:"bytes,9,opt,name=drain,proto3" json:"drain,omitempty"`                                           // reason to drain the node; empty: do not drain it
 	FaultyNode     string                 `protobuf:"bytes,10,opt,name=faulty_node,json=faultyNode,proto3" json:"faulty_node,omitempty"`              // the node whose own fault ended the attempt
-	UnknownUser    bool                   `protobuf:"varint,11,opt,name=unknown_user,json=unknownUser,proto3" json:"unknown_user,omitempty"`          // the node cannot find the job's user; the leader decides whose fault that is
+	UnknownUser    bool                   `protobuf:"varint,11,opt,name=unknown_user,json=unknownUser,proto3" json:"unknown_user,omitempty"`          // the node cannot resolve the job's user; the leader decides whether the node or the job is at fault
 	EndedAt        *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`                       // from an agent by its clock, in the log by the leader's; not set: now
 	RanNanoseconds int64                  `protobuf:"varint,13,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"` // from launch to end, by a monotonic clock; 0: not measured
 	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
@@ -2569,7 +2569,7 @@ func (x *ReportUsage) GetNodes() []*NodeUsage {
 	return nil
 }
 
-// What the tasks of a job used on a node where its script does not run.
+// The usage of a job's tasks on a node that does not run its script.
 type NodeUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -2966,7 +2966,7 @@ type Judgement struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Check         string                 `protobuf:"bytes,2,opt,name=check,proto3" json:"check,omitempty"`
-	Verdict       string                 `protobuf:"bytes,3,opt,name=verdict,proto3" json:"verdict,omitempty"` // fit, unfit; empty: stays as it was
+	Verdict       string                 `protobuf:"bytes,3,opt,name=verdict,proto3" json:"verdict,omitempty"` // fit, unfit; empty: unchanged
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Release       bool                   `protobuf:"varint,5,opt,name=release,proto3" json:"release,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3191,7 +3191,7 @@ type RestoreState struct {
 	Upload        string                 `protobuf:"bytes,1,opt,name=upload,proto3" json:"upload,omitempty"`
 	Foreign       bool                   `protobuf:"varint,2,opt,name=foreign,proto3" json:"foreign,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
-	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"` // at least; 0: no matter
+	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"` // minimum next job ID; 0: no minimum
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3257,9 +3257,9 @@ func (x *RestoreState) GetNextJob() uint64 {
 type ReplaceSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`  // core.ClusterSpec as JSON
-	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"` // index of the specification that the change was planned on
+	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"` // index of the specification that the change is based on
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
-	Bills         bool                   `protobuf:"varint,4,opt,name=bills,proto3" json:"bills,omitempty"` // jobs are billed from now on, if they were not
+	Bills         bool                   `protobuf:"varint,4,opt,name=bills,proto3" json:"bills,omitempty"` // enables usage accounting for fair share from now on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3322,15 +3322,15 @@ func (x *ReplaceSpec) GetBills() bool {
 	return false
 }
 
-// What a snapshot file says of itself before the state: core/consensus frames it.
+// The metadata that precedes the state in a snapshot file. core/consensus frames it.
 type SnapshotLabel struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`                                     // of the last entry in the state
 	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`                                       // of that entry
 	TimeUnixNano  int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of the last command in the state; 0: none
 	ClusterId     string                 `protobuf:"bytes,4,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Cluster       string                 `protobuf:"bytes,5,opt,name=cluster,proto3" json:"cluster,omitempty"`                                // the human name
-	Version       string                 `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`                                // of the Rowel that wrote it
+	Cluster       string                 `protobuf:"bytes,5,opt,name=cluster,proto3" json:"cluster,omitempty"`                                // cluster name
+	Version       string                 `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`                                // Rowel version of the writer
 	FeatureLevel  uint32                 `protobuf:"varint,7,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster; 0: the first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3742,7 +3742,7 @@ type SnapshotRecord_Job struct {
 }
 
 type SnapshotRecord_EndedAttempt struct {
-	EndedAttempt *Job `protobuf:"bytes,40,opt,name=ended_attempt,json=endedAttempt,proto3,oneof"` // of a job that was queued again
+	EndedAttempt *Job `protobuf:"bytes,40,opt,name=ended_attempt,json=endedAttempt,proto3,oneof"` // earlier attempt of a requeued job
 }
 
 type SnapshotRecord_Payload struct {
@@ -3875,7 +3875,7 @@ type SnapshotHeader struct {
 	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
 	PluginsSeeded bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
 	RestoredIndex uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"` // of the entry that last replaced the state; 0: none
-	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                // how often that was
+	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                // number of restores so far
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3959,14 +3959,14 @@ func (x *SnapshotHeader) GetRestores() uint32 {
 	return 0
 }
 
-// The specification of the cluster, once there is one; at most one record.
+// The cluster's specification, if one was applied; at most one record.
 type StoredSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`    // core.ClusterSpec as JSON, without plugins: their slots say what is active
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // of the entry that made it
+	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`    // core.ClusterSpec as JSON, without plugins, which are in the slots
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // of the entry that applied it
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
 	TimeUnixNano  int64                  `protobuf:"varint,4,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
-	Bills         bool                   `protobuf:"varint,5,opt,name=bills,proto3" json:"bills,omitempty"` // what jobs use is billed
+	Bills         bool                   `protobuf:"varint,5,opt,name=bills,proto3" json:"bills,omitempty"` // usage accounting for fair share is enabled
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4166,7 +4166,7 @@ func (x *StoredEviction) GetAgent() string {
 	return ""
 }
 
-// Finished steps on their way to the histories.
+// Finished steps that are retained until the histories have them.
 type StoredSteps struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Batch         *StepBatch             `protobuf:"bytes,1,opt,name=batch,proto3" json:"batch,omitempty"`
@@ -4227,7 +4227,7 @@ func (x *StoredSteps) GetTimeUnixNano() int64 {
 	return 0
 }
 
-// What a user's jobs in an account have cost, for fair share.
+// The fair-share usage of one user in one account.
 type StoredBill struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -4296,12 +4296,12 @@ func (x *StoredBill) GetTimeUnixNano() int64 {
 	return 0
 }
 
-// The payload of the jobs whose PayloadID is job, until none of them is left.
+// The payload of the jobs whose PayloadID is job, kept while any of them exists.
 type StoredPayload struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Job             uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Payload         *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
-	Unfinished      uint32                 `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`                                    // elements not over yet
+	Unfinished      uint32                 `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`                                    // number of unfinished elements
 	RetiredUnixNano int64                  `protobuf:"varint,4,opt,name=retired_unix_nano,json=retiredUnixNano,proto3" json:"retired_unix_nano,omitempty"` // when the last element ended, if none is unfinished
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -4425,8 +4425,8 @@ func (x *StoredRequest) GetTimeUnixNano() int64 {
 	return 0
 }
 
-// Closes the stream: a snapshot without it was cut short. Behind it stand eight bytes,
-// the CRC-64/ECMA of everything before them, big-endian.
+// Ends the stream: a snapshot without it is truncated. Eight bytes follow it: the big-endian CRC-64/ECMA of all
+// preceding bytes.
 type SnapshotEnd struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       uint64                 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"` // before this one

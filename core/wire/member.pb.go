@@ -4,9 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/member.proto
 
-// The cluster's controllers: who is a member, in which role, and how each does. Changes
-// are the leader's; any controller passes them on. A server is named by its name, its ID
-// or its Raft address.
+// Cluster membership: the controllers, their roles and their health. Any controller forwards changes to the
+// leader. A server is identified by its name, ID or Raft address.
 
 package wire
 
@@ -35,9 +34,9 @@ type MemberStatus struct {
 	ApiAddress    string                 `protobuf:"bytes,4,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"` // empty: not known yet
 	Voter         bool                   `protobuf:"varint,5,opt,name=voter,proto3" json:"voter,omitempty"`
 	Leader        bool                   `protobuf:"varint,6,opt,name=leader,proto3" json:"leader,omitempty"`
-	Role          string                 `protobuf:"bytes,7,opt,name=role,proto3" json:"role,omitempty"`                                   // leader, voter, non-voter, or standby: a non-voter that gets no vote by itself
+	Role          string                 `protobuf:"bytes,7,opt,name=role,proto3" json:"role,omitempty"`                                   // leader, voter, non-voter, or standby (a non-voter that is not promoted automatically)
 	Version       string                 `protobuf:"bytes,8,opt,name=version,proto3" json:"version,omitempty"`                             // empty: not known yet
-	Health        string                 `protobuf:"bytes,9,opt,name=health,proto3" json:"health,omitempty"`                               // ok, catching-up, unreachable, unstable; unknown where the leader was not asked
+	Health        string                 `protobuf:"bytes,9,opt,name=health,proto3" json:"health,omitempty"`                               // ok, catching-up, unreachable, unstable; unknown in a follower's response
 	LastContact   *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=last_contact,json=lastContact,proto3" json:"last_contact,omitempty"` // when it last answered the leader; unset: never, or not known here
 	MatchIndex    uint64                 `protobuf:"varint,11,opt,name=match_index,json=matchIndex,proto3" json:"match_index,omitempty"`   // the last entry that it is known to have on disk
 	Lag           uint64                 `protobuf:"varint,12,opt,name=lag,proto3" json:"lag,omitempty"`                                   // entries of the leader's log that it is not known to have
@@ -161,7 +160,7 @@ func (x *MemberStatus) GetLag() uint64 {
 
 type ListMembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"` // answer from this controller, whatever it knows
+	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"` // read this controller's replica, which may lag
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -206,7 +205,7 @@ func (x *ListMembersRequest) GetStale() bool {
 type ListMembersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []*MemberStatus        `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"` // the leader first, then by name
-	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`           // by the clock that last_contact is read from
+	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`           // server time, the reference for last_contact
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -585,7 +584,7 @@ func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
 
 type TransferLeadershipRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"` // empty: the voter that holds most of the log
+	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"` // empty: the most up-to-date voter
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -629,7 +628,7 @@ func (x *TransferLeadershipRequest) GetServer() string {
 
 type TransferLeadershipResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Leader        string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"` // name of who leads now
+	Leader        string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"` // name of the new leader
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -4,8 +4,7 @@
 // 	protoc        (unknown)
 // source: core/wire/plugin.proto
 
-// Installing, activating and undoing plugins. Changes are the leader's; any controller
-// passes them on.
+// Installation, activation and rollback of plugins. Any controller forwards changes to the leader.
 
 package wire
 
@@ -110,7 +109,7 @@ func (*InstallPluginRequest_Data) isInstallPluginRequest_Part() {}
 
 type InstallPluginHeader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`       // hex; empty: whatever comes
+	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`       // expected checksum, hex; empty: not checked
 	Signature     string                 `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"` // the text of a minisign signature; empty: none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -732,7 +731,7 @@ type ListPluginsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Plugins       []*Plugin              `protobuf:"bytes,1,rep,name=plugins,proto3" json:"plugins,omitempty"`     // by name and version
 	Slots         []*PluginSlot          `protobuf:"bytes,2,rep,name=slots,proto3" json:"slots,omitempty"`         // policies, then admissions and checks in their order
-	Standings     []*PluginStanding      `protobuf:"bytes,3,rep,name=standings,proto3" json:"standings,omitempty"` // of what runs on the leader
+	Standings     []*PluginStanding      `protobuf:"bytes,3,rep,name=standings,proto3" json:"standings,omitempty"` // status of the plugins that run on the leader
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -788,13 +787,13 @@ func (x *ListPluginsResponse) GetStandings() []*PluginStanding {
 	return nil
 }
 
-// How a plugin does on the leader.
+// The runtime status of a plugin on the leader.
 type PluginStanding struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Plugin          *PluginRef             `protobuf:"bytes,1,opt,name=plugin,proto3" json:"plugin,omitempty"`
 	Kind            string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
-	Slot            string                 `protobuf:"bytes,3,opt,name=slot,proto3" json:"slot,omitempty"`   // the slot's name; of a policy outside the state empty
-	State           string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"` // active, open (its circuit), starting, failed (does not start), standby
+	Slot            string                 `protobuf:"bytes,3,opt,name=slot,proto3" json:"slot,omitempty"`   // slot name; empty for a policy outside the replicated state
+	State           string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"` // active, open (circuit breaker tripped), starting, failed (cannot start), standby
 	Sha256          string                 `protobuf:"bytes,5,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	Calls           uint64                 `protobuf:"varint,6,opt,name=calls,proto3" json:"calls,omitempty"`
 	Strikes         uint64                 `protobuf:"varint,7,opt,name=strikes,proto3" json:"strikes,omitempty"`
@@ -976,7 +975,7 @@ func (x *ShowPluginRequest) GetVersion() string {
 type ShowPluginResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Plugins       []*Plugin              `protobuf:"bytes,1,rep,name=plugins,proto3" json:"plugins,omitempty"`
-	Slots         []*PluginSlot          `protobuf:"bytes,2,rep,name=slots,proto3" json:"slots,omitempty"` // that the plugin is or was in
+	Slots         []*PluginSlot          `protobuf:"bytes,2,rep,name=slots,proto3" json:"slots,omitempty"` // slots in which the plugin is or was active
 	Standings     []*PluginStanding      `protobuf:"bytes,3,rep,name=standings,proto3" json:"standings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1160,7 +1159,7 @@ func (*ReportShadowRequest) Descriptor() ([]byte, []int) {
 // See core/shadow.Report.
 type ReportShadowResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
-	Plugin           *PluginRef             `protobuf:"bytes,1,opt,name=plugin,proto3" json:"plugin,omitempty"` // unset: none is tried
+	Plugin           *PluginRef             `protobuf:"bytes,1,opt,name=plugin,proto3" json:"plugin,omitempty"` // unset: no shadow policy
 	Since            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
 	Cycles           uint64                 `protobuf:"varint,3,opt,name=cycles,proto3" json:"cycles,omitempty"`
 	Skipped          uint64                 `protobuf:"varint,4,opt,name=skipped,proto3" json:"skipped,omitempty"`

@@ -32,11 +32,11 @@ type Plugin struct {
 	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"` // policy, check, admission
 	Description   string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
 	ConfigSchema  string                 `protobuf:"bytes,5,opt,name=config_schema,json=configSchema,proto3" json:"config_schema,omitempty"`
-	Grants        []string               `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"` // that it asks for
+	Grants        []string               `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"` // requested grants
 	OnFailure     string                 `protobuf:"bytes,7,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
 	Sha256        string                 `protobuf:"bytes,8,opt,name=sha256,proto3" json:"sha256,omitempty"`        // of the module, hex
 	Size          uint64                 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`           // of the module in bytes
-	Signature     string                 `protobuf:"bytes,10,opt,name=signature,proto3" json:"signature,omitempty"` // in minisign's form; empty: not signed
+	Signature     string                 `protobuf:"bytes,10,opt,name=signature,proto3" json:"signature,omitempty"` // minisign signature; empty: not signed
 	InstalledBy   string                 `protobuf:"bytes,11,opt,name=installed_by,json=installedBy,proto3" json:"installed_by,omitempty"`
 	InstalledAt   *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=installed_at,json=installedAt,proto3" json:"installed_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -214,7 +214,7 @@ type Activation struct {
 	Plugin        *PluginRef             `protobuf:"bytes,1,opt,name=plugin,proto3" json:"plugin,omitempty"`
 	Sha256        string                 `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	Config        string                 `protobuf:"bytes,3,opt,name=config,proto3" json:"config,omitempty"` // JSON
-	Grants        []string               `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"` // that it was given
+	Grants        []string               `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"` // grants given
 	By            string                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
 	At            *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=at,proto3" json:"at,omitempty"`
 	Index         uint64                 `protobuf:"varint,7,opt,name=index,proto3" json:"index,omitempty"`
@@ -309,14 +309,14 @@ func (x *Activation) GetRoutine() *Routine {
 	return nil
 }
 
-// When a check is asked, and how its verdicts count. 0 and empty: the default.
+// The schedule and thresholds of a health check. 0 and empty select the default.
 type Routine struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	IntervalSeconds uint64                 `protobuf:"varint,1,opt,name=interval_seconds,json=intervalSeconds,proto3" json:"interval_seconds,omitempty"`
 	FailAfter       uint32                 `protobuf:"varint,2,opt,name=fail_after,json=failAfter,proto3" json:"fail_after,omitempty"`
 	RecoverAfter    uint32                 `protobuf:"varint,3,opt,name=recover_after,json=recoverAfter,proto3" json:"recover_after,omitempty"`
-	When            string                 `protobuf:"bytes,4,opt,name=when,proto3" json:"when,omitempty"` // idle
-	On              string                 `protobuf:"bytes,5,opt,name=on,proto3" json:"on,omitempty"`     // leader
+	When            string                 `protobuf:"bytes,4,opt,name=when,proto3" json:"when,omitempty"` // "idle": run with exclusive use of an idle node
+	On              string                 `protobuf:"bytes,5,opt,name=on,proto3" json:"on,omitempty"`     // "leader": run on the leader instead of each node
 	MaxUnavailable  uint32                 `protobuf:"varint,6,opt,name=max_unavailable,json=maxUnavailable,proto3" json:"max_unavailable,omitempty"`
 	Partitions      string                 `protobuf:"bytes,7,opt,name=partitions,proto3" json:"partitions,omitempty"` // comma-separated; empty: all nodes
 	Select          string                 `protobuf:"bytes,8,opt,name=select,proto3" json:"select,omitempty"`         // label selector; empty: all nodes
@@ -413,9 +413,9 @@ func (x *Routine) GetSelect() string {
 type PluginSlot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // of a policy: its partition, empty for the cluster's; of the others: the plugin
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // policy: its partition, empty for the cluster's; otherwise the plugin name
 	Position      uint32                 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
-	Active        *Activation            `protobuf:"bytes,4,opt,name=active,proto3" json:"active,omitempty"` // unset: empty
+	Active        *Activation            `protobuf:"bytes,4,opt,name=active,proto3" json:"active,omitempty"` // unset: the slot is empty
 	Before        []*Activation          `protobuf:"bytes,5,rep,name=before,proto3" json:"before,omitempty"`
 	ResetIndex    uint64                 `protobuf:"varint,6,opt,name=reset_index,json=resetIndex,proto3" json:"reset_index,omitempty"`
 	ModifyIndex   uint64                 `protobuf:"varint,7,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
@@ -1166,7 +1166,7 @@ func (x *SealSeeds) GetBy() string {
 	return ""
 }
 
-// A module on its way, without its bytes.
+// An upload in progress, without its bytes.
 type StoredUpload struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Upload        string                 `protobuf:"bytes,1,opt,name=upload,proto3" json:"upload,omitempty"`

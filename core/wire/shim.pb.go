@@ -4,9 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/shim.proto
 
-// What an agent and the shim that owns a job say to each other on one machine, over a
-// Unix socket, each message with its length before it. An agent must understand the
-// shims of older versions, whose jobs it takes over after an upgrade.
+// The protocol between an agent and the shim that supervises a job: length-prefixed messages on a Unix socket. An
+// agent must understand older shims, because it adopts their jobs after an upgrade.
 
 package wire
 
@@ -227,13 +226,13 @@ type RunJob struct {
 	Node              string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	KillWait          *durationpb.Duration   `protobuf:"bytes,3,opt,name=kill_wait,json=killWait,proto3" json:"kill_wait,omitempty"` // from SIGTERM to SIGKILL
 	Share             *Share                 `protobuf:"bytes,4,opt,name=share,proto3" json:"share,omitempty"`
-	TmpDir            string                 `protobuf:"bytes,5,opt,name=tmp_dir,json=tmpDir,proto3" json:"tmp_dir,omitempty"` // where the job gets a temporary directory of its own
+	TmpDir            string                 `protobuf:"bytes,5,opt,name=tmp_dir,json=tmpDir,proto3" json:"tmp_dir,omitempty"` // parent of the job's private temporary directory
 	ControlGroups     bool                   `protobuf:"varint,6,opt,name=control_groups,json=controlGroups,proto3" json:"control_groups,omitempty"`
-	MaxProcesses      uint64                 `protobuf:"varint,7,opt,name=max_processes,json=maxProcesses,proto3" json:"max_processes,omitempty"` // 0: any number
+	MaxProcesses      uint64                 `protobuf:"varint,7,opt,name=max_processes,json=maxProcesses,proto3" json:"max_processes,omitempty"` // 0: unlimited
 	Hooks             *Hooks                 `protobuf:"bytes,8,opt,name=hooks,proto3" json:"hooks,omitempty"`
-	MaxOutput         uint64                 `protobuf:"varint,9,opt,name=max_output,json=maxOutput,proto3" json:"max_output,omitempty"`                         // bytes of each of its files in the spool; 0: any
-	Container         []string               `protobuf:"bytes,10,rep,name=container,proto3" json:"container,omitempty"`                                          // what runs a program in the image that the job asks for
-	Host              bool                   `protobuf:"varint,11,opt,name=host,proto3" json:"host,omitempty"`                                                   // it runs tasks for callers: task prolog and epilog are for those
+	MaxOutput         uint64                 `protobuf:"varint,9,opt,name=max_output,json=maxOutput,proto3" json:"max_output,omitempty"`                         // bytes per output file in the spool; 0: unlimited
+	Container         []string               `protobuf:"bytes,10,rep,name=container,proto3" json:"container,omitempty"`                                          // command prefix that runs a program in the job's container image
+	Host              bool                   `protobuf:"varint,11,opt,name=host,proto3" json:"host,omitempty"`                                                   // the program is a task host, so the task prolog and epilog apply to its tasks instead
 	UnkillableTimeout *durationpb.Duration   `protobuf:"bytes,12,opt,name=unkillable_timeout,json=unkillableTimeout,proto3" json:"unkillable_timeout,omitempty"` // from SIGKILL to draining the node; 0: a minute
 	HostCommand       []string               `protobuf:"bytes,13,rep,name=host_command,json=hostCommand,proto3" json:"host_command,omitempty"`                   // what start_host runs
 	unknownFields     protoimpl.UnknownFields
@@ -361,12 +360,12 @@ func (x *RunJob) GetHostCommand() []string {
 	return nil
 }
 
-// Programs of the node's operator, each a path or empty.
+// The node's prolog and epilog programs. Each is a path, or empty.
 type Hooks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Prolog        string                 `protobuf:"bytes,1,opt,name=prolog,proto3" json:"prolog,omitempty"`                           // before the job, as the agent's user
 	Epilog        string                 `protobuf:"bytes,2,opt,name=epilog,proto3" json:"epilog,omitempty"`                           // after it
-	TaskProlog    string                 `protobuf:"bytes,3,opt,name=task_prolog,json=taskProlog,proto3" json:"task_prolog,omitempty"` // before the job's program and each of its tasks, as its user and where that runs
+	TaskProlog    string                 `protobuf:"bytes,3,opt,name=task_prolog,json=taskProlog,proto3" json:"task_prolog,omitempty"` // before the job's program and each task, with the same user and environment
 	TaskEpilog    string                 `protobuf:"bytes,4,opt,name=task_epilog,json=taskEpilog,proto3" json:"task_epilog,omitempty"`
 	Timeout       *durationpb.Duration   `protobuf:"bytes,5,opt,name=timeout,proto3" json:"timeout,omitempty"` // of each
 	unknownFields protoimpl.UnknownFields
@@ -438,8 +437,8 @@ func (x *Hooks) GetTimeout() *durationpb.Duration {
 	return nil
 }
 
-// What a job has of its node, by number. It is set when the node binds jobs to CPUs, or
-// has devices.
+// The CPUs and devices of a node that a job has, by number. It is set if the node binds jobs to CPUs, or has
+// devices.
 type Share struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Cpus             []uint32               `protobuf:"varint,1,rep,packed,name=cpus,proto3" json:"cpus,omitempty"` // none: any
@@ -455,7 +454,7 @@ type Share struct {
 	Strict           bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                               // the specification's slurm.strict
 	Isolated         bool                   `protobuf:"varint,12,opt,name=isolated,proto3" json:"isolated,omitempty"`                                           // the job can open only its own GPUs, which its libraries therefore number from 0
 	DefaultMemoryMib uint64                 `protobuf:"varint,13,opt,name=default_memory_mib,json=defaultMemoryMib,proto3" json:"default_memory_mib,omitempty"` // limit of a job that asked for no memory; 0: none
-	Remote           bool                   `protobuf:"varint,14,opt,name=remote,proto3" json:"remote,omitempty"`                                               // the job's first node is another, so it may be over without this node knowing yet
+	Remote           bool                   `protobuf:"varint,14,opt,name=remote,proto3" json:"remote,omitempty"`                                               // another node is the job's first, so the job may finish before this node learns of it
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -725,8 +724,8 @@ func (x *Device) GetNumaNodes() []uint32 {
 	return nil
 }
 
-// SIGTERM, the kill wait, SIGKILL. The job's report will be this one with its exit
-// status added, unless it was told to end before.
+// Sends SIGTERM, and SIGKILL after the kill wait. The job's report will be this one plus its exit status, unless
+// the job was already being terminated.
 type EndJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Report        *JobReport             `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
@@ -874,7 +873,7 @@ type ShimNews_Hello struct {
 }
 
 type ShimNews_Ended struct {
-	Ended *JobReport `protobuf:"bytes,2,opt,name=ended,proto3,oneof"` // is in the spool too
+	Ended *JobReport `protobuf:"bytes,2,opt,name=ended,proto3,oneof"` // also stored in the spool
 }
 
 type ShimNews_Step struct {
@@ -896,7 +895,7 @@ func (*ShimNews_StepAnswer) isShimNews_Kind() {}
 type ShimHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Running       *RunningJob            `protobuf:"bytes,1,opt,name=running,proto3" json:"running,omitempty"`                                      // unset: it owns no job
-	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`                                          // what that has of the node
+	Share         *Share                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`                                          // resources of that job on this node
 	SetsTimeLimit bool                   `protobuf:"varint,40,opt,name=sets_time_limit,json=setsTimeLimit,proto3" json:"sets_time_limit,omitempty"` // it obeys SetTimeLimit
 	ManagesSteps  bool                   `protobuf:"varint,3,opt,name=manages_steps,json=managesSteps,proto3" json:"manages_steps,omitempty"`       // that job has a step manager in this shim
 	Uid           uint32                 `protobuf:"varint,4,opt,name=uid,proto3" json:"uid,omitempty"`                                             // of that job

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: core/wire/snapshot.proto
 
-// Snapshots of the whole replicated state, as files that leave the cluster.
+// Backup and restore of the replicated state.
 
 package wire
 
@@ -234,8 +234,8 @@ func (*RestoreSnapshotRequest_Data) isRestoreSnapshotRequest_Part() {}
 
 type RestoreSnapshotHeader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Foreign       bool                   `protobuf:"varint,1,opt,name=foreign,proto3" json:"foreign,omitempty"`                // take a snapshot of another cluster too
-	NextJob       uint64                 `protobuf:"varint,2,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"` // the next job's ID is at least this one; 0: no matter
+	Foreign       bool                   `protobuf:"varint,1,opt,name=foreign,proto3" json:"foreign,omitempty"`                // accept a snapshot of another cluster
+	NextJob       uint64                 `protobuf:"varint,2,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"` // minimum next job ID; 0: no minimum
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,7 +286,7 @@ func (x *RestoreSnapshotHeader) GetNextJob() uint64 {
 
 type RestoreSnapshotResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          uint64                 `protobuf:"varint,1,opt,name=jobs,proto3" json:"jobs,omitempty"` // in the state now
+	Jobs          uint64                 `protobuf:"varint,1,opt,name=jobs,proto3" json:"jobs,omitempty"` // number of jobs after the restore
 	NextJob       uint64                 `protobuf:"varint,2,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
 	Stopped       uint64                 `protobuf:"varint,3,opt,name=stopped,proto3" json:"stopped,omitempty"`                                  // running jobs that the restore ended
 	TokensDropped uint64                 `protobuf:"varint,4,opt,name=tokens_dropped,json=tokensDropped,proto3" json:"tokens_dropped,omitempty"` // unexpired tokens of the snapshot that this cluster does not have

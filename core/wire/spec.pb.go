@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: core/wire/spec.proto
 
-// The cluster's specification, and what is taken of its limits.
+// The cluster's specification, and the usage of its limits.
 
 package wire
 
@@ -26,7 +26,7 @@ const (
 
 type GetSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                   // answer from this replica, whatever it has
+	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                   // read this controller's replica, which may lag
 	FeatureLevel  uint32                 `protobuf:"varint,2,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the client's; newer keys are left out of the answer. 0 counts as 3
 	OnlySlurm     bool                   `protobuf:"varint,3,opt,name=only_slurm,json=onlySlurm,proto3" json:"only_slurm,omitempty"`          // leave out everything but the slurm block
 	unknownFields protoimpl.UnknownFields
@@ -87,7 +87,7 @@ func (x *GetSpecRequest) GetOnlySlurm() bool {
 type GetSpecResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`    // JSON, as `rowel export --json` prints it
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // to plan a change on
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // log index of the specification; pass it to Replace as seen
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -139,8 +139,8 @@ func (x *GetSpecResponse) GetIndex() uint64 {
 type ReplaceSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`
-	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`                                     // the index that the change was planned on
-	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                   // only say whether it would be done
+	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`                                     // index of the specification that the change is based on
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                   // validate without applying
 	FeatureLevel  uint32                 `protobuf:"varint,4,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the client's; newer keys that it does not send keep their values. 0 counts as 3
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -207,7 +207,7 @@ func (x *ReplaceSpecRequest) GetFeatureLevel() uint32 {
 type ReplaceSpecResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Unchanged     bool                   `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"` // it was so before
+	Unchanged     bool                   `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"` // the specification was already equal
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -348,9 +348,9 @@ type LimitUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`     // qos, account, member, license
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // of the QOS, account or license
-	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`       // whose jobs; empty: everybody's
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`       // empty: all users
 	Measure       string                 `protobuf:"bytes,4,opt,name=measure,proto3" json:"measure,omitempty"` // jobs, submitted, nodes, cpus, memory_mib, gpus, gres, licenses
-	Gres          string                 `protobuf:"bytes,5,opt,name=gres,proto3" json:"gres,omitempty"`       // of gres: NAME or NAME:TYPE
+	Gres          string                 `protobuf:"bytes,5,opt,name=gres,proto3" json:"gres,omitempty"`       // if measure is gres: NAME or NAME:TYPE
 	Used          uint64                 `protobuf:"varint,6,opt,name=used,proto3" json:"used,omitempty"`
 	Most          uint64                 `protobuf:"varint,7,opt,name=most,proto3" json:"most,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -482,7 +482,7 @@ func (x *SharesRequest) GetStale() bool {
 
 type SharesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shares        []*FairShare           `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"` // an account before what is below it
+	Shares        []*FairShare           `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"` // parents before children
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -524,17 +524,17 @@ func (x *SharesResponse) GetShares() []*FairShare {
 	return nil
 }
 
-// How an account, or a user in one, stands in fair share.
+// The fair-share values of an account, or of a user in an account.
 type FairShare struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"` // empty: the root
 	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`       // empty: the account as a whole
 	Depth         uint32                 `protobuf:"varint,3,opt,name=depth,proto3" json:"depth,omitempty"`    // below the root
 	Shares        uint32                 `protobuf:"varint,4,opt,name=shares,proto3" json:"shares,omitempty"`
-	Part          float64                `protobuf:"fixed64,5,opt,name=part,proto3" json:"part,omitempty"`                         // of what its parent has
-	Cost          uint64                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`                          // thousandths of billed seconds, of which half counts after each half-life
-	PartUsed      float64                `protobuf:"fixed64,7,opt,name=part_used,json=partUsed,proto3" json:"part_used,omitempty"` // of the cost of all below its parent
-	Factor        float64                `protobuf:"fixed64,8,opt,name=factor,proto3" json:"factor,omitempty"`                     // of a user: from 0 to 1
+	Part          float64                `protobuf:"fixed64,5,opt,name=part,proto3" json:"part,omitempty"`                         // fraction of the parent's shares
+	Cost          uint64                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`                          // usage in thousandths of billed seconds, decayed by the half-life
+	PartUsed      float64                `protobuf:"fixed64,7,opt,name=part_used,json=partUsed,proto3" json:"part_used,omitempty"` // fraction of the parent's usage
+	Factor        float64                `protobuf:"fixed64,8,opt,name=factor,proto3" json:"factor,omitempty"`                     // fair-share factor from 0 to 1; users only
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -4,9 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/step.proto
 
-// What one `rowel run` and the hosts of its tasks, one on each node, say to each other.
-// Their messages pass through agents and the leader, which may lose them: both ends repeat
-// what the other has not confirmed.
+// The protocol between one `rowel run` (the caller) and its task hosts, one on each node. Agents and the leader
+// relay the messages and may drop them, so both ends retransmit unconfirmed messages.
 
 package wire
 
@@ -87,14 +86,14 @@ type StepMessage struct {
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`                               // of the host
 	Caller        string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                           // a random name for one `rowel run`
-	CallerNode    string                 `protobuf:"bytes,5,opt,name=caller_node,json=callerNode,proto3" json:"caller_node,omitempty"` // whose agent passes on what is for the caller; empty: it follows a controller
-	ToCaller      bool                   `protobuf:"varint,6,opt,name=to_caller,json=toCaller,proto3" json:"to_caller,omitempty"`      // else it is for the host
-	Number        uint64                 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`                          // counts what one end says to the other, from 1; 0: it says nothing but what follows
-	Confirmed     uint64                 `protobuf:"varint,8,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                    // all up to this number has come from the other end
-	Undelivered   string                 `protobuf:"bytes,9,opt,name=undelivered,proto3" json:"undelivered,omitempty"`                 // a sentence from somebody on the way: why there is no other end
-	Body          *StepBody              `protobuf:"bytes,10,opt,name=body,proto3" json:"body,omitempty"`                              // not set: the sender lives
+	CallerNode    string                 `protobuf:"bytes,5,opt,name=caller_node,json=callerNode,proto3" json:"caller_node,omitempty"` // node whose agent delivers to the caller; empty: the caller streams from a controller
+	ToCaller      bool                   `protobuf:"varint,6,opt,name=to_caller,json=toCaller,proto3" json:"to_caller,omitempty"`      // otherwise the message is for the host
+	Number        uint64                 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`                          // sequence number in this direction, from 1; 0: the message is not sequenced
+	Confirmed     uint64                 `protobuf:"varint,8,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                    // cumulative acknowledgement of the other end's messages
+	Undelivered   string                 `protobuf:"bytes,9,opt,name=undelivered,proto3" json:"undelivered,omitempty"`                 // error from a relay: why the other end is unreachable
+	Body          *StepBody              `protobuf:"bytes,10,opt,name=body,proto3" json:"body,omitempty"`                              // not set: a keepalive
 	Manager       bool                   `protobuf:"varint,11,opt,name=manager,proto3" json:"manager,omitempty"`                       // the other end is the job's step manager, on its first node, instead of a host
-	Received      uint64                 `protobuf:"varint,12,opt,name=received,proto3" json:"received,omitempty"`                     // all up to this number has come and need not be repeated, even if it is not confirmed
+	Received      uint64                 `protobuf:"varint,12,opt,name=received,proto3" json:"received,omitempty"`                     // messages up to this number have arrived and need no retransmission, even if unconfirmed
 	Final         bool                   `protobuf:"varint,13,opt,name=final,proto3" json:"final,omitempty"`                           // with undelivered: the caller has exited
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -410,7 +409,7 @@ type StepBody_Input struct {
 }
 
 type StepBody_Output struct {
-	Output *TaskOutput `protobuf:"bytes,3,opt,name=output,proto3,oneof"` // from a host, like what follows
+	Output *TaskOutput `protobuf:"bytes,3,opt,name=output,proto3,oneof"` // from a host, like the following fields
 }
 
 type StepBody_End struct {
@@ -482,7 +481,7 @@ func (*StepBody_Attach) isStepBody_Kind() {}
 // The tasks of a step on one node.
 type StartTasks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Argv          []string               `protobuf:"bytes,1,rep,name=argv,proto3" json:"argv,omitempty"` // empty: none, it only watches that the caller lives
+	Argv          []string               `protobuf:"bytes,1,rep,name=argv,proto3" json:"argv,omitempty"` // empty: no tasks; the host only monitors the caller
 	Environment   []string               `protobuf:"bytes,2,rep,name=environment,proto3" json:"environment,omitempty"`
 	Directory     string                 `protobuf:"bytes,3,opt,name=directory,proto3" json:"directory,omitempty"`
 	First         uint32                 `protobuf:"varint,4,opt,name=first,proto3" json:"first,omitempty"` // their ranks: first, first+1, ...
@@ -717,7 +716,7 @@ type TaskOptions struct {
 	Append        bool                   `protobuf:"varint,7,opt,name=append,proto3" json:"append,omitempty"` // to output files
 	Label         bool                   `protobuf:"varint,8,opt,name=label,proto3" json:"label,omitempty"`   // the lines in output files
 	Unbuffered    bool                   `protobuf:"varint,9,opt,name=unbuffered,proto3" json:"unbuffered,omitempty"`
-	Prolog        string                 `protobuf:"bytes,10,opt,name=prolog,proto3" json:"prolog,omitempty"` // programs of the user's, around each task
+	Prolog        string                 `protobuf:"bytes,10,opt,name=prolog,proto3" json:"prolog,omitempty"` // the user's task prolog and epilog
 	Epilog        string                 `protobuf:"bytes,11,opt,name=epilog,proto3" json:"epilog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1038,8 +1037,8 @@ func (x *WindowSize) GetColumns() uint32 {
 type TaskInput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`      // for those tasks that read standard input
-	End           bool                   `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`       // of that
-	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"` // for all
+	End           bool                   `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`       // end of standard input
+	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"` // for all tasks
 	Resized       *WindowSize            `protobuf:"bytes,4,opt,name=resized,proto3" json:"resized,omitempty"`
 	Terminate     bool                   `protobuf:"varint,5,opt,name=terminate,proto3" json:"terminate,omitempty"`                     // SIGTERM once, and SIGKILL after the kill wait
 	Notice        string                 `protobuf:"bytes,6,opt,name=notice,proto3" json:"notice,omitempty"`                            // a line for the standard error of the node's first task
@@ -1403,8 +1402,8 @@ func (x *EndHold) GetExitCode() uint32 {
 type StepTransit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Message       *StepMessage           `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
-	Uid           uint32                 `protobuf:"varint,2,opt,name=uid,proto3" json:"uid,omitempty"` // of the process that sends, by its kernel's word; towards an agent: of the one that may have it
-	Job           *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`  // towards an agent, with what begins a step: to start a host for it
+	Uid           uint32                 `protobuf:"varint,2,opt,name=uid,proto3" json:"uid,omitempty"` // UID of the sender, verified by its kernel; towards an agent: UID of the permitted receiver
+	Job           *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`  // towards an agent, in a step's first message: the job to start a host for
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

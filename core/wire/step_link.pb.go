@@ -321,7 +321,7 @@ func (x *StepSupport) GetJobs() []*StepJob {
 	return nil
 }
 
-// Tells an agent with direct links about a job that has its node.
+// Describes a job on the node to an agent that has direct links.
 type StepJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`

@@ -84,7 +84,7 @@ func (Distribution) EnumDescriptor() ([]byte, []int) {
 type StepRequest struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Name             string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Asked            *StepShape             `protobuf:"bytes,2,opt,name=asked,proto3" json:"asked,omitempty"`         // by options
+	Asked            *StepShape             `protobuf:"bytes,2,opt,name=asked,proto3" json:"asked,omitempty"`         // from srun's options
 	Inherited        *StepShape             `protobuf:"bytes,3,opt,name=inherited,proto3" json:"inherited,omitempty"` // from the job's variables; asked takes precedence
 	Nodes            []string               `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`         // that the step must use; with ARBITRARY, the node of each task
 	Exclude          []string               `protobuf:"bytes,5,rep,name=exclude,proto3" json:"exclude,omitempty"`
@@ -648,14 +648,14 @@ func (x *StepNode) GetGpusPerTask() uint32 {
 	return 0
 }
 
-// What the manager wants done to the tasks of a step.
+// An instruction from the manager for the tasks of a step.
 type StepOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signal        int32                  `protobuf:"varint,1,opt,name=signal,proto3" json:"signal,omitempty"`
 	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"` // SIGTERM once, and SIGKILL after the kill wait
 	Cause         string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`          // of that, such as "DUE TO TIME LIMIT"; may be empty
 	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`        // instead of the above: copy the output for this viewer from now on
-	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`        // and no longer
+	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`        // stop copying the output for this viewer
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

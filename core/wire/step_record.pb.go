@@ -396,7 +396,7 @@ type StepSignal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Step          uint32                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
 	Signal        int32                  `protobuf:"varint,2,opt,name=signal,proto3" json:"signal,omitempty"` // 0: cancel the step, with SIGTERM and after the kill wait SIGKILL
-	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`      // who asked
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`      // the requesting user
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

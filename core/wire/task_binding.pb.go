@@ -157,8 +157,8 @@ func (x *TaskBinding) GetVisibleGpus() []string {
 	return nil
 }
 
-// What a step has of its job's share of one node. The step manager knows only counts, so CPUs and GPUs are positions
-// in the job's lists on that node, from 0. In the list of CPUs, the threads of a core are adjacent.
+// The part of a job's resources on one node that a step has. The step manager knows only counts, so CPUs and GPUs
+// are positions in the job's lists on that node, from 0. In the list of CPUs, the threads of a core are adjacent.
 type StepShare struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cpus          []uint32               `protobuf:"varint,1,rep,packed,name=cpus,proto3" json:"cpus,omitempty"`

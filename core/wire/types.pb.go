@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: core/wire/types.proto
 
-// The domain's records as they stand in the log, in snapshots and on the API. Field
-// numbers are never reused; a field that goes is reserved.
+// The records shared by the log, snapshots and the API. Field numbers are never reused; removed fields are
+// reserved.
 
 package wire
 
@@ -117,7 +117,7 @@ type Resources struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cpus          uint32                 `protobuf:"varint,1,opt,name=cpus,proto3" json:"cpus,omitempty"`
 	MemoryMib     uint64                 `protobuf:"varint,2,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
-	Gres          string                 `protobuf:"bytes,3,opt,name=gres,proto3" json:"gres,omitempty"` // "gpu:a100:4,nic:1", in order
+	Gres          string                 `protobuf:"bytes,3,opt,name=gres,proto3" json:"gres,omitempty"` // generic resources, sorted, such as "gpu:a100:4,nic:1"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -236,7 +236,7 @@ func (x *IndexRange) GetStep() uint32 {
 type ArraySpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Indices       []*IndexRange          `protobuf:"bytes,1,rep,name=indices,proto3" json:"indices,omitempty"`
-	MaxAtOnce     uint32                 `protobuf:"varint,2,opt,name=max_at_once,json=maxAtOnce,proto3" json:"max_at_once,omitempty"` // 0: all
+	MaxAtOnce     uint32                 `protobuf:"varint,2,opt,name=max_at_once,json=maxAtOnce,proto3" json:"max_at_once,omitempty"` // maximum number of elements running at once; 0: unlimited
 	Description   string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -310,11 +310,11 @@ type JobSpec struct {
 	Nice             uint32                 `protobuf:"varint,13,opt,name=nice,proto3" json:"nice,omitempty"`
 	WorkDir          string                 `protobuf:"bytes,14,opt,name=work_dir,json=workDir,proto3" json:"work_dir,omitempty"`
 	Output           string                 `protobuf:"bytes,15,opt,name=output,proto3" json:"output,omitempty"` // pattern; empty: the agent's spool
-	Error            string                 `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`   // pattern; empty: where output goes, or the spool
+	Error            string                 `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`   // pattern; empty: the same as output
 	Array            *ArraySpec             `protobuf:"bytes,17,opt,name=array,proto3" json:"array,omitempty"`
-	Hold             bool                   `protobuf:"varint,18,opt,name=hold,proto3" json:"hold,omitempty"`                            // from the start
-	Requeue          bool                   `protobuf:"varint,19,opt,name=requeue,proto3" json:"requeue,omitempty"`                      // queued again when its node fails
-	NoRequeue        bool                   `protobuf:"varint,20,opt,name=no_requeue,json=noRequeue,proto3" json:"no_requeue,omitempty"` // never queued again
+	Hold             bool                   `protobuf:"varint,18,opt,name=hold,proto3" json:"hold,omitempty"`                            // submit the job held
+	Requeue          bool                   `protobuf:"varint,19,opt,name=requeue,proto3" json:"requeue,omitempty"`                      // requeue the job after a node failure
+	NoRequeue        bool                   `protobuf:"varint,20,opt,name=no_requeue,json=noRequeue,proto3" json:"no_requeue,omitempty"` // never requeue the job
 	Account          string                 `protobuf:"bytes,21,opt,name=account,proto3" json:"account,omitempty"`
 	Qos              string                 `protobuf:"bytes,22,opt,name=qos,proto3" json:"qos,omitempty"`
 	MaxNodes         uint32                 `protobuf:"varint,23,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"` // 0: exactly nodes
@@ -553,7 +553,7 @@ func (x *JobSpec) GetSubmitHost() string {
 	return ""
 }
 
-// What only some jobs ask for besides resources. Fields are those of core.Terms.
+// A job's optional scheduling constraints. Fields are those of core.Terms.
 type Terms struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Constraint     string                 `protobuf:"bytes,1,opt,name=constraint,proto3" json:"constraint,omitempty"`
@@ -567,7 +567,7 @@ type Terms struct {
 	MemPerGpuMib   uint64                 `protobuf:"varint,9,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
 	TasksPerNode   uint32                 `protobuf:"varint,10,opt,name=tasks_per_node,json=tasksPerNode,proto3" json:"tasks_per_node,omitempty"`
 	Begin          *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begin,proto3" json:"begin,omitempty"`
-	End            *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end,proto3" json:"end,omitempty"` // over by then
+	End            *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end,proto3" json:"end,omitempty"` // deadline by which the job must finish
 	MinTimeSeconds uint64                 `protobuf:"varint,13,opt,name=min_time_seconds,json=minTimeSeconds,proto3" json:"min_time_seconds,omitempty"`
 	Dependencies   []*Dependency          `protobuf:"bytes,14,rep,name=dependencies,proto3" json:"dependencies,omitempty"`
 	AnyOf          bool                   `protobuf:"varint,15,opt,name=any_of,json=anyOf,proto3" json:"any_of,omitempty"`
@@ -578,17 +578,17 @@ type Terms struct {
 	MailOn         string                 `protobuf:"bytes,20,opt,name=mail_on,json=mailOn,proto3" json:"mail_on,omitempty"`
 	MailTo         string                 `protobuf:"bytes,21,opt,name=mail_to,json=mailTo,proto3" json:"mail_to,omitempty"`
 	Append         bool                   `protobuf:"varint,22,opt,name=append,proto3" json:"append,omitempty"`
-	Priority       uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // 0: what the cluster's rules give
+	Priority       uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // fixed priority; 0: computed
 	Input          string                 `protobuf:"bytes,24,opt,name=input,proto3" json:"input,omitempty"`
-	Partitions     string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                             // by commas; empty: the job's own alone
-	Prefer         string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                     // features, where that costs no time
-	CpusPerNode    uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`     // at least
+	Partitions     string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                             // eligible partitions, comma-separated; empty: only the job's own
+	Prefer         string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                     // features preferred if they do not delay the start
+	CpusPerNode    uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`     // minimum
 	Overcommit     bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                            // the tasks of a node share the CPUs of one
-	Wckey          string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                       // a label to account by
-	TmpMib         uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                      // that each node has for temporary files
-	Contiguous     bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                            // the names of its nodes follow one another
-	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                    // over as many nodes as have room
-	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                      // it goes on without nodes that fail, but for the first
+	Wckey          string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                       // workload characterization key, an accounting label
+	TmpMib         uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                      // minimum size of /tmp on each node
+	Contiguous     bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                            // requires consecutively named nodes
+	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                    // use as many nodes as are available
+	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                      // the job survives the failure of any node but the first
 	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                       // KEY=VALUE, for plugins
 	Layout         *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                     // not set: any CPUs
 	ExclusiveUser  bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"` // shares its nodes only with jobs of the same user
@@ -881,9 +881,9 @@ func (x *Terms) GetExclusiveUser() bool {
 // How a job's CPUs are arranged on each node. Fields are those of core.CPULayout.
 type CPULayout struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	ThreadsPerCore uint32                 `protobuf:"varint,1,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // that the job uses, of whole cores; 0: CPUs are single threads
-	Sockets        uint32                 `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`                                       // that a node has at least
-	CoresPerSocket uint32                 `protobuf:"varint,3,opt,name=cores_per_socket,json=coresPerSocket,proto3" json:"cores_per_socket,omitempty"` // that a node has at least
+	ThreadsPerCore uint32                 `protobuf:"varint,1,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // threads to use on each whole core; 0: CPUs are single threads
+	Sockets        uint32                 `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`                                       // minimum per node
+	CoresPerSocket uint32                 `protobuf:"varint,3,opt,name=cores_per_socket,json=coresPerSocket,proto3" json:"cores_per_socket,omitempty"` // minimum
 	TasksPerSocket uint32                 `protobuf:"varint,4,opt,name=tasks_per_socket,json=tasksPerSocket,proto3" json:"tasks_per_socket,omitempty"`
 	IgnoreGpus     bool                   `protobuf:"varint,5,opt,name=ignore_gpus,json=ignoreGpus,proto3" json:"ignore_gpus,omitempty"` // CPUs are chosen without regard to the job's GPUs
 	unknownFields  protoimpl.UnknownFields
@@ -957,7 +957,7 @@ func (x *CPULayout) GetIgnoreGpus() bool {
 
 type Dependency struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // as --dependency has it
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // as in --dependency
 	On            *JobRef                `protobuf:"bytes,2,opt,name=on,proto3" json:"on,omitempty"`
 	DelaySeconds  uint64                 `protobuf:"varint,3,opt,name=delay_seconds,json=delaySeconds,proto3" json:"delay_seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1015,11 +1015,11 @@ func (x *Dependency) GetDelaySeconds() uint64 {
 	return 0
 }
 
-// What is not met of a pending job's dependencies.
+// The unsatisfied dependencies of a pending job.
 type Awaits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*Awaited             `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
-	Never         bool                   `protobuf:"varint,2,opt,name=never,proto3" json:"never,omitempty"` // they can no longer be met
+	Never         bool                   `protobuf:"varint,2,opt,name=never,proto3" json:"never,omitempty"` // they can never be satisfied
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1071,7 +1071,7 @@ func (x *Awaits) GetNever() bool {
 type Awaited struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dependency    *Dependency            `protobuf:"bytes,1,opt,name=dependency,proto3" json:"dependency,omitempty"`
-	From          *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // met from then on; not set: not known
+	From          *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // time at which it is satisfied; not set: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1184,7 +1184,7 @@ type Placement struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Resources     *Resources             `protobuf:"bytes,2,opt,name=resources,proto3" json:"resources,omitempty"`
-	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"` // by tasks there, if the script runs on another node
+	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"` // usage of the tasks on this node, if the script runs on another
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1265,11 +1265,11 @@ type Job struct {
 	ModifyIndex          uint64                 `protobuf:"varint,21,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
 	Held                 uint32                 `protobuf:"varint,22,opt,name=held,proto3" json:"held,omitempty"`                                                             // 0: no, 1: by its owner, 2: by an operator
 	RequeuedBy           string                 `protobuf:"bytes,23,opt,name=requeued_by,json=requeuedBy,proto3" json:"requeued_by,omitempty"`                                // until its processes are gone
-	Awaits               *Awaits                `protobuf:"bytes,24,opt,name=awaits,proto3" json:"awaits,omitempty"`                                                          // not set: nothing
+	Awaits               *Awaits                `protobuf:"bytes,24,opt,name=awaits,proto3" json:"awaits,omitempty"`                                                          // not set: no unsatisfied dependencies
 	Usage                *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                                            // not set: not measured
-	PreemptedBy          uint64                 `protobuf:"varint,50,opt,name=preempted_by,json=preemptedBy,proto3" json:"preempted_by,omitempty"`                            // the job that it makes way for; 0: none
-	SuspendedAt          *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=suspended_at,json=suspendedAt,proto3" json:"suspended_at,omitempty"`                             // not set: it is not
-	SuspendedNanoseconds int64                  `protobuf:"varint,52,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // before that
+	PreemptedBy          uint64                 `protobuf:"varint,50,opt,name=preempted_by,json=preemptedBy,proto3" json:"preempted_by,omitempty"`                            // the preempting job; 0: none
+	SuspendedAt          *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=suspended_at,json=suspendedAt,proto3" json:"suspended_at,omitempty"`                             // not set: not suspended
+	SuspendedNanoseconds int64                  `protobuf:"varint,52,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // total of earlier suspensions
 	Interactive          bool                   `protobuf:"varint,60,opt,name=interactive,proto3" json:"interactive,omitempty"`                                               // an allocation of salloc or srun, without a batch script; set from feature level 4
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
@@ -1508,12 +1508,12 @@ func (x *Job) GetInteractive() bool {
 	return false
 }
 
-// What an attempt's processes used on the node of its script.
+// The usage of an attempt's processes on the node of its script.
 type Usage struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
-	CpuMilliseconds    uint64                 `protobuf:"varint,1,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`          // of all of them
-	MaxRss             uint64                 `protobuf:"varint,2,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"`                                     // bytes, of any one of them
-	SystemMilliseconds uint64                 `protobuf:"varint,3,opt,name=system_milliseconds,json=systemMilliseconds,proto3" json:"system_milliseconds,omitempty"` // CPU time in the kernel; a job has it in its placements, also in the first
+	CpuMilliseconds    uint64                 `protobuf:"varint,1,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`          // total of all processes
+	MaxRss             uint64                 `protobuf:"varint,2,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"`                                     // peak memory in bytes
+	SystemMilliseconds uint64                 `protobuf:"varint,3,opt,name=system_milliseconds,json=systemMilliseconds,proto3" json:"system_milliseconds,omitempty"` // CPU time in the kernel; a job has it in each placement, including the first
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1590,7 +1590,7 @@ type Node struct {
 	ModifyIndex   uint64                 `protobuf:"varint,17,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
 	BootId        string                 `protobuf:"bytes,18,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	Objections    []*Objection           `protobuf:"bytes,30,rep,name=objections,proto3" json:"objections,omitempty"`
-	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"` // not set: no check has the node to itself
+	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"` // not set: no health check has exclusive use of the node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1765,7 +1765,7 @@ func (x *Node) GetClaim() *Claim {
 	return nil
 }
 
-// What a check holds against a node.
+// A failing health check of a node.
 type Objection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Check         string                 `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
@@ -1886,18 +1886,18 @@ func (x *Claim) GetIndex() uint64 {
 	return 0
 }
 
-// The last word of a check about a node.
+// The latest result of a health check on a node.
 type CheckReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Check         string                 `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`    // of the activation that was asked
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`    // log index of the check's activation
 	Verdict       string                 `protobuf:"bytes,3,opt,name=verdict,proto3" json:"verdict,omitempty"` // fit, unfit; empty: none
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Fault         string                 `protobuf:"bytes,5,opt,name=fault,proto3" json:"fault,omitempty"` // why the check itself failed
 	InARow        uint32                 `protobuf:"varint,6,opt,name=in_a_row,json=inARow,proto3" json:"in_a_row,omitempty"`
-	Age           *durationpb.Duration   `protobuf:"bytes,7,opt,name=age,proto3" json:"age,omitempty"` // clocks differ
+	Age           *durationpb.Duration   `protobuf:"bytes,7,opt,name=age,proto3" json:"age,omitempty"` // time since the result; relative, because clocks differ
 	Took          *durationpb.Duration   `protobuf:"bytes,8,opt,name=took,proto3" json:"took,omitempty"`
-	Claim         uint64                 `protobuf:"varint,9,opt,name=claim,proto3" json:"claim,omitempty"` // under which the check had the node to itself; 0: it had not
+	Claim         uint64                 `protobuf:"varint,9,opt,name=claim,proto3" json:"claim,omitempty"` // the claim under which the check had exclusive use of the node; 0: none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2116,7 +2116,7 @@ func (x *JobRef) GetIndex() uint32 {
 	return 0
 }
 
-// A job passes if it is in every list that is not empty.
+// A job matches if it is in every non-empty list.
 type JobFilter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Users         []string               `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
@@ -2125,7 +2125,7 @@ type JobFilter struct {
 	States        []JobState             `protobuf:"varint,4,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"`
 	Accounts      []string               `protobuf:"bytes,5,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Qos           []string               `protobuf:"bytes,6,rep,name=qos,proto3" json:"qos,omitempty"`
-	Nodes         []string               `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"` // that they hold resources on
+	Nodes         []string               `protobuf:"bytes,7,rep,name=nodes,proto3" json:"nodes,omitempty"` // jobs with resources on any of these nodes
 	Reservations  []string               `protobuf:"bytes,8,rep,name=reservations,proto3" json:"reservations,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2217,13 +2217,12 @@ func (x *JobFilter) GetReservations() []string {
 	return nil
 }
 
-// The references that pass the filter, or without any all jobs that are not over and
-// pass it.
+// Selects the references that match the filter or, without references, all unfinished jobs that match it.
 type JobSelection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []*JobRef              `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Filter        *JobFilter             `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
-	Owner         *uint32                `protobuf:"varint,3,opt,name=owner,proto3,oneof" json:"owner,omitempty"` // the only UID whose jobs may be touched; set by the controller
+	Owner         *uint32                `protobuf:"varint,3,opt,name=owner,proto3,oneof" json:"owner,omitempty"` // only this UID's jobs may be changed; set by the controller
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2331,7 +2330,7 @@ func (x *Dependencies) GetAnyOf() bool {
 	return false
 }
 
-// New values of what is set.
+// Changes to a job. Fields that are not set keep their values.
 type JobChanges struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Name             *string                `protobuf:"bytes,1,opt,name=name,proto3,oneof" json:"name,omitempty"`
@@ -2340,15 +2339,15 @@ type JobChanges struct {
 	TimeLimitSeconds *uint64                `protobuf:"varint,4,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3,oneof" json:"time_limit_seconds,omitempty"` // 0: unlimited
 	Nice             *uint32                `protobuf:"varint,5,opt,name=nice,proto3,oneof" json:"nice,omitempty"`
 	Priority         *uint32                `protobuf:"varint,6,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
-	MaxAtOnce        *uint32                `protobuf:"varint,7,opt,name=max_at_once,json=maxAtOnce,proto3,oneof" json:"max_at_once,omitempty"` // of an array; 0: all
+	MaxAtOnce        *uint32                `protobuf:"varint,7,opt,name=max_at_once,json=maxAtOnce,proto3,oneof" json:"max_at_once,omitempty"` // maximum number of array elements running at once; 0: unlimited
 	Account          *string                `protobuf:"bytes,8,opt,name=account,proto3,oneof" json:"account,omitempty"`
 	Qos              *string                `protobuf:"bytes,9,opt,name=qos,proto3,oneof" json:"qos,omitempty"`
 	Constraint       *string                `protobuf:"bytes,10,opt,name=constraint,proto3,oneof" json:"constraint,omitempty"`
 	NodeList         *string                `protobuf:"bytes,11,opt,name=node_list,json=nodeList,proto3,oneof" json:"node_list,omitempty"`
 	Exclude          *string                `protobuf:"bytes,12,opt,name=exclude,proto3,oneof" json:"exclude,omitempty"`
 	BeginUnixNano    *int64                 `protobuf:"varint,13,opt,name=begin_unix_nano,json=beginUnixNano,proto3,oneof" json:"begin_unix_nano,omitempty"` // 0: none
-	EndUnixNano      *int64                 `protobuf:"varint,14,opt,name=end_unix_nano,json=endUnixNano,proto3,oneof" json:"end_unix_nano,omitempty"`       // the deadline, likewise
-	Dependencies     *Dependencies          `protobuf:"bytes,15,opt,name=dependencies,proto3" json:"dependencies,omitempty"`                                 // not set: as they are
+	EndUnixNano      *int64                 `protobuf:"varint,14,opt,name=end_unix_nano,json=endUnixNano,proto3,oneof" json:"end_unix_nano,omitempty"`       // the deadline; 0: none
+	Dependencies     *Dependencies          `protobuf:"bytes,15,opt,name=dependencies,proto3" json:"dependencies,omitempty"`                                 // not set: unchanged
 	Reservation      *string                `protobuf:"bytes,16,opt,name=reservation,proto3,oneof" json:"reservation,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

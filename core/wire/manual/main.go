@@ -51,7 +51,7 @@ func (p *page) service(s *protogen.Service) {
 	if text := comment(s.Comments); text != "" {
 		p.P("\n", text)
 	}
-	p.P("\n| call | takes | answers | |")
+	p.P("\n| call | request | response | description |")
 	p.P("| --- | --- | --- | --- |")
 	for _, m := range s.Methods {
 		p.P("| ", m.Desc.Name(), " | ", stream(m.Desc.IsStreamingClient()), p.link(m.Input), " | ", stream(m.Desc.IsStreamingServer()), p.link(m.Output), " | ", comment(m.Comments), " |")
@@ -60,7 +60,7 @@ func (p *page) service(s *protogen.Service) {
 
 func stream(is bool) string {
 	if is {
-		return "a stream of "
+		return "stream of "
 	}
 	return ""
 }
@@ -85,10 +85,10 @@ func (p *page) message(m *protogen.Message) {
 		p.P("\n", text)
 	}
 	if len(m.Fields) == 0 {
-		p.P("\nIt is empty.")
+		p.P("\nNo fields.")
 		return
 	}
-	p.P("\n| field | type | |")
+	p.P("\n| field | type | description |")
 	p.P("| --- | --- | --- |")
 	for _, field := range m.Fields {
 		text := comment(field.Comments)

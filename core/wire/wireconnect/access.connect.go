@@ -2,7 +2,7 @@
 //
 // Source: core/wire/access.proto
 
-// Who is let in from elsewhere, and what everybody did.
+// Authentication of remote clients (tokens and enrolment) and the audit log.
 package wireconnect
 
 import (
@@ -56,14 +56,14 @@ const (
 
 // AccessServiceClient is a client for the rowel.v1.AccessService service.
 type AccessServiceClient interface {
-	// Makes a token and returns its secret, which nobody can ask for again.
+	// Creates a token and returns its secret, which cannot be retrieved later.
 	CreateToken(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error)
 	ListTokens(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error)
 	RevokeToken(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error)
 	// Exchanges a join token for a certificate. It needs no other credential.
 	Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error)
 	ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error)
-	// Tells the leader of events at another controller.
+	// Forwards a follower's audit events to the leader.
 	RecordEvents(context.Context, *connect.Request[wire.RecordEventsRequest]) (*connect.Response[wire.RecordEventsResponse], error)
 }
 
@@ -159,14 +159,14 @@ func (c *accessServiceClient) RecordEvents(ctx context.Context, req *connect.Req
 
 // AccessServiceHandler is an implementation of the rowel.v1.AccessService service.
 type AccessServiceHandler interface {
-	// Makes a token and returns its secret, which nobody can ask for again.
+	// Creates a token and returns its secret, which cannot be retrieved later.
 	CreateToken(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error)
 	ListTokens(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error)
 	RevokeToken(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error)
 	// Exchanges a join token for a certificate. It needs no other credential.
 	Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error)
 	ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error)
-	// Tells the leader of events at another controller.
+	// Forwards a follower's audit events to the leader.
 	RecordEvents(context.Context, *connect.Request[wire.RecordEventsRequest]) (*connect.Response[wire.RecordEventsResponse], error)
 }
 

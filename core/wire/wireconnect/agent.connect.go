@@ -2,8 +2,8 @@
 //
 // Source: core/wire/agent.proto
 
-// What an agent and a controller say to each other, over one stream that the agent
-// opens. Jobs are named by id and attempt, so that nothing late can touch a newer run.
+// The protocol between an agent and a controller, on one stream that the agent opens. Jobs are identified by ID
+// and attempt, so that a late message cannot affect a newer attempt.
 package wireconnect
 
 import (

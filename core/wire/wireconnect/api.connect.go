@@ -2,8 +2,8 @@
 //
 // Source: core/wire/api.proto
 
-// The API on :6817, over Connect: gRPC, gRPC-Web and plain JSON over HTTP. Any
-// controller answers; what only the leader can answer is passed on to it.
+// The API on port 6817, served with Connect: gRPC, gRPC-Web and JSON over HTTP. Any controller accepts any
+// request, and forwards it to the leader if necessary.
 package wireconnect
 
 import (
@@ -105,8 +105,7 @@ const (
 // JobServiceClient is a client for the rowel.v1.JobService service.
 type JobServiceClient interface {
 	Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error)
-	// SubmitEach is Submit for several requests that have nothing to do with each other: each is accepted or refused for
-	// itself.
+	// SubmitEach submits several independent requests. Each is accepted or rejected separately.
 	SubmitEach(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error)
 	List(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error)
 	Get(context.Context, *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error)
@@ -117,27 +116,27 @@ type JobServiceClient interface {
 	Update(context.Context, *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error)
 	Suspend(context.Context, *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error)
-	// Signal sends a signal to the processes of running jobs, at once or not at all. Their state does not change.
+	// Signal sends a signal to the processes of running jobs, without retries. The jobs' state does not change.
 	Signal(context.Context, *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error)
-	// Wait answers once every record of the job is over, or after the given time with
-	// done = false: then ask again.
+	// Wait returns when all records of the job have finished. After the timeout it returns done = false: call it
+	// again.
 	Wait(context.Context, *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error)
 	Logs(context.Context, *connect.Request[wire.LogsRequest]) (*connect.ServerStreamForClient[wire.LogsResponse], error)
-	// PostSteps passes messages on to the hosts of a job's tasks, and may lose them.
+	// PostSteps relays messages to the task hosts of a job. Delivery is not guaranteed.
 	PostSteps(context.Context, *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error)
-	// FollowSteps gives a caller what hosts say to it.
+	// FollowSteps streams the messages that task hosts send to a caller.
 	FollowSteps(context.Context, *connect.Request[wire.FollowStepsRequest]) (*connect.ServerStreamForClient[wire.StepMessage], error)
 	History(context.Context, *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error)
-	// Ended gives the history in the order in which jobs ended, for a controller that lacks a
-	// part of it. It is answered by the controller that was asked.
+	// Ended returns finished jobs in the order in which they ended, for a controller with a gap in its history. It is
+	// not forwarded.
 	Ended(context.Context, *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedResponse], error)
-	// Report sums up what jobs took in a span of time.
+	// Report summarizes the usage of jobs in a period.
 	Report(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error)
-	// Explain says why a pending job waits, by the rules that decide.
+	// Explain returns the reason why a job is pending, and the nodes that each scheduling rule excludes.
 	Explain(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error)
-	// Expected lists the starts that the last plan expects.
+	// Expected lists the start times that the latest plan estimates.
 	Expected(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error)
-	// Priorities says what the priority of pending jobs is made of.
+	// Priorities returns the priority factors of pending jobs.
 	Priorities(context.Context, *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error)
 }
 
@@ -426,8 +425,7 @@ func (c *jobServiceClient) Priorities(ctx context.Context, req *connect.Request[
 // JobServiceHandler is an implementation of the rowel.v1.JobService service.
 type JobServiceHandler interface {
 	Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error)
-	// SubmitEach is Submit for several requests that have nothing to do with each other: each is accepted or refused for
-	// itself.
+	// SubmitEach submits several independent requests. Each is accepted or rejected separately.
 	SubmitEach(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error)
 	List(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error)
 	Get(context.Context, *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error)
@@ -438,27 +436,27 @@ type JobServiceHandler interface {
 	Update(context.Context, *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error)
 	Suspend(context.Context, *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error)
-	// Signal sends a signal to the processes of running jobs, at once or not at all. Their state does not change.
+	// Signal sends a signal to the processes of running jobs, without retries. The jobs' state does not change.
 	Signal(context.Context, *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error)
-	// Wait answers once every record of the job is over, or after the given time with
-	// done = false: then ask again.
+	// Wait returns when all records of the job have finished. After the timeout it returns done = false: call it
+	// again.
 	Wait(context.Context, *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error)
 	Logs(context.Context, *connect.Request[wire.LogsRequest], *connect.ServerStream[wire.LogsResponse]) error
-	// PostSteps passes messages on to the hosts of a job's tasks, and may lose them.
+	// PostSteps relays messages to the task hosts of a job. Delivery is not guaranteed.
 	PostSteps(context.Context, *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error)
-	// FollowSteps gives a caller what hosts say to it.
+	// FollowSteps streams the messages that task hosts send to a caller.
 	FollowSteps(context.Context, *connect.Request[wire.FollowStepsRequest], *connect.ServerStream[wire.StepMessage]) error
 	History(context.Context, *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error)
-	// Ended gives the history in the order in which jobs ended, for a controller that lacks a
-	// part of it. It is answered by the controller that was asked.
+	// Ended returns finished jobs in the order in which they ended, for a controller with a gap in its history. It is
+	// not forwarded.
 	Ended(context.Context, *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedResponse], error)
-	// Report sums up what jobs took in a span of time.
+	// Report summarizes the usage of jobs in a period.
 	Report(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error)
-	// Explain says why a pending job waits, by the rules that decide.
+	// Explain returns the reason why a job is pending, and the nodes that each scheduling rule excludes.
 	Explain(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error)
-	// Expected lists the starts that the last plan expects.
+	// Expected lists the start times that the latest plan estimates.
 	Expected(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error)
-	// Priorities says what the priority of pending jobs is made of.
+	// Priorities returns the priority factors of pending jobs.
 	Priorities(context.Context, *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error)
 }
 
@@ -966,10 +964,10 @@ func (UnimplementedNodeAdminServiceHandler) Remove(context.Context, *connect.Req
 
 // ClusterServiceClient is a client for the rowel.v1.ClusterService service.
 type ClusterServiceClient interface {
-	// Status is answered by the controller that was asked, never passed on.
+	// Status describes the controller that receives the request. It is not forwarded.
 	Status(context.Context, *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error)
-	// Events tells what happens to jobs, nodes and controllers, as the controller sees it that
-	// was asked.
+	// Events streams state changes of jobs, nodes and controllers, as seen by the controller that receives the
+	// request.
 	Events(context.Context, *connect.Request[wire.EventsRequest]) (*connect.ServerStreamForClient[wire.EventsResponse], error)
 }
 
@@ -1017,10 +1015,10 @@ func (c *clusterServiceClient) Events(ctx context.Context, req *connect.Request[
 
 // ClusterServiceHandler is an implementation of the rowel.v1.ClusterService service.
 type ClusterServiceHandler interface {
-	// Status is answered by the controller that was asked, never passed on.
+	// Status describes the controller that receives the request. It is not forwarded.
 	Status(context.Context, *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error)
-	// Events tells what happens to jobs, nodes and controllers, as the controller sees it that
-	// was asked.
+	// Events streams state changes of jobs, nodes and controllers, as seen by the controller that receives the
+	// request.
 	Events(context.Context, *connect.Request[wire.EventsRequest], *connect.ServerStream[wire.EventsResponse]) error
 }
 

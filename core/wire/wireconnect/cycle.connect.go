@@ -2,7 +2,7 @@
 //
 // Source: core/wire/cycle.proto
 
-// Scheduling cycles as they leave the cluster: to who records them, and in the file that comes of it.
+// Recorded scheduling cycles, as streamed to a client and stored in a recording file.
 package wireconnect
 
 import (
@@ -41,8 +41,8 @@ const (
 
 // CycleServiceClient is a client for the rowel.v1.CycleService service.
 type CycleServiceClient interface {
-	// Record sends each call of a policy as it ends, until the client has enough of them or the leader is none
-	// any more. The first message is empty: what is called from then on is sent.
+	// Record streams each policy call when it ends, until the client disconnects or the leader loses leadership. The
+	// first message is empty, and marks the start of the recording.
 	Record(context.Context, *connect.Request[wire.RecordCyclesRequest]) (*connect.ServerStreamForClient[wire.RecordCyclesResponse], error)
 }
 
@@ -78,8 +78,8 @@ func (c *cycleServiceClient) Record(ctx context.Context, req *connect.Request[wi
 
 // CycleServiceHandler is an implementation of the rowel.v1.CycleService service.
 type CycleServiceHandler interface {
-	// Record sends each call of a policy as it ends, until the client has enough of them or the leader is none
-	// any more. The first message is empty: what is called from then on is sent.
+	// Record streams each policy call when it ends, until the client disconnects or the leader loses leadership. The
+	// first message is empty, and marks the start of the recording.
 	Record(context.Context, *connect.Request[wire.RecordCyclesRequest], *connect.ServerStream[wire.RecordCyclesResponse]) error
 }
 

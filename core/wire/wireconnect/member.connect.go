@@ -2,9 +2,8 @@
 //
 // Source: core/wire/member.proto
 
-// The cluster's controllers: who is a member, in which role, and how each does. Changes
-// are the leader's; any controller passes them on. A server is named by its name, its ID
-// or its Raft address.
+// Cluster membership: the controllers, their roles and their health. Any controller forwards changes to the
+// leader. A server is identified by its name, ID or Raft address.
 package wireconnect
 
 import (
@@ -53,10 +52,10 @@ const (
 
 // MemberServiceClient is a client for the rowel.v1.MemberService service.
 type MemberServiceClient interface {
-	// List is the leader's: nobody else knows who answers and how far each is.
+	// List is served by the leader, which alone knows the health and replication progress of each member.
 	List(context.Context, *connect.Request[wire.ListMembersRequest]) (*connect.Response[wire.ListMembersResponse], error)
-	// Add takes in the controller that waits at a Raft address, as a non-voter: it gets a
-	// vote by itself once it is caught up and stable.
+	// Add adds the controller at a Raft address as a non-voter. It is promoted automatically once it has caught up and
+	// is stable.
 	Add(context.Context, *connect.Request[wire.AddMemberRequest]) (*connect.Response[wire.AddMemberResponse], error)
 	Promote(context.Context, *connect.Request[wire.PromoteMemberRequest]) (*connect.Response[wire.PromoteMemberResponse], error)
 	Demote(context.Context, *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error)
@@ -156,10 +155,10 @@ func (c *memberServiceClient) Transfer(ctx context.Context, req *connect.Request
 
 // MemberServiceHandler is an implementation of the rowel.v1.MemberService service.
 type MemberServiceHandler interface {
-	// List is the leader's: nobody else knows who answers and how far each is.
+	// List is served by the leader, which alone knows the health and replication progress of each member.
 	List(context.Context, *connect.Request[wire.ListMembersRequest]) (*connect.Response[wire.ListMembersResponse], error)
-	// Add takes in the controller that waits at a Raft address, as a non-voter: it gets a
-	// vote by itself once it is caught up and stable.
+	// Add adds the controller at a Raft address as a non-voter. It is promoted automatically once it has caught up and
+	// is stable.
 	Add(context.Context, *connect.Request[wire.AddMemberRequest]) (*connect.Response[wire.AddMemberResponse], error)
 	Promote(context.Context, *connect.Request[wire.PromoteMemberRequest]) (*connect.Response[wire.PromoteMemberResponse], error)
 	Demote(context.Context, *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error)

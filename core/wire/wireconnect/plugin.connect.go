@@ -2,8 +2,7 @@
 //
 // Source: core/wire/plugin.proto
 
-// Installing, activating and undoing plugins. Changes are the leader's; any controller
-// passes them on.
+// Installation, activation and rollback of plugins. Any controller forwards changes to the leader.
 package wireconnect
 
 import (
@@ -76,7 +75,7 @@ type PluginServiceClient interface {
 	History(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error)
 	// Fetch sends the module of an installed plugin, compressed with DEFLATE.
 	Fetch(context.Context, *connect.Request[wire.FetchPluginRequest]) (*connect.ServerStreamForClient[wire.FetchPluginResponse], error)
-	// ReportShadow compares the policy that is tried with the one that decides.
+	// ReportShadow compares the shadow policy with the active one.
 	ReportShadow(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error)
 }
 
@@ -244,7 +243,7 @@ type PluginServiceHandler interface {
 	History(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error)
 	// Fetch sends the module of an installed plugin, compressed with DEFLATE.
 	Fetch(context.Context, *connect.Request[wire.FetchPluginRequest], *connect.ServerStream[wire.FetchPluginResponse]) error
-	// ReportShadow compares the policy that is tried with the one that decides.
+	// ReportShadow compares the shadow policy with the active one.
 	ReportShadow(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error)
 }
 

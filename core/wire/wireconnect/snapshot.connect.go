@@ -2,7 +2,7 @@
 //
 // Source: core/wire/snapshot.proto
 
-// Snapshots of the whole replicated state, as files that leave the cluster.
+// Backup and restore of the replicated state.
 package wireconnect
 
 import (
@@ -43,12 +43,11 @@ const (
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
 type SnapshotServiceClient interface {
-	// Save sends a snapshot of the state as it is now: the leader's, which holds everything
-	// that was acknowledged before the call, or with stale what this controller has. The
-	// first message says how many bytes follow.
+	// Save streams a snapshot of the leader's state, which includes every write acknowledged before the call; with
+	// stale, of this controller's replica. The first message gives the size.
 	Save(context.Context, *connect.Request[wire.SaveSnapshotRequest]) (*connect.ServerStreamForClient[wire.SaveSnapshotResponse], error)
-	// Restore replaces the state by that of a snapshot, on every controller. It takes a
-	// header first, then the snapshot's bytes in pieces of at most 1 MiB.
+	// Restore replaces the state on every controller with a snapshot. It takes a header first, then the snapshot in
+	// chunks of at most 1 MiB.
 	Restore(context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, wire.RestoreSnapshotResponse]
 }
 
@@ -96,12 +95,11 @@ func (c *snapshotServiceClient) Restore(ctx context.Context) *connect.ClientStre
 
 // SnapshotServiceHandler is an implementation of the rowel.v1.SnapshotService service.
 type SnapshotServiceHandler interface {
-	// Save sends a snapshot of the state as it is now: the leader's, which holds everything
-	// that was acknowledged before the call, or with stale what this controller has. The
-	// first message says how many bytes follow.
+	// Save streams a snapshot of the leader's state, which includes every write acknowledged before the call; with
+	// stale, of this controller's replica. The first message gives the size.
 	Save(context.Context, *connect.Request[wire.SaveSnapshotRequest], *connect.ServerStream[wire.SaveSnapshotResponse]) error
-	// Restore replaces the state by that of a snapshot, on every controller. It takes a
-	// header first, then the snapshot's bytes in pieces of at most 1 MiB.
+	// Restore replaces the state on every controller with a snapshot. It takes a header first, then the snapshot in
+	// chunks of at most 1 MiB.
 	Restore(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.RestoreSnapshotResponse], error)
 }
 

@@ -2,7 +2,7 @@
 //
 // Source: core/wire/spec.proto
 
-// The cluster's specification, and what is taken of its limits.
+// The cluster's specification, and the usage of its limits.
 package wireconnect
 
 import (
@@ -48,11 +48,11 @@ const (
 // SpecServiceClient is a client for the rowel.v1.SpecService service.
 type SpecServiceClient interface {
 	Get(context.Context, *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error)
-	// Replace gives the cluster another specification as a whole. It is refused if it has
-	// changed since the index that the change was planned on.
+	// Replace replaces the whole specification. It is refused if the specification has changed since the index in
+	// seen.
 	Replace(context.Context, *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error)
 	Limits(context.Context, *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error)
-	// Shares says how accounts and users stand in fair share.
+	// Shares returns the fair-share usage and factors of accounts and users.
 	Shares(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error)
 }
 
@@ -125,11 +125,11 @@ func (c *specServiceClient) Shares(ctx context.Context, req *connect.Request[wir
 // SpecServiceHandler is an implementation of the rowel.v1.SpecService service.
 type SpecServiceHandler interface {
 	Get(context.Context, *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error)
-	// Replace gives the cluster another specification as a whole. It is refused if it has
-	// changed since the index that the change was planned on.
+	// Replace replaces the whole specification. It is refused if the specification has changed since the index in
+	// seen.
 	Replace(context.Context, *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error)
 	Limits(context.Context, *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error)
-	// Shares says how accounts and users stand in fair share.
+	// Shares returns the fair-share usage and factors of accounts and users.
 	Shares(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error)
 }
 
