@@ -8,18 +8,16 @@ import (
 // Routine is the schedule of a health check: when and where it runs, and how many consecutive verdicts change
 // a node's state. Zero fields select the defaults.
 type Routine struct {
-	Interval     Duration `json:"interval,omitempty"`      // whole seconds; 0: a minute, or a day where When is CheckIdle
-	FailAfter    uint32   `json:"fail_after,omitempty"`    // consecutive failures that drain the node; 0: 3
-	RecoverAfter uint32   `json:"recover_after,omitempty"` // consecutive passes that resume it; 0: 3
-	When         string   `json:"when,omitempty"`          // CheckIdle; empty: also on busy nodes
-	On           string   `json:"on,omitempty"`            // CheckOnLeader; empty: on the node
+	Interval     Duration `json:"interval,omitempty"`      // time between runs, in whole seconds; default: 1m, or 24h if when is "idle"
+	FailAfter    uint32   `json:"fail_after,omitempty"`    // consecutive unhealthy results that take a node out of service; default: 3
+	RecoverAfter uint32   `json:"recover_after,omitempty"` // consecutive healthy results that return it to service; default: 3
+	When         string   `json:"when,omitempty"`          // "idle": run with exclusive use of an idle node; default: at any time
+	On           string   `json:"on,omitempty"`            // "leader": run on the leader; default: on each node
 
-	// MaxUnavailable is how many idle nodes a CheckIdle check may claim at a time; 0: 1.
-	MaxUnavailable uint32 `json:"max_unavailable,omitempty"`
+	MaxUnavailable uint32 `json:"max_unavailable,omitempty"` // idle nodes that the check may occupy at once; default: 1
 
-	// Partitions and Select are the check's scope. A node must match both; empty matches every node.
-	Partitions string `json:"partitions,omitempty"` // comma-separated names
-	Select     string `json:"select,omitempty"`     // labels and features, as in Partition.Select
+	Partitions string `json:"partitions,omitempty"` // only nodes of these comma-separated partitions; default: all
+	Select     string `json:"select,omitempty"`     // only nodes that also have these labels or features; default: all
 }
 
 // The non-default values of Routine.When and Routine.On.

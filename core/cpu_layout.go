@@ -18,12 +18,10 @@ const MaxThreadsPerCore = 64
 
 // CPULayout says how a job's CPUs are arranged on each node. The zero value accepts any CPUs.
 type CPULayout struct {
-	// ThreadsPerCore is how many threads of each core the job uses. It then holds whole cores, and is charged for
-	// all their threads.
-	ThreadsPerCore uint32 `json:"threads_per_core,omitempty"`
-	Sockets        uint32 `json:"sockets,omitempty"`          // that a node has at least; the job is spread over them
-	CoresPerSocket uint32 `json:"cores_per_socket,omitempty"` // that a node has at least
-	TasksPerSocket uint32 `json:"tasks_per_socket,omitempty"` // at most, as far as the free CPUs allow
+	ThreadsPerCore uint32 `json:"threads_per_core,omitempty"` // threads used per core; the job then holds, and is charged for, whole cores
+	Sockets        uint32 `json:"sockets,omitempty"`          // minimum sockets per node; the job is spread over them
+	CoresPerSocket uint32 `json:"cores_per_socket,omitempty"` // minimum cores per socket
+	TasksPerSocket uint32 `json:"tasks_per_socket,omitempty"` // maximum tasks per socket, as far as the free CPUs allow
 	IgnoreGPUs     bool   `json:"ignore_gpus,omitempty"`      // CPUs are chosen without regard to the job's GPUs
 }
 

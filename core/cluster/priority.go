@@ -13,13 +13,13 @@ import (
 // Factors are what the priority of a job is made of, as in Slurm's priority/multifactor: what each
 // factor, from 0 to 1, adds with its weight. The zero value of one without a weight.
 type Factors struct {
-	Base      uint32 `json:"base"` // the same for all jobs, or what an operator gave
-	Age       uint32 `json:"age"`
-	FairShare uint32 `json:"fair_share"`
-	JobSize   uint32 `json:"job_size"`
-	Partition uint32 `json:"partition"`
-	QOS       uint32 `json:"qos"`
-	Nice      uint32 `json:"nice"` // taken away
+	Base      uint32 `json:"base"`       // the same for all jobs, or the priority that an operator set
+	Age       uint32 `json:"age"`        // factor for the time spent pending
+	FairShare uint32 `json:"fair_share"` // fair-share factor
+	JobSize   uint32 `json:"job_size"`   // factor for the size of the job
+	Partition uint32 `json:"partition"`  // factor for the partition
+	QOS       uint32 `json:"qos"`        // factor for the QOS
+	Nice      uint32 `json:"nice"`       // subtracted from the sum
 }
 
 // Priority returns the sum.

@@ -17,16 +17,16 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// auditEventOutput is one line of audit --json.
+// auditEventOutput is one line of the JSON output of audit. Events are newest first.
 type auditEventOutput struct {
-	At      *time.Time `json:"at"`
-	User    string     `json:"user"`
-	From    string     `json:"from"` // client address, or "socket"
-	Call    string     `json:"call"`
-	Target  *string    `json:"target"`  // null if the call has no target
-	Allowed bool       `json:"allowed"` // authorization result
+	At      *time.Time `json:"at"`      // time of the request
+	User    string     `json:"user"`    // authenticated user or machine
+	From    string     `json:"from"`    // client address, or "socket"
+	Call    string     `json:"call"`    // API method
+	Target  *string    `json:"target"`  // object of the call; null: none
+	Allowed bool       `json:"allowed"` // the request was authorized
 	Refused *string    `json:"refused"` // error message; null on success
-	Times   uint32     `json:"times"`   // count of coalesced identical denials
+	Times   uint32     `json:"times"`   // number of identical denials merged into this event
 }
 
 func toAuditEventOutput(e core.AuditEvent) auditEventOutput {

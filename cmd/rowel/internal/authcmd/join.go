@@ -16,12 +16,12 @@ import (
 
 // joinOutput is the JSON output of join.
 type joinOutput struct {
-	Role    string `json:"role"`
-	Name    string `json:"name"`
-	Cluster string `json:"cluster"`
-	CA      string `json:"ca"` // file paths for the tls block
-	Cert    string `json:"cert"`
-	Key     string `json:"key"`
+	Role    string `json:"role"`    // controller or agent
+	Name    string `json:"name"`    // name in the certificate
+	Cluster string `json:"cluster"` // cluster name
+	CA      string `json:"ca"`      // path of the CA certificates
+	Cert    string `json:"cert"`    // path of the certificate
+	Key     string `json:"key"`     // path of the private key
 }
 
 // Join returns the command "rowel join".

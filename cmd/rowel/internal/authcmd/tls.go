@@ -66,9 +66,9 @@ func validity(c *cli.Context) (time.Duration, error) {
 	return 0, command.UsageErrorf("%s: invalid --days: use a number from 1 to 36500", command.Name(c))
 }
 
-// filesOutput is the JSON output of tls init, issue and renew.
+// filesOutput is the JSON output of tls init, tls issue and tls renew.
 type filesOutput struct {
-	Files []string `json:"files"` // paths written
+	Files []string `json:"files"` // paths of the written files
 }
 
 func printFiles(c *cli.Context, files []string) error {

@@ -16,20 +16,20 @@ import (
 
 // certificatesOutput is the JSON output of tls inspect.
 type certificatesOutput struct {
-	Certificates []certificateOutput `json:"certificates"`
+	Certificates []certificateOutput `json:"certificates"` // all certificates in the files
 }
 
 type certificateOutput struct {
-	File        string    `json:"file"`
-	Role        string    `json:"role"`    // "authority" for a CA, else the holder's role
-	Name        *string   `json:"name"`    // null for a CA
-	Cluster     *string   `json:"cluster"` // null for a CA that is not bound to a cluster
-	Hosts       []string  `json:"hosts"`
-	NotBefore   time.Time `json:"not_before"`
-	NotAfter    time.Time `json:"not_after"`
-	Expired     bool      `json:"expired"`
-	Fingerprint string    `json:"sha256"`
-	Serial      string    `json:"serial"` // hex
+	File        string    `json:"file"`       // path of the file
+	Role        string    `json:"role"`       // authority (a CA), controller, agent or user
+	Name        *string   `json:"name"`       // name of the holder; null for a CA
+	Cluster     *string   `json:"cluster"`    // cluster name; null for a CA that is not bound to a cluster
+	Hosts       []string  `json:"hosts"`      // host names and addresses
+	NotBefore   time.Time `json:"not_before"` // start of validity
+	NotAfter    time.Time `json:"not_after"`  // end of validity
+	Expired     bool      `json:"expired"`    // not_after has passed
+	Fingerprint string    `json:"sha256"`     // fingerprint
+	Serial      string    `json:"serial"`     // serial number in hex
 }
 
 func tlsInspectCommand(now command.Clock) *cli.Command {

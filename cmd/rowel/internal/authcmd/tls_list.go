@@ -12,7 +12,7 @@ import (
 
 // agentCertificatesOutput is the JSON output of tls list.
 type agentCertificatesOutput struct {
-	Certificates []*view.Certificate `json:"certificates"`
+	Certificates []*view.Certificate `json:"certificates"` // the latest certificate of each agent
 }
 
 func tlsListCommand() *cli.Command {

@@ -18,18 +18,18 @@ import (
 
 // revocationsOutput is the JSON output of tls revoke and tls revoked.
 type revocationsOutput struct {
-	Revocations []revocationOutput `json:"revocations"`
+	Revocations []revocationOutput `json:"revocations"` // entries of the revocation list
 }
 
 type revocationOutput struct {
-	Role      *string   `json:"role"` // null if only the serial number is known
-	Name      *string   `json:"name"`
-	Serial    *string   `json:"serial"`
-	All       bool      `json:"all"` // covers every certificate issued to the name until revoked_at
-	Reason    string    `json:"reason"`
-	By        string    `json:"by"`
-	RevokedAt time.Time `json:"revoked_at"`
-	ExpiresAt time.Time `json:"expires_at"` // of this entry
+	Role      *string   `json:"role"`       // role of the holder; null if only the serial number is known
+	Name      *string   `json:"name"`       // name of the holder; null if unknown
+	Serial    *string   `json:"serial"`     // serial number in hex; null if unknown
+	All       bool      `json:"all"`        // covers every certificate issued to the name until revoked_at
+	Reason    string    `json:"reason"`     // text of --reason
+	By        string    `json:"by"`         // user who revoked it
+	RevokedAt time.Time `json:"revoked_at"` // time of the revocation
+	ExpiresAt time.Time `json:"expires_at"` // time at which this entry expires
 }
 
 func tlsRevokeCommand() *cli.Command {

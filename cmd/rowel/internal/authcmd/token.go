@@ -17,25 +17,26 @@ import (
 
 // tokenCreateOutput is the JSON output of token create and join-token.
 type tokenCreateOutput struct {
-	Token  tokenOutput `json:"token"`
-	Secret string      `json:"secret"` // shown only once
+	Token  tokenOutput `json:"token"`  // the new token
+	Secret string      `json:"secret"` // the token's secret, which is shown only once
 }
 
+// tokensOutput is the JSON output of token list.
 type tokensOutput struct {
-	Tokens []tokenOutput `json:"tokens"`
+	Tokens []tokenOutput `json:"tokens"` // your tokens, or all tokens for an admin
 }
 
 type tokenOutput struct {
-	ID        string     `json:"id"`
-	Role      string     `json:"role"` // user, controller, agent
-	Name      string     `json:"name"`
-	Most      *string    `json:"most"` // highest role granted; null: the user's own role
-	Comment   string     `json:"comment"`
-	CreatedBy string     `json:"created_by"`
-	CreatedAt *time.Time `json:"created_at"`
-	ExpiresAt *time.Time `json:"expires_at"`
-	Hosts     *string    `json:"hosts"` // host list of a join token; null if it is for one name and one use
-	Reusable  bool       `json:"reusable"`
+	ID        string     `json:"id"`         // token ID, for token revoke
+	Role      string     `json:"role"`       // user for an API token; controller or agent for a join token
+	Name      string     `json:"name"`       // user or machine that the token is for
+	Most      *string    `json:"most"`       // highest role granted; null: the user's own role
+	Comment   string     `json:"comment"`    // text of --comment
+	CreatedBy string     `json:"created_by"` // user who created it
+	CreatedAt *time.Time `json:"created_at"` // time of creation
+	ExpiresAt *time.Time `json:"expires_at"` // time of expiry
+	Hosts     *string    `json:"hosts"`      // host list of a join token; null if it is for one name and one use
+	Reusable  bool       `json:"reusable"`   // each host can enrol repeatedly
 }
 
 func toTokenOutput(t core.Token) tokenOutput {

@@ -22,10 +22,10 @@ const maxSpecFileBytes = 16 << 20
 
 // applyOutput is the JSON output of apply.
 type applyOutput struct {
-	Added   int    `json:"added"` // counts of specification blocks
-	Changed int    `json:"changed"`
-	Removed int    `json:"removed"`
-	Applied bool   `json:"applied"` // false: a dry run, or nothing to change
+	Added   int    `json:"added"`   // number of specification blocks added
+	Changed int    `json:"changed"` // number of blocks changed
+	Removed int    `json:"removed"` // number of blocks removed
+	Applied bool   `json:"applied"` // false for a dry run, or if nothing changed
 	Index   uint64 `json:"index"`   // log index of the current specification
 }
 

@@ -16,15 +16,15 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// eventOutput is one line of events --json.
+// eventOutput is one line of the JSON output of events.
 type eventOutput struct {
-	At        *time.Time `json:"at"`
-	Kind      string     `json:"kind"` // job, node, controller, cluster
-	Name      string     `json:"name"`
-	State     string     `json:"state"` // new state
-	Text      *string    `json:"text"`
-	User      *string    `json:"user"`      // job events only
-	Partition *string    `json:"partition"` // job events only
+	At        *time.Time `json:"at"`        // time of the event
+	Kind      string     `json:"kind"`      // job, node, controller or cluster
+	Name      string     `json:"name"`      // job ID, or name of the node, controller or cluster
+	State     string     `json:"state"`     // new state
+	Text      *string    `json:"text"`      // details
+	User      *string    `json:"user"`      // owner of the job; null for other kinds
+	Partition *string    `json:"partition"` // partition of the job; null for other kinds
 }
 
 // Events returns the command "rowel events".

@@ -17,17 +17,17 @@ import (
 
 // limitsOutput is the JSON output of limits.
 type limitsOutput struct {
-	Limits []limitOutput `json:"limits"`
+	Limits []limitOutput `json:"limits"` // aggregate limits
 }
 
 type limitOutput struct {
-	Of      string  `json:"of"`      // qos, account, member (one user in one account), license
+	Of      string  `json:"of"`      // scope: qos, account, member (one user in one account) or license
 	Name    string  `json:"name"`    // QOS, account or license name
-	User    *string `json:"user"`    // null: all users
+	User    *string `json:"user"`    // user that the limit applies to; null: all users
 	Measure string  `json:"measure"` // jobs, submitted, nodes, cpus, memory_mib, gpus, gres, licenses
 	Gres    *string `json:"gres"`    // resource name if measure is gres
-	Used    uint64  `json:"used"`
-	Most    uint64  `json:"most"`
+	Used    uint64  `json:"used"`    // current usage
+	Most    uint64  `json:"most"`    // the limit
 }
 
 // Limits returns the command "rowel limits".

@@ -13,17 +13,17 @@ import (
 
 // memberAddOutput is the JSON output of member add.
 type memberAddOutput struct {
-	Member memberOutput `json:"member"`
+	Member memberOutput `json:"member"` // the added controller
 }
 
-// memberNameOutput is the JSON output of member promote, demote and remove.
+// memberNameOutput is the JSON output of member promote, member demote and member remove.
 type memberNameOutput struct {
-	Server string `json:"server"` // as given on the command line
+	Server string `json:"server"` // the controller, as given on the command line
 }
 
 // memberTransferOutput is the JSON output of member transfer.
 type memberTransferOutput struct {
-	Leader string `json:"leader"` // new leader
+	Leader string `json:"leader"` // name of the new leader
 }
 
 // Member returns the command "rowel member".

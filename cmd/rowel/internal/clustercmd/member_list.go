@@ -16,24 +16,24 @@ import (
 
 // memberListOutput is the JSON output of member list.
 type memberListOutput struct {
-	Members []memberOutput `json:"members"` // the leader first, then by name
+	Members []memberOutput `json:"members"` // all controllers: the leader first, then by name
 	At      *time.Time     `json:"at"`      // server time, the reference for last_contact
 }
 
 // memberOutput describes one controller. Only the leader reports last contact and replication progress.
 type memberOutput struct {
-	ServerID    string     `json:"server_id"`
-	Name        string     `json:"name"`
-	RaftAddress string     `json:"raft_address"`
-	APIAddress  string     `json:"api_address"`
-	Voter       bool       `json:"voter"`
-	Leader      bool       `json:"leader"`
-	Role        string     `json:"role"` // leader, voter, non-voter, standby
-	Version     *string    `json:"version"`
-	Health      string     `json:"health"` // ok, catching-up, unreachable, unstable, unknown
-	LastContact *time.Time `json:"last_contact"`
-	MatchIndex  *uint64    `json:"match_index"`
-	Lag         *uint64    `json:"lag"` // entries
+	ServerID    string     `json:"server_id"`    // Raft server ID
+	Name        string     `json:"name"`         // controller name
+	RaftAddress string     `json:"raft_address"` // host:port of Raft
+	APIAddress  string     `json:"api_address"`  // host:port of the API; empty: not known yet
+	Voter       bool       `json:"voter"`        // it counts for the quorum
+	Leader      bool       `json:"leader"`       // it is the leader
+	Role        string     `json:"role"`         // leader, voter, non-voter or standby
+	Version     *string    `json:"version"`      // Rowel version; null: not known yet
+	Health      string     `json:"health"`       // ok, catching-up, unreachable or unstable; unknown unless the leader responded
+	LastContact *time.Time `json:"last_contact"` // its last reply to the leader; null unless the leader responded
+	MatchIndex  *uint64    `json:"match_index"`  // last log entry known to be on its disk; null unless the leader responded
+	Lag         *uint64    `json:"lag"`          // number of log entries that it lacks; null unless the leader responded
 }
 
 // healthUnknown is the health of every member in a response from a non-leader.

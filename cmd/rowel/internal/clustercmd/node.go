@@ -19,13 +19,13 @@ import (
 
 // nodeShowOutput is the JSON output of node show.
 type nodeShowOutput struct {
-	Node        nodeOutput    `json:"node"`
-	Jobs        []view.Job    `json:"jobs"` // jobs with resources on the node
-	LoadAverage float64       `json:"load_average"`
-	HeardAt     *time.Time    `json:"heard_at"` // last heartbeat; null: none under this leader
-	ClockSkew   float64       `json:"clock_skew_seconds"`
-	Lacks       []string      `json:"lacks"`
-	Checks      []checkOutput `json:"checks"` // latest health check results, in check order
+	Node        nodeOutput    `json:"node"`               // the node
+	Jobs        []view.Job    `json:"jobs"`               // jobs with resources on the node
+	LoadAverage float64       `json:"load_average"`       // one-minute load average in the last heartbeat
+	HeardAt     *time.Time    `json:"heard_at"`           // last heartbeat; null: none under this leader
+	ClockSkew   float64       `json:"clock_skew_seconds"` // the node's clock minus the leader's
+	Lacks       []string      `json:"lacks"`              // warnings about features that the node lacks
+	Checks      []checkOutput `json:"checks"`             // latest health check results, in check order
 }
 
 // Node returns the command "rowel node".

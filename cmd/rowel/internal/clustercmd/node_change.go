@@ -13,9 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// nodeNamesOutput is the JSON output of node drain, resume and remove.
+// nodeNamesOutput is the JSON output of node drain, node resume and node remove.
 type nodeNamesOutput struct {
-	Nodes []string `json:"nodes"`
+	Nodes []string `json:"nodes"` // names of the nodes
 }
 
 func nodeDrainCommand() *cli.Command {

@@ -11,9 +11,9 @@ import (
 
 // failedCheckOutput is a health check that marks a node unhealthy.
 type failedCheckOutput struct {
-	Check  string     `json:"check"`
-	Reason string     `json:"reason"`
-	Since  *time.Time `json:"since"`
+	Check  string     `json:"check"`  // name of the health check
+	Reason string     `json:"reason"` // its message
+	Since  *time.Time `json:"since"`  // time at which the node became unhealthy
 }
 
 func toFailedChecks(objections []core.Objection) []failedCheckOutput {
@@ -26,13 +26,13 @@ func toFailedChecks(objections []core.Objection) []failedCheckOutput {
 
 // checkOutput is the latest result of a health check on a node.
 type checkOutput struct {
-	Check    string  `json:"check"`
-	Verdict  *string `json:"verdict"` // fit, unfit; null: check error, node state unchanged
-	Reason   *string `json:"reason"`
-	Fault    *string `json:"fault"` // error of the check itself
-	InARow   uint32  `json:"in_a_row"`
-	Age      int64   `json:"age_seconds"`
-	Duration float64 `json:"duration_seconds"`
+	Check    string  `json:"check"`            // name of the health check
+	Verdict  *string `json:"verdict"`          // fit (healthy) or unfit (unhealthy); null: the check itself failed
+	Reason   *string `json:"reason"`           // message of the check
+	Fault    *string `json:"fault"`            // error of the check itself
+	InARow   uint32  `json:"in_a_row"`         // number of consecutive results with this verdict
+	Age      int64   `json:"age_seconds"`      // time since the result
+	Duration float64 `json:"duration_seconds"` // run time of the check
 }
 
 func toChecksOutput(reports []core.CheckReport) []checkOutput {

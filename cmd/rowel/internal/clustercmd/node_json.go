@@ -9,27 +9,27 @@ import (
 
 // nodeOutput is one node.
 type nodeOutput struct {
-	Name         string              `json:"name"`
-	State        core.NodeState      `json:"state"`
-	Address      string              `json:"address"`
-	Labels       map[string]string   `json:"labels"`
-	CPUs         uint32              `json:"cpus"`
-	CPUsAlloc    uint32              `json:"cpus_allocated"`
-	MemoryMiB    uint64              `json:"memory_mib"`
-	MemoryAlloc  uint64              `json:"memory_allocated_mib"`
-	Jobs         uint32              `json:"jobs"`
-	Version      string              `json:"version"`
-	OS           string              `json:"os"`
-	Down         bool                `json:"down"`
-	DownReason   *string             `json:"down_reason"`
-	Drain        bool                `json:"drain"`
-	DrainReason  *string             `json:"drain_reason"`
-	DrainedBy    *string             `json:"drained_by"`
-	Unfit        []failedCheckOutput `json:"unfit"`      // failing health checks
-	ClaimedBy    *string             `json:"claimed_by"` // health check with exclusive use of the node
-	RegisteredAt *time.Time          `json:"registered_at"`
-	ChangedAt    *time.Time          `json:"changed_at"`  // last change of down or drain
-	Certificate  *view.Certificate   `json:"certificate"` // of the agent; null if unknown or without TLS
+	Name         string              `json:"name"`                 // node name
+	State        core.NodeState      `json:"state"`                // node state; see docs/states.md
+	Address      string              `json:"address"`              // network address
+	Labels       map[string]string   `json:"labels"`               // labels from the agent's configuration
+	CPUs         uint32              `json:"cpus"`                 // total CPUs
+	CPUsAlloc    uint32              `json:"cpus_allocated"`       // CPUs allocated to jobs
+	MemoryMiB    uint64              `json:"memory_mib"`           // total memory
+	MemoryAlloc  uint64              `json:"memory_allocated_mib"` // memory allocated to jobs
+	Jobs         uint32              `json:"jobs"`                 // number of jobs on the node
+	Version      string              `json:"version"`              // Rowel version of the agent
+	OS           string              `json:"os"`                   // operating system
+	Down         bool                `json:"down"`                 // the node is down
+	DownReason   *string             `json:"down_reason"`          // why it is down
+	Drain        bool                `json:"drain"`                // the node is draining or drained
+	DrainReason  *string             `json:"drain_reason"`         // why it was drained
+	DrainedBy    *string             `json:"drained_by"`           // user or component that drained it
+	Unfit        []failedCheckOutput `json:"unfit"`                // failing health checks
+	ClaimedBy    *string             `json:"claimed_by"`           // health check with exclusive use of the node
+	RegisteredAt *time.Time          `json:"registered_at"`        // time of registration
+	ChangedAt    *time.Time          `json:"changed_at"`           // last change of down or drain
+	Certificate  *view.Certificate   `json:"certificate"`          // the agent's certificate; null if unknown or without TLS
 }
 
 func toNodeOutput(n *core.Node, cert core.CertificateStatus) nodeOutput {

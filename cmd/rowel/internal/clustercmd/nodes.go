@@ -20,7 +20,7 @@ import (
 
 // nodesOutput is the JSON output of nodes.
 type nodesOutput struct {
-	Nodes []nodeOutput `json:"nodes"`
+	Nodes []nodeOutput `json:"nodes"` // the selected nodes
 }
 
 // Nodes returns the command "rowel nodes".

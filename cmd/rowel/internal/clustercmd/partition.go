@@ -22,14 +22,14 @@ import (
 
 // partitionsOutput is the JSON output of partition show.
 type partitionsOutput struct {
-	Partitions []partitionOutput `json:"partitions"` // by name
+	Partitions []partitionOutput `json:"partitions"` // partitions, by name
 }
 
 type partitionOutput struct {
 	core.Partition          // from the cluster specification
-	NodeNames      []string `json:"node_names"`
-	CPUs           uint64   `json:"cpus"` // total over all nodes
-	MemoryMiB      uint64   `json:"memory_mib"`
+	NodeNames      []string `json:"node_names"` // names of its nodes
+	CPUs           uint64   `json:"cpus"`       // total CPUs of its nodes
+	MemoryMiB      uint64   `json:"memory_mib"` // total memory of its nodes
 }
 
 // Partition returns the command "rowel partition".

@@ -19,7 +19,7 @@ import (
 
 // reservationsOutput is the JSON output of reservation show.
 type reservationsOutput struct {
-	Reservations []core.Reservation `json:"reservations"` // from the cluster specification
+	Reservations []core.Reservation `json:"reservations"` // the selected reservations
 }
 
 // Reservation returns the command "rowel reservation".

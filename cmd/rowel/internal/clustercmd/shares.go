@@ -16,13 +16,13 @@ import (
 
 // sharesOutput is the JSON output of shares.
 type sharesOutput struct {
-	Shares []shareOutput `json:"shares"` // parents before children
+	Shares []shareOutput `json:"shares"` // accounts and their users, parents before children
 }
 
 type shareOutput struct {
-	Account  *string  `json:"account"` // null: the root
-	User     *string  `json:"user"`    // null: the account as a whole
-	Shares   uint32   `json:"shares"`
+	Account  *string  `json:"account"`        // account name; null: the root
+	User     *string  `json:"user"`           // user name; null: the account as a whole
+	Shares   uint32   `json:"shares"`         // configured shares
 	Part     float64  `json:"part"`           // fraction of the parent's shares
 	Used     uint64   `json:"billed_seconds"` // usage, decayed by the half-life
 	PartUsed float64  `json:"part_used"`      // fraction of the parent's usage

@@ -20,53 +20,53 @@ import (
 
 // statusOutput is the JSON output of status.
 type statusOutput struct {
-	Cluster    string            `json:"cluster"`
-	ClusterID  string            `json:"cluster_id"`
+	Cluster    string            `json:"cluster"`    // cluster name
+	ClusterID  string            `json:"cluster_id"` // unique ID of the cluster
 	Controller controllerOutput  `json:"controller"` // the responding controller
-	Leader     *string           `json:"leader"`     // null: none known
-	Members    []memberOutput    `json:"members"`
-	Policy     *policyOutput     `json:"policy"` // null unless the leader responded
-	Jobs       map[string]uint32 `json:"jobs"`   // retained jobs by state
-	Nodes      map[string]uint32 `json:"nodes"`  // by state
-	Warnings   []string          `json:"warnings"`
-	User       *string           `json:"user"`      // authenticated caller; null if not reported
-	UserRole   *string           `json:"user_role"` // viewer, user, operator, admin
+	Leader     *string           `json:"leader"`     // name of the leader; null: unknown
+	Members    []memberOutput    `json:"members"`    // all controllers
+	Policy     *policyOutput     `json:"policy"`     // the active policy; null unless the leader responded
+	Jobs       map[string]uint32 `json:"jobs"`       // number of retained jobs by state
+	Nodes      map[string]uint32 `json:"nodes"`      // number of nodes by state
+	Warnings   []string          `json:"warnings"`   // problems that need attention
+	User       *string           `json:"user"`       // authenticated caller; null if not reported
+	UserRole   *string           `json:"user_role"`  // the caller's role: viewer, user, operator or admin
 
-	AgentCertificates *certificatesOutput `json:"agent_certificates"` // null without TLS
+	AgentCertificates *certificatesOutput `json:"agent_certificates"` // summary of the agents' certificates; null without TLS
 }
 
 type certificatesOutput struct {
-	Count            uint32     `json:"count"`
-	NextExpiry       *time.Time `json:"next_expiry"` // null if no unrevoked certificate is known
-	NextNode         *string    `json:"next_expiry_node"`
-	AutomaticRenewal bool       `json:"automatic_renewal"` // the responding controller renews when it leads
+	Count            uint32     `json:"count"`             // number of agents with a known certificate
+	NextExpiry       *time.Time `json:"next_expiry"`       // earliest expiry; null if no unrevoked certificate is known
+	NextNode         *string    `json:"next_expiry_node"`  // agent whose certificate expires first
+	AutomaticRenewal bool       `json:"automatic_renewal"` // the responding controller renews certificates when it leads
 }
 
 type controllerOutput struct {
-	Name          string     `json:"name"`
-	Version       string     `json:"version"`
-	Live          string     `json:"live"`
-	Ready         string     `json:"ready"`
-	Role          string     `json:"role"`
-	Term          uint64     `json:"term"`
-	LastIndex     uint64     `json:"last_index"`
-	CommitIndex   uint64     `json:"commit_index"`
-	AppliedIndex  uint64     `json:"applied_index"`
-	SnapshotIndex uint64     `json:"snapshot_index"`
-	StartedAt     *time.Time `json:"started_at"`
+	Name          string     `json:"name"`           // controller name
+	Version       string     `json:"version"`        // Rowel version
+	Live          string     `json:"live"`           // liveness, as /livez reports it
+	Ready         string     `json:"ready"`          // readiness, as /readyz reports it
+	Role          string     `json:"role"`           // Raft role: leader, follower, candidate or shutdown
+	Term          uint64     `json:"term"`           // Raft term
+	LastIndex     uint64     `json:"last_index"`     // last entry in its log
+	CommitIndex   uint64     `json:"commit_index"`   // last committed entry
+	AppliedIndex  uint64     `json:"applied_index"`  // last entry applied to its state
+	SnapshotIndex uint64     `json:"snapshot_index"` // last entry in its latest snapshot
+	StartedAt     *time.Time `json:"started_at"`     // start of the process
 }
 
 type policyOutput struct {
-	Name             string  `json:"name"`
-	Version          string  `json:"version"`
-	SHA256           string  `json:"sha256"`  // empty for native code
-	Runtime          string  `json:"runtime"` // wasm or native
-	Cycles           uint64  `json:"cycles"`
-	Fallbacks        uint64  `json:"fallbacks"`
-	Strikes          uint32  `json:"strikes"`
-	CircuitOpen      bool    `json:"circuit_open"`
-	LastFault        *string `json:"last_fault"`
-	LastCycleSeconds float64 `json:"last_cycle_seconds"`
+	Name             string  `json:"name"`               // plugin name
+	Version          string  `json:"version"`            // plugin version
+	SHA256           string  `json:"sha256"`             // checksum of the module; empty for native code
+	Runtime          string  `json:"runtime"`            // wasm, or native for the native default policy; see docs/plugins.md
+	Cycles           uint64  `json:"cycles"`             // number of scheduling cycles
+	Fallbacks        uint64  `json:"fallbacks"`          // cycles that the fallback policy scheduled
+	Strikes          uint32  `json:"strikes"`            // failure count
+	CircuitOpen      bool    `json:"circuit_open"`       // the circuit breaker has tripped
+	LastFault        *string `json:"last_fault"`         // message of the last failure
+	LastCycleSeconds float64 `json:"last_cycle_seconds"` // duration of the last cycle
 }
 
 // Status returns the command "rowel status".

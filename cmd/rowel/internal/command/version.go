@@ -8,11 +8,11 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 )
 
-// versionOutput is the JSON output of version.
+// versionOutput is the JSON output of version. With --slurm, the only field is slurm, the compatible Slurm version.
 type versionOutput struct {
-	Version  string `json:"version"`
-	Go       string `json:"go"`
-	Platform string `json:"platform"`
+	Version  string `json:"version"`  // Rowel version
+	Go       string `json:"go"`       // Go version
+	Platform string `json:"platform"` // operating system and architecture
 }
 
 // Version returns the command "rowel version".

@@ -15,16 +15,16 @@ import (
 
 // configCheckOutput is the JSON output of config check.
 type configCheckOutput struct {
-	File     string          `json:"file"`
-	Valid    bool            `json:"valid"`
-	Problems []configProblem `json:"problems"`
+	File     string          `json:"file"`     // path of the file
+	Valid    bool            `json:"valid"`    // the file has no errors
+	Problems []configProblem `json:"problems"` // errors in the file
 }
 
 type configProblem struct {
-	Line   int    `json:"line"`   // from 1; 0: not in the file
-	Column int    `json:"column"` // from 1
-	Key    string `json:"key"`    // dotted; empty for a syntax error
-	Text   string `json:"text"`
+	Line   int    `json:"line"`   // line number, from 1; 0: not in the file
+	Column int    `json:"column"` // column number, from 1
+	Key    string `json:"key"`    // dotted key; empty for a syntax error
+	Text   string `json:"text"`   // error message
 }
 
 // Config returns the command "rowel config".

@@ -60,13 +60,13 @@ No cluster is contacted.`,
 
 // importOutput is the JSON output of import slurm.
 type importOutput struct {
-	Files []fileOutput       `json:"files"`
-	Notes []slurmimport.Note `json:"notes"`
+	Files []fileOutput       `json:"files"` // written files
+	Notes []slurmimport.Note `json:"notes"` // settings that were not carried over unchanged
 }
 
 type fileOutput struct {
-	Path  string  `json:"path"`
-	Nodes *string `json:"nodes"` // null: not an agent's configuration
+	Path  string  `json:"path"`  // path of the file
+	Nodes *string `json:"nodes"` // nodes that the file is for; null: not an agent's configuration
 }
 
 func importSlurm(c *cli.Context) error {

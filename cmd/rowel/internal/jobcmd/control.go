@@ -18,13 +18,13 @@ import (
 
 // controlOutput is the JSON output of cancel, hold, release, requeue, suspend, resume and update.
 type controlOutput struct {
-	Changed uint32          `json:"changed"` // jobs; each element of an array counts
-	Results []controlResult `json:"results"` // one for each job that was named
+	Changed uint32          `json:"changed"` // number of jobs changed; each array element counts
+	Results []controlResult `json:"results"` // one for each job given by ID
 }
 
 type controlResult struct {
-	Job   string  `json:"job"`   // as in "7" or "7_3"
-	Error *string `json:"error"` // null: accepted
+	Job   string  `json:"job"`   // job ID, such as "7" or "7_3"
+	Error *string `json:"error"` // error message; null: accepted
 }
 
 // selectionHelp is the help text on job selection.

@@ -22,10 +22,10 @@ import (
 
 // historyOutput is the JSON output of history.
 type historyOutput struct {
-	Jobs      []view.Job `json:"jobs"`      // newest first
+	Jobs      []view.Job `json:"jobs"`      // matching jobs, newest first
 	Truncated bool       `json:"truncated"` // more jobs match than --limit
 
-	Steps []view.Step `json:"steps,omitzero"` // only with --steps; in the order of their jobs
+	Steps []view.Step `json:"steps,omitzero"` // only with --steps: the steps, in the order of their jobs
 }
 
 // History returns the command "rowel history".

@@ -19,14 +19,14 @@ import (
 
 // jobShowOutput is the JSON output of job show.
 type jobShowOutput struct {
-	Jobs    []view.Job     `json:"jobs"`
-	Payload *payloadOutput `json:"payload"` // null for a finished job
+	Jobs    []view.Job     `json:"jobs"`    // the job, or each record of an array
+	Payload *payloadOutput `json:"payload"` // its script or command; null for a finished job
 }
 
 // payloadOutput is a job's script or command. The environment is omitted because it may hold secrets.
 type payloadOutput struct {
-	Script *string  `json:"script"` // null: argv is the command
-	Argv   []string `json:"argv"`
+	Script *string  `json:"script"` // batch script; null: argv is the command
+	Argv   []string `json:"argv"`   // arguments of the script, or the command
 }
 
 // Job returns the command "rowel job".

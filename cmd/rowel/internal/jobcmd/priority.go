@@ -15,18 +15,18 @@ import (
 
 // prioritiesOutput is the JSON output of priority.
 type prioritiesOutput struct {
-	Jobs    []priorityOutput `json:"jobs"`    // in queue order
+	Jobs    []priorityOutput `json:"jobs"`    // pending jobs, in queue order
 	Weights cluster.Factors  `json:"weights"` // maximum contribution of each factor
 }
 
 type priorityOutput struct {
-	ID        string          `json:"id"`
-	User      string          `json:"user"`
-	Account   string          `json:"account"`
-	Partition string          `json:"partition"`
-	QOS       string          `json:"qos"`
-	Priority  uint32          `json:"priority"`
-	Factors   cluster.Factors `json:"factors"`
+	ID        string          `json:"id"`        // job ID
+	User      string          `json:"user"`      // owner
+	Account   string          `json:"account"`   // account charged
+	Partition string          `json:"partition"` // partition name
+	QOS       string          `json:"qos"`       // quality of service
+	Priority  uint32          `json:"priority"`  // resulting priority
+	Factors   cluster.Factors `json:"factors"`   // contribution of each factor
 }
 
 // Priority returns the command "rowel priority".

@@ -12,14 +12,14 @@ import (
 
 // startsOutput is the JSON output of queue --start.
 type startsOutput struct {
-	Starts []startOutput `json:"starts"`
+	Starts []startOutput `json:"starts"` // one for each pending job
 }
 
 type startOutput struct {
-	Job             string     `json:"job"` // as squeue shows it
-	ExpectedStartAt *time.Time `json:"expected_start_at"`
-	ExpectedNodes   []string   `json:"expected_nodes"`
-	Reason          string     `json:"reason"`
+	Job             string     `json:"job"`               // job ID, as squeue shows it
+	ExpectedStartAt *time.Time `json:"expected_start_at"` // estimated start; null: unknown
+	ExpectedNodes   []string   `json:"expected_nodes"`    // nodes of the estimate
+	Reason          string     `json:"reason"`            // pending reason
 }
 
 func writeStarts(w io.Writer, waiting []*core.Job, known map[core.JobID]core.ExpectedStart, header bool) error {

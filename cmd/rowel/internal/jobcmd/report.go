@@ -22,26 +22,26 @@ import (
 
 // reportOutput is the JSON output of report.
 type reportOutput struct {
-	Since       *time.Time        `json:"since"`
-	Until       *time.Time        `json:"until"`
-	CPUs        uint64            `json:"cpus"`        // current cluster total
-	Utilisation *float64          `json:"utilisation"` // fraction of cpus; null without nodes
-	All         reportSumOutput   `json:"all"`
-	Users       []reportSumOutput `json:"users"`
-	Accounts    []reportSumOutput `json:"accounts"`
-	Partitions  []reportSumOutput `json:"partitions"`
-	Waits       []view.Job        `json:"waits"` // jobs that waited longest
+	Since       *time.Time        `json:"since"`       // start of the period
+	Until       *time.Time        `json:"until"`       // end of the period
+	CPUs        uint64            `json:"cpus"`        // current total CPUs of the cluster
+	Utilisation *float64          `json:"utilisation"` // allocated fraction of cpus, from 0 to 1; null without CPUs
+	All         reportSumOutput   `json:"all"`         // totals of all jobs
+	Users       []reportSumOutput `json:"users"`       // totals by user
+	Accounts    []reportSumOutput `json:"accounts"`    // totals by account
+	Partitions  []reportSumOutput `json:"partitions"`  // totals by partition
+	Waits       []view.Job        `json:"waits"`       // jobs that waited longest
 }
 
 type reportSumOutput struct {
-	Name               string  `json:"name"`
-	Jobs               uint64  `json:"jobs"` // jobs started
-	Failed             uint64  `json:"failed"`
-	CPUSeconds         float64 `json:"cpu_seconds"` // allocated CPU time
-	GPUSeconds         float64 `json:"gpu_seconds"`
-	UsedCPUSeconds     float64 `json:"used_cpu_seconds"` // consumed CPU time
-	WaitMeanSeconds    float64 `json:"wait_mean_seconds"`
-	WaitLongestSeconds float64 `json:"wait_longest_seconds"`
+	Name               string  `json:"name"`                 // user, account or partition
+	Jobs               uint64  `json:"jobs"`                 // jobs that started in the period
+	Failed             uint64  `json:"failed"`               // attempts that failed in the period
+	CPUSeconds         float64 `json:"cpu_seconds"`          // allocated CPU time
+	GPUSeconds         float64 `json:"gpu_seconds"`          // allocated GPU time
+	UsedCPUSeconds     float64 `json:"used_cpu_seconds"`     // consumed CPU time
+	WaitMeanSeconds    float64 `json:"wait_mean_seconds"`    // mean time from submission to start
+	WaitLongestSeconds float64 `json:"wait_longest_seconds"` // longest time from submission to start
 }
 
 // Report returns the command "rowel report".

@@ -15,10 +15,10 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-// pluginActivateOutput is the JSON output of plugin activate.
+// pluginActivateOutput is the JSON output of plugin activate and plugin shadow.
 type pluginActivateOutput struct {
-	Activation activationOutput `json:"activation"`
-	Unchanged  bool             `json:"unchanged"` // already active with these settings
+	Activation activationOutput `json:"activation"` // the current activation
+	Unchanged  bool             `json:"unchanged"`  // already active with these settings
 }
 
 func pluginActivateCommand() *cli.Command {
@@ -150,8 +150,8 @@ func readPluginConfig(path string) (string, error) {
 
 // pluginDeactivateOutput is the JSON output of plugin deactivate.
 type pluginDeactivateOutput struct {
-	Name      string  `json:"name"`
-	Partition *string `json:"partition"` // null: the whole cluster
+	Name      string  `json:"name"`      // plugin name
+	Partition *string `json:"partition"` // partition of the policy; null: the whole cluster
 }
 
 func pluginDeactivateCommand() *cli.Command {
@@ -187,7 +187,7 @@ func partitionOfPolicyFlag() cli.Flag {
 
 // pluginRollbackOutput is the JSON output of plugin rollback.
 type pluginRollbackOutput struct {
-	Activation *activationOutput `json:"activation"` // null: the slot is now empty
+	Activation *activationOutput `json:"activation"` // the restored activation; null: the slot is now empty
 }
 
 func pluginRollbackCommand() *cli.Command {
@@ -219,9 +219,9 @@ eight changes can be undone. The restored plugin is tested first, as by rowel pl
 	}
 }
 
-// pluginResetOutput is the JSON output of plugin reset.
+// pluginResetOutput is the JSON output of plugin reset and plugin shadow stop.
 type pluginResetOutput struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // plugin name
 }
 
 func pluginResetCommand() *cli.Command {

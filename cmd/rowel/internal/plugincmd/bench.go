@@ -12,25 +12,25 @@ import (
 
 // pluginBenchOutput is the JSON output of plugin bench.
 type pluginBenchOutput struct {
-	Nodes    int                      `json:"nodes"`
-	Jobs     int                      `json:"jobs"`
-	Clusters []pluginComparisonOutput `json:"clusters"`
+	Nodes    int                      `json:"nodes"`    // nodes in each synthetic cluster
+	Jobs     int                      `json:"jobs"`     // pending jobs in each synthetic cluster
+	Clusters []pluginComparisonOutput `json:"clusters"` // one comparison for each synthetic cluster
 }
 
 type pluginComparisonOutput struct {
-	Cluster  string            `json:"cluster"`
-	Plugin   benchResultOutput `json:"plugin"`
-	Embedded benchResultOutput `json:"embedded"`
+	Cluster  string            `json:"cluster"`  // description of the cluster
+	Plugin   benchResultOutput `json:"plugin"`   // result of the given policy
+	Embedded benchResultOutput `json:"embedded"` // result of the embedded policy
 }
 
 type benchResultOutput struct {
-	Policy         string  `json:"policy"`
-	Rounds         int     `json:"rounds"`
-	MedianSeconds  float64 `json:"median_seconds"`
-	SlowestSeconds float64 `json:"slowest_seconds"`
-	Fuel           int64   `json:"fuel"`
-	Starts         int     `json:"starts"`
-	CPUs           uint64  `json:"cpus"`
+	Policy         string  `json:"policy"`          // plugin name and version
+	Rounds         int     `json:"rounds"`          // number of calls
+	MedianSeconds  float64 `json:"median_seconds"`  // median time of a call
+	SlowestSeconds float64 `json:"slowest_seconds"` // longest time of a call
+	Fuel           int64   `json:"fuel"`            // highest fuel of a call
+	Starts         int     `json:"starts"`          // jobs started; each array element counts
+	CPUs           uint64  `json:"cpus"`            // CPUs of the started jobs
 }
 
 func pluginBenchCommand() *cli.Command {

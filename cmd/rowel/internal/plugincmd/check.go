@@ -19,37 +19,37 @@ import (
 
 // pluginCheckOutput is the JSON output of plugin check.
 type pluginCheckOutput struct {
-	Name         string                `json:"name"`
-	Version      string                `json:"version"`
-	Kind         string                `json:"kind"`
-	Description  string                `json:"description"`
-	ConfigSchema *string               `json:"config_schema"` // null: it takes no configuration
-	Grants       []string              `json:"grants"`
-	OnFailure    *string               `json:"on_failure"` // null for a policy
-	SHA256       string                `json:"sha256"`
-	Bytes        int                   `json:"bytes"`
-	LoadSeconds  float64               `json:"load_seconds"`
-	StartSeconds float64               `json:"start_seconds"`
-	MemoryBytes  int64                 `json:"memory_bytes"`
-	Calls        []pluginCallOutput    `json:"calls"`
-	Problems     []pluginProblemOutput `json:"problems"`
-	Warnings     []pluginProblemOutput `json:"warnings"`
-	Inputs       []string              `json:"inputs"`
+	Name         string                `json:"name"`          // plugin name
+	Version      string                `json:"version"`       // plugin version
+	Kind         string                `json:"kind"`          // policy, admission or check
+	Description  string                `json:"description"`   // from the manifest
+	ConfigSchema *string               `json:"config_schema"` // JSON Schema of the configuration; null: it takes none
+	Grants       []string              `json:"grants"`        // requested grants
+	OnFailure    *string               `json:"on_failure"`    // effect of a failed call; null for a policy
+	SHA256       string                `json:"sha256"`        // checksum of the module
+	Bytes        int                   `json:"bytes"`         // size of the module
+	LoadSeconds  float64               `json:"load_seconds"`  // time to compile and load the module
+	StartSeconds float64               `json:"start_seconds"` // time to start and configure an instance
+	MemoryBytes  int64                 `json:"memory_bytes"`  // peak memory of an instance
+	Calls        []pluginCallOutput    `json:"calls"`         // one for each test input
+	Problems     []pluginProblemOutput `json:"problems"`      // rule violations, which fail the check
+	Warnings     []pluginProblemOutput `json:"warnings"`      // suspicious but valid behaviour
+	Inputs       []string              `json:"inputs"`        // optional inputs that the plugin declares
 }
 
 type pluginCallOutput struct {
-	Question       string  `json:"question"`
-	Rounds         int     `json:"rounds"`
-	MedianSeconds  float64 `json:"median_seconds"`
-	SlowestSeconds float64 `json:"slowest_seconds"`
-	Fuel           int64   `json:"fuel"`
-	Answer         string  `json:"answer"`
+	Question       string  `json:"question"`        // description of the input
+	Rounds         int     `json:"rounds"`          // number of calls
+	MedianSeconds  float64 `json:"median_seconds"`  // median time of a call
+	SlowestSeconds float64 `json:"slowest_seconds"` // longest time of a call
+	Fuel           int64   `json:"fuel"`            // highest fuel of a call
+	Answer         string  `json:"answer"`          // summary of the result
 }
 
 type pluginProblemOutput struct {
-	Question string `json:"question"`
-	Text     string `json:"text"`
-	Trace    string `json:"trace,omitempty"`
+	Question string `json:"question"`        // input that revealed it; empty: before the first call
+	Text     string `json:"text"`            // message
+	Trace    string `json:"trace,omitempty"` // stack trace of a fault
 }
 
 const exitViolation = "65 the file is not a plugin, or the plugin misbehaves"

@@ -17,24 +17,24 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-// feedOutput is a data feed in JSON output.
+// feedOutput is the JSON output of plugin data put.
 type feedOutput struct {
-	Name       string    `json:"name"`
-	Bytes      uint64    `json:"bytes"`
-	SHA256     string    `json:"sha256"`
-	UpdatedAt  time.Time `json:"updated_at"`
-	UpdatedBy  string    `json:"updated_by"`
-	AgeSeconds int64     `json:"age_seconds"`
+	Name       string    `json:"name"`        // feed name
+	Bytes      uint64    `json:"bytes"`       // size of the content
+	SHA256     string    `json:"sha256"`      // checksum of the content
+	UpdatedAt  time.Time `json:"updated_at"`  // time of the last put
+	UpdatedBy  string    `json:"updated_by"`  // user of the last put
+	AgeSeconds int64     `json:"age_seconds"` // time since the last put
 }
 
 // feedListOutput is the JSON output of plugin data list.
 type feedListOutput struct {
-	Feeds []feedOutput `json:"feeds"`
+	Feeds []feedOutput `json:"feeds"` // all data feeds
 }
 
 // nameOutput is the JSON output of plugin data remove and plugin state clear.
 type nameOutput struct {
-	Name string `json:"name"`
+	Name string `json:"name"` // name of the feed or plugin
 }
 
 func feedAge(f *core.Feed) time.Duration {

@@ -18,21 +18,21 @@ import (
 
 // pluginHistoryOutput is the JSON output of plugin history.
 type pluginHistoryOutput struct {
-	Events []pluginEventOutput `json:"events"` // newest first
+	Events []pluginEventOutput `json:"events"` // plugin changes, newest first
 }
 
 // pluginEventOutput is one entry of the plugin history.
 type pluginEventOutput struct {
-	Number    uint64            `json:"number"`
-	Action    core.PluginAction `json:"action"`
-	Name      string            `json:"name"`
-	Version   string            `json:"version"`
-	SHA256    string            `json:"sha256"`
-	Partition *string           `json:"partition"`
-	Config    *string           `json:"config"`
-	Grants    []string          `json:"grants"`
-	By        string            `json:"by"`
-	At        *time.Time        `json:"at"`
+	Number    uint64            `json:"number"`    // sequence number, from 1
+	Action    core.PluginAction `json:"action"`    // install, activate, deactivate, rollback, reset, remove or seed
+	Name      string            `json:"name"`      // plugin name
+	Version   string            `json:"version"`   // plugin version
+	SHA256    string            `json:"sha256"`    // checksum of the module
+	Partition *string           `json:"partition"` // partition of a policy; null: the whole cluster
+	Config    *string           `json:"config"`    // configuration as JSON text; null: none
+	Grants    []string          `json:"grants"`    // grants given
+	By        string            `json:"by"`        // user who made the change
+	At        *time.Time        `json:"at"`        // time of the change
 }
 
 func pluginHistoryCommand() *cli.Command {

@@ -50,7 +50,7 @@ func Plugin() *cli.Command {
 
 // pluginInstallOutput is the JSON output of plugin install.
 type pluginInstallOutput struct {
-	Plugin    pluginOutput `json:"plugin"`
+	Plugin    pluginOutput `json:"plugin"`    // the installed plugin
 	Duplicate bool         `json:"duplicate"` // the same module was already installed
 }
 
@@ -132,8 +132,8 @@ func readSignature(path, module string) (string, error) {
 
 // pluginRemoveOutput is the JSON output of plugin remove.
 type pluginRemoveOutput struct {
-	Name    string `json:"name"`
-	Version string `json:"version"`
+	Name    string `json:"name"`    // plugin name
+	Version string `json:"version"` // removed version
 }
 
 func pluginRemoveCommand() *cli.Command {

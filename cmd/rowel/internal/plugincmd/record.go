@@ -22,11 +22,11 @@ import (
 
 // pluginRecordOutput is the JSON output of plugin record.
 type pluginRecordOutput struct {
-	File   string `json:"file"`
-	Bytes  int64  `json:"bytes"`
-	Calls  int    `json:"calls"`
+	File   string `json:"file"`   // path of the recording
+	Bytes  int64  `json:"bytes"`  // its size
+	Calls  int    `json:"calls"`  // number of recorded calls
 	Missed uint64 `json:"missed"` // calls dropped because the stream fell behind
-	End    string `json:"end"`    // interrupt, duration, size
+	End    string `json:"end"`    // why the recording stopped: interrupt, duration or size
 }
 
 func pluginRecordCommand() *cli.Command {

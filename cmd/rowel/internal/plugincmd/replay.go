@@ -18,52 +18,52 @@ import (
 
 // pluginReplayOutput is the JSON output of plugin replay.
 type pluginReplayOutput struct {
-	Plugin      string                  `json:"plugin"`
-	SHA256      string                  `json:"sha256"`
-	Recorded    []recordedPolicyOutput  `json:"recorded"`
-	Missed      uint64                  `json:"missed"`
-	CutShort    bool                    `json:"cut_short"`
-	SamePlugin  bool                    `json:"same_plugin"` // same module as recorded; only its calls were replayed
-	Calls       int                     `json:"calls"`
-	EqualPlans  int                     `json:"equal_plans"`
-	EqualFuel   int                     `json:"equal_fuel"`
-	Then        timingOutput            `json:"then"`
-	Now         timingOutput            `json:"now"`
-	Differences []cycleDifferenceOutput `json:"differences"`
-	Faults      []faultOutput           `json:"faults"`
-	EqualFaults int                     `json:"equal_faults"` // the calls among equal_plans that failed both times
-	Skipped     int                     `json:"skipped"`
+	Plugin      string                  `json:"plugin"`       // name and version of the replayed policy
+	SHA256      string                  `json:"sha256"`       // checksum of its module
+	Recorded    []recordedPolicyOutput  `json:"recorded"`     // policies in the recording
+	Missed      uint64                  `json:"missed"`       // calls that were dropped during recording
+	CutShort    bool                    `json:"cut_short"`    // the recording is truncated
+	SamePlugin  bool                    `json:"same_plugin"`  // the recording has calls of this module, and only those were replayed
+	Calls       int                     `json:"calls"`        // number of replayed calls
+	EqualPlans  int                     `json:"equal_plans"`  // calls with the recorded plan
+	EqualFuel   int                     `json:"equal_fuel"`   // calls with the recorded fuel
+	Then        timingOutput            `json:"then"`         // cost of the recorded calls
+	Now         timingOutput            `json:"now"`          // cost of the replayed calls
+	Differences []cycleDifferenceOutput `json:"differences"`  // calls whose result differs
+	Faults      []faultOutput           `json:"faults"`       // distinct faults of the recording, then of the replay
+	EqualFaults int                     `json:"equal_faults"` // calls among equal_plans that failed both times
+	Skipped     int                     `json:"skipped"`      // calls not replayed because the policy repeatedly ran out of time or fuel
 }
 
 type recordedPolicyOutput struct {
-	Policy string     `json:"policy"`
-	SHA256 string     `json:"sha256"`
-	Calls  int        `json:"calls"`
-	First  *time.Time `json:"first"`
-	Last   *time.Time `json:"last"`
+	Policy string     `json:"policy"` // plugin name and version
+	SHA256 string     `json:"sha256"` // checksum of the module
+	Calls  int        `json:"calls"`  // number of recorded calls
+	First  *time.Time `json:"first"`  // time of the first call
+	Last   *time.Time `json:"last"`   // time of the last call
 }
 
 type timingOutput struct {
-	MedianSeconds  float64 `json:"median_seconds"`
-	SlowestSeconds float64 `json:"slowest_seconds"`
-	Fuel           int64   `json:"fuel"`
+	MedianSeconds  float64 `json:"median_seconds"`  // median time of a call
+	SlowestSeconds float64 `json:"slowest_seconds"` // longest time of a call
+	Fuel           int64   `json:"fuel"`            // total fuel of the calls
 }
 
 type cycleDifferenceOutput struct {
-	Cycle     uint64                `json:"cycle"`
-	At        *time.Time            `json:"at"`
-	FuelThen  int64                 `json:"fuel_then"`
-	FuelNow   int64                 `json:"fuel_now"`
-	FaultThen *string               `json:"fault_then"` // null: the call succeeded
-	FaultNow  *string               `json:"fault_now"`
-	Jobs      []jobDifferenceOutput `json:"jobs"`
-	StateKeys []string              `json:"state_keys"` // written differently
+	Cycle     uint64                `json:"cycle"`      // number of the scheduling cycle
+	At        *time.Time            `json:"at"`         // time of the recorded call
+	FuelThen  int64                 `json:"fuel_then"`  // recorded fuel
+	FuelNow   int64                 `json:"fuel_now"`   // replayed fuel
+	FaultThen *string               `json:"fault_then"` // recorded fault; null: the call succeeded
+	FaultNow  *string               `json:"fault_now"`  // replayed fault; null: the call succeeded
+	Jobs      []jobDifferenceOutput `json:"jobs"`       // jobs whose decision differs
+	StateKeys []string              `json:"state_keys"` // state keys that were written differently
 }
 
 type jobDifferenceOutput struct {
-	Job  uint64 `json:"job"`
-	Then string `json:"then"`
-	Now  string `json:"now"`
+	Job  uint64 `json:"job"`  // job ID
+	Then string `json:"then"` // recorded decision
+	Now  string `json:"now"`  // replayed decision
 }
 
 func pluginReplayCommand() *cli.Command {

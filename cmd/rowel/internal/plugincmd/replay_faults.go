@@ -11,13 +11,13 @@ import (
 
 // faultOutput is a trial.Fault in the JSON output of plugin replay.
 type faultOutput struct {
-	Replayed   bool   `json:"replayed"` // false: recorded
-	Policy     string `json:"policy"`
-	Kind       string `json:"kind"`
-	Message    string `json:"message"`
-	Trace      string `json:"trace"`
-	FirstCycle uint64 `json:"first_cycle"`
-	Calls      int    `json:"calls"`
+	Replayed   bool   `json:"replayed"`    // it occurred in the replay; false: in the recording
+	Policy     string `json:"policy"`      // the failing policy
+	Kind       string `json:"kind"`        // kind of fault, such as trap, fuel or deadline
+	Message    string `json:"message"`     // error message
+	Trace      string `json:"trace"`       // stack trace of the first call; may be empty
+	FirstCycle uint64 `json:"first_cycle"` // cycle of the first occurrence
+	Calls      int    `json:"calls"`       // number of calls with this fault
 }
 
 // shownFaults limits the faults that replay prints as text, of the recording and of the replay each.

@@ -13,9 +13,9 @@ import (
 
 // pluginNewOutput is the JSON output of plugin new.
 type pluginNewOutput struct {
-	Kind      core.PluginKind `json:"kind"`
-	Name      string          `json:"name"`
-	Directory string          `json:"directory"`
+	Kind      core.PluginKind `json:"kind"`      // policy, admission or check
+	Name      string          `json:"name"`      // plugin name
+	Directory string          `json:"directory"` // created directory
 }
 
 func pluginNewCommand() *cli.Command {
@@ -60,10 +60,10 @@ func pluginNew(c *cli.Context) error {
 
 // pluginBuildOutput is the JSON output of plugin build.
 type pluginBuildOutput struct {
-	File   string `json:"file"`
-	Bytes  int64  `json:"bytes"`
-	SHA256 string `json:"sha256"`
-	Go     string `json:"go"` // toolchain version
+	File   string `json:"file"`   // absolute path of the module
+	Bytes  int64  `json:"bytes"`  // its size
+	SHA256 string `json:"sha256"` // its checksum
+	Go     string `json:"go"`     // toolchain version
 }
 
 func pluginBuildCommand() *cli.Command {

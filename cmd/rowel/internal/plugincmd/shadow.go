@@ -18,29 +18,29 @@ import (
 
 // pluginShadowOutput is the JSON output of plugin shadow report.
 type pluginShadowOutput struct {
-	Policy          *string          `json:"policy"` // null: no shadow policy
-	Since           *time.Time       `json:"since"`
-	Cycles          uint64           `json:"cycles"`
-	Skipped         uint64           `json:"skipped"`
-	Faults          uint64           `json:"faults"`
-	LastFault       *string          `json:"last_fault"`
-	SameJobs        uint64           `json:"same_jobs"`
-	SameNodes       uint64           `json:"same_nodes"`
-	StartedSame     uint64           `json:"started_same"`
-	StartedEarlier  uint64           `json:"started_earlier"`
-	EarlierSeconds  float64          `json:"earlier_seconds"` // total over started_earlier
-	StartedLater    uint64           `json:"started_later"`
-	StartedUnjudged uint64           `json:"started_unjudged"`
-	Ahead           uint64           `json:"ahead"`
-	Deciding        shadowSideOutput `json:"deciding"`
-	Shadow          shadowSideOutput `json:"shadow"`
+	Policy          *string          `json:"policy"`           // the shadow policy; null: none
+	Since           *time.Time       `json:"since"`            // start of the comparison
+	Cycles          uint64           `json:"cycles"`           // cycles compared
+	Skipped         uint64           `json:"skipped"`          // cycles skipped while the shadow policy was busy
+	Faults          uint64           `json:"faults"`           // failed calls of the shadow policy
+	LastFault       *string          `json:"last_fault"`       // message of the last failure
+	SameJobs        uint64           `json:"same_jobs"`        // cycles in which both policies start the same jobs
+	SameNodes       uint64           `json:"same_nodes"`       // cycles in which they also choose the same nodes
+	StartedSame     uint64           `json:"started_same"`     // started jobs that the shadow policy would have started in the same cycle
+	StartedEarlier  uint64           `json:"started_earlier"`  // started jobs that it would have started earlier
+	EarlierSeconds  float64          `json:"earlier_seconds"`  // total time gained by started_earlier
+	StartedLater    uint64           `json:"started_later"`    // started jobs that it would have started later
+	StartedUnjudged uint64           `json:"started_unjudged"` // jobs that started in skipped cycles
+	Ahead           uint64           `json:"ahead"`            // pending jobs that it would have started
+	Deciding        shadowSideOutput `json:"deciding"`         // means of the active policy
+	Shadow          shadowSideOutput `json:"shadow"`           // means of the shadow policy
 }
 
 type shadowSideOutput struct {
-	Utilisation float64 `json:"utilisation"`
-	Seconds     float64 `json:"seconds"`
-	Fuel        int64   `json:"fuel"`
-	Waited      float64 `json:"waited_seconds"`
+	Utilisation float64 `json:"utilisation"`    // mean fraction of CPUs allocated after a cycle
+	Seconds     float64 `json:"seconds"`        // mean time of a cycle
+	Fuel        int64   `json:"fuel"`           // mean fuel of a cycle
+	Waited      float64 `json:"waited_seconds"` // mean wait of the started jobs; a lower bound for the shadow policy
 }
 
 func pluginShadowCommand() *cli.Command {

@@ -21,65 +21,64 @@ import (
 
 // pluginListOutput is the JSON output of plugin list and plugin show.
 type pluginListOutput struct {
-	Plugins []pluginOutput     `json:"plugins"`
-	Slots   []pluginSlotOutput `json:"slots"` // policies, then admissions and checks in their order
-	// Standings is the runtime status on the leader, including policies outside the replicated state.
-	Standings []pluginStatusOutput `json:"standings"`
+	Plugins   []pluginOutput       `json:"plugins"`   // installed plugin versions
+	Slots     []pluginSlotOutput   `json:"slots"`     // slots, each with at most one active plugin: policies, then admission rules and checks
+	Standings []pluginStatusOutput `json:"standings"` // runtime status on the leader, including policies outside the replicated state
 }
 
 // pluginOutput is one installed plugin.
 type pluginOutput struct {
-	Name         string          `json:"name"`
-	Version      string          `json:"version"`
-	Kind         core.PluginKind `json:"kind"`
-	Description  string          `json:"description"`
-	ConfigSchema *string         `json:"config_schema"` // null: it takes no configuration
+	Name         string          `json:"name"`          // plugin name
+	Version      string          `json:"version"`       // plugin version
+	Kind         core.PluginKind `json:"kind"`          // policy, admission or check
+	Description  string          `json:"description"`   // from the manifest
+	ConfigSchema *string         `json:"config_schema"` // JSON Schema of the configuration; null: it takes none
 	Grants       []string        `json:"grants"`        // requested grants
-	OnFailure    *string         `json:"on_failure"`    // null for a policy
-	SHA256       string          `json:"sha256"`
-	Size         uint64          `json:"size"` // bytes
-	Signed       bool            `json:"signed"`
-	InstalledBy  string          `json:"installed_by"`
-	InstalledAt  *time.Time      `json:"installed_at"`
+	OnFailure    *string         `json:"on_failure"`    // effect of a failed call; null for a policy
+	SHA256       string          `json:"sha256"`        // checksum of the module
+	Size         uint64          `json:"size"`          // size of the module in bytes
+	Signed       bool            `json:"signed"`        // the module has a signature
+	InstalledBy  string          `json:"installed_by"`  // user who installed it
+	InstalledAt  *time.Time      `json:"installed_at"`  // time of installation
 }
 
 // pluginSlotOutput is a slot, which holds at most one active plugin.
 type pluginSlotOutput struct {
-	Kind     core.PluginKind    `json:"kind"`
-	Name     string             `json:"name"`     // policy: partition, empty for the cluster; otherwise the plugin name
-	Position uint32             `json:"position"` // order of an active admission or check, from 1
-	Active   *activationOutput  `json:"active"`   // null: none
-	Before   []activationOutput `json:"before"`   // rollback history, newest first
+	Kind     core.PluginKind    `json:"kind"`     // policy, admission or check
+	Name     string             `json:"name"`     // a policy's partition, empty for the cluster's policy; otherwise the plugin name
+	Position uint32             `json:"position"` // order of an active admission rule or check, from 1
+	Active   *activationOutput  `json:"active"`   // current activation; null: none
+	Before   []activationOutput `json:"before"`   // rollback targets, newest first
 }
 
 // activationOutput is an activated plugin version with its settings.
 type activationOutput struct {
-	Name    string        `json:"name"`
-	Version string        `json:"version"`
-	SHA256  string        `json:"sha256"`
-	Config  *string       `json:"config"` // JSON, as it was given; null: none
-	Grants  []string      `json:"grants"`
-	Routine *core.Routine `json:"routine"` // non-default schedule of a check; null: all defaults
-	By      string        `json:"by"`
-	At      *time.Time    `json:"at"`
-	Index   uint64        `json:"index"`
+	Name    string        `json:"name"`    // plugin name
+	Version string        `json:"version"` // plugin version
+	SHA256  string        `json:"sha256"`  // checksum of the module
+	Config  *string       `json:"config"`  // configuration as compact JSON text; null: none
+	Grants  []string      `json:"grants"`  // grants given
+	Routine *core.Routine `json:"routine"` // schedule of a health check, without default values; null: all defaults
+	By      string        `json:"by"`      // user who activated it
+	At      *time.Time    `json:"at"`      // time of the activation
+	Index   uint64        `json:"index"`   // log index of the activation, which identifies it
 }
 
 // pluginStatusOutput is the runtime status of a plugin on the leader.
 type pluginStatusOutput struct {
-	Name            string                   `json:"name"`
-	Version         string                   `json:"version"`
-	Kind            core.PluginKind          `json:"kind"`
-	Slot            string                   `json:"slot"`  // slot name
-	Index           uint64                   `json:"index"` // log index of the activation; 0: not in the replicated state
-	SHA256          string                   `json:"sha256"`
-	State           activation.StandingState `json:"state"`
-	Calls           uint64                   `json:"calls"`
-	Strikes         uint64                   `json:"strikes"`
-	LastFault       *string                  `json:"last_fault"`
-	LastFaultAt     *time.Time               `json:"last_fault_at"`
-	LastCallSeconds float64                  `json:"last_call_seconds"`
-	LastFuel        int64                    `json:"last_fuel"`
+	Name            string                   `json:"name"`              // plugin name
+	Version         string                   `json:"version"`           // plugin version
+	Kind            core.PluginKind          `json:"kind"`              // policy, admission or check
+	Slot            string                   `json:"slot"`              // slot name
+	Index           uint64                   `json:"index"`             // log index of the activation; 0: not in the replicated state
+	SHA256          string                   `json:"sha256"`            // checksum of the module
+	State           activation.StandingState `json:"state"`             // active, open (circuit breaker tripped), starting, failed or standby
+	Calls           uint64                   `json:"calls"`             // number of calls
+	Strikes         uint64                   `json:"strikes"`           // failure count
+	LastFault       *string                  `json:"last_fault"`        // message of the last failure
+	LastFaultAt     *time.Time               `json:"last_fault_at"`     // time of the last failure
+	LastCallSeconds float64                  `json:"last_call_seconds"` // duration of the last call
+	LastFuel        int64                    `json:"last_fuel"`         // fuel of the last call
 }
 
 func toPluginStatusOutput(s activation.Standing) pluginStatusOutput {

@@ -11,42 +11,42 @@ import (
 
 // simulateOutput is the JSON output of simulate.
 type simulateOutput struct {
-	Workload string            `json:"workload"`
-	Jobs     int               `json:"jobs"`
+	Workload string            `json:"workload"` // source of the jobs
+	Jobs     int               `json:"jobs"`     // number of jobs in the workload
 	LeftOut  int               `json:"left_out"` // trace jobs skipped: cancelled while pending, or without a size
-	Nodes    int               `json:"nodes"`
-	CPUs     uint64            `json:"cpus"`
-	Policies []simulatedOutput `json:"policies"`
+	Nodes    int               `json:"nodes"`    // number of simulated nodes
+	CPUs     uint64            `json:"cpus"`     // total CPUs
+	Policies []simulatedOutput `json:"policies"` // results of --policy, then of --against
 }
 
 type simulatedOutput struct {
-	Policy             string                `json:"policy"`
-	Jobs               int                   `json:"jobs"`
-	NeverStarted       int                   `json:"never_started"`
-	MakespanSeconds    float64               `json:"makespan_seconds"`
-	Utilisation        float64               `json:"utilisation"`
-	WaitMeanSeconds    float64               `json:"wait_mean_seconds"`
-	WaitMedianSeconds  float64               `json:"wait_median_seconds"`
-	WaitP95Seconds     float64               `json:"wait_p95_seconds"`
-	WaitP99Seconds     float64               `json:"wait_p99_seconds"`
-	WaitLongestSeconds float64               `json:"wait_longest_seconds"`
-	BoundedSlowdown    float64               `json:"bounded_slowdown"`
-	Backfilled         int                   `json:"backfilled"`
-	Preemptions        int                   `json:"preemptions"`
-	Fairness           float64               `json:"fairness"`
-	Cycles             uint64                `json:"cycles"`
-	Fallbacks          uint64                `json:"fallbacks"`
-	PolicySeconds      float64               `json:"policy_seconds"`
-	Fuel               int64                 `json:"fuel"`
-	Users              []simulatedUserOutput `json:"users"`
+	Policy             string                `json:"policy"`               // the simulated policy
+	Jobs               int                   `json:"jobs"`                 // jobs that ran
+	NeverStarted       int                   `json:"never_started"`        // jobs that never started
+	MakespanSeconds    float64               `json:"makespan_seconds"`     // time from the first submission to the end of the last job
+	Utilisation        float64               `json:"utilisation"`          // fraction of CPU time in use, from 0 to 1
+	WaitMeanSeconds    float64               `json:"wait_mean_seconds"`    // mean wait
+	WaitMedianSeconds  float64               `json:"wait_median_seconds"`  // median wait
+	WaitP95Seconds     float64               `json:"wait_p95_seconds"`     // 95th percentile of the waits
+	WaitP99Seconds     float64               `json:"wait_p99_seconds"`     // 99th percentile of the waits
+	WaitLongestSeconds float64               `json:"wait_longest_seconds"` // longest wait
+	BoundedSlowdown    float64               `json:"bounded_slowdown"`     // mean bounded slowdown
+	Backfilled         int                   `json:"backfilled"`           // jobs that started before a job ahead of them
+	Preemptions        int                   `json:"preemptions"`          // number of preemptions
+	Fairness           float64               `json:"fairness"`             // Jain's index of the users' mean bounded slowdowns, from 0 to 1
+	Cycles             uint64                `json:"cycles"`               // number of scheduling cycles
+	Fallbacks          uint64                `json:"fallbacks"`            // cycles in which the policy failed
+	PolicySeconds      float64               `json:"policy_seconds"`       // total time in the policy
+	Fuel               int64                 `json:"fuel"`                 // total fuel
+	Users              []simulatedUserOutput `json:"users"`                // results by user, highest usage first
 }
 
 type simulatedUserOutput struct {
-	User            string  `json:"user"`
-	Jobs            int     `json:"jobs"`
-	CPUSeconds      float64 `json:"cpu_seconds"`
-	WaitMeanSeconds float64 `json:"wait_mean_seconds"`
-	BoundedSlowdown float64 `json:"bounded_slowdown"`
+	User            string  `json:"user"`              // user name
+	Jobs            int     `json:"jobs"`              // jobs that ran
+	CPUSeconds      float64 `json:"cpu_seconds"`       // allocated CPU time
+	WaitMeanSeconds float64 `json:"wait_mean_seconds"` // mean wait
+	BoundedSlowdown float64 `json:"bounded_slowdown"`  // mean bounded slowdown
 }
 
 func (s *workload) output(results []*simulation.Result) simulateOutput {

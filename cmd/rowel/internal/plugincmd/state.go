@@ -16,17 +16,17 @@ import (
 
 // stateOutput is the JSON output of plugin state show.
 type stateOutput struct {
-	Name      string             `json:"name"`
-	Bytes     uint64             `json:"bytes"`
-	UpdatedAt *time.Time         `json:"updated_at"` // null: the state is empty
-	Entries   []stateEntryOutput `json:"entries"`
+	Name      string             `json:"name"`       // plugin name
+	Bytes     uint64             `json:"bytes"`      // size that counts toward the state limit
+	UpdatedAt *time.Time         `json:"updated_at"` // time of the last change; null: the state is empty
+	Entries   []stateEntryOutput `json:"entries"`    // keys and values
 }
 
 type stateEntryOutput struct {
-	Key         string `json:"key"` // bytes that are not UTF-8 become U+FFFD
-	Value       string `json:"value"`
-	KeyBase64   []byte `json:"key_base64"`
-	ValueBase64 []byte `json:"value_base64"`
+	Key         string `json:"key"`          // key as text; bytes that are not UTF-8 become U+FFFD
+	Value       string `json:"value"`        // value as text, converted like key
+	KeyBase64   []byte `json:"key_base64"`   // exact key
+	ValueBase64 []byte `json:"value_base64"` // exact value
 }
 
 func pluginStateCommand() *cli.Command {

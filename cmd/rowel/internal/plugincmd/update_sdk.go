@@ -12,8 +12,8 @@ import (
 
 // updateSDKOutput is the JSON output of plugin update-sdk.
 type updateSDKOutput struct {
-	Directory string  `json:"directory"`
-	Next      *string `json:"next"` // a command that is still to be run
+	Directory string  `json:"directory"` // directory of the plugin
+	Next      *string `json:"next"`      // command to run next; null: none
 }
 
 func pluginUpdateSDKCommand() *cli.Command {

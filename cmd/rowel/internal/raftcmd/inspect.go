@@ -59,61 +59,61 @@ func raftInspect(c *cli.Context) error {
 
 // raftInspectOutput is the JSON output of raft inspect.
 type raftInspectOutput struct {
-	Dir            string               `json:"dir"` // directory of raft.db
-	StoreBytes     int64                `json:"store_bytes"`
-	ServerID       *string              `json:"server_id"` // null: cannot be read
-	Name           *string              `json:"name"`
-	ClusterID      *string              `json:"cluster_id"`      // null: not in a cluster
-	Quarantine     *string              `json:"quarantine"`      // reason for the quarantine
-	PendingCluster *string              `json:"pending_cluster"` // prepared for, not joined
-	InvitedAt      *uint64              `json:"invited_at"`      // index; null: founded the cluster
-	Term           uint64               `json:"term"`
-	VoteTerm       *uint64              `json:"vote_term"` // null: never voted
-	Vote           *string              `json:"vote"`      // Raft address of the candidate
-	FirstIndex     uint64               `json:"first_index"`
-	LastIndex      uint64               `json:"last_index"`
-	Configuration  *configurationOutput `json:"configuration"` // null: none
-	Snapshots      []raftSnapshotOutput `json:"snapshots"`     // newest first
-	Unfinished     []string             `json:"unfinished_snapshots"`
-	Entries        []raftEntryOutput    `json:"entries"`
-	Damage         []damageOutput       `json:"damage"`
+	Dir            string               `json:"dir"`                  // directory of raft.db
+	StoreBytes     int64                `json:"store_bytes"`          // size of raft.db
+	ServerID       *string              `json:"server_id"`            // Raft server ID; null: unreadable
+	Name           *string              `json:"name"`                 // controller name
+	ClusterID      *string              `json:"cluster_id"`           // ID of its cluster; null: not in a cluster
+	Quarantine     *string              `json:"quarantine"`           // reason for the quarantine; null: not quarantined
+	PendingCluster *string              `json:"pending_cluster"`      // ID of a cluster that it is prepared for, but has not joined
+	InvitedAt      *uint64              `json:"invited_at"`           // log index at which it joined; null for a founding member
+	Term           uint64               `json:"term"`                 // current Raft term
+	VoteTerm       *uint64              `json:"vote_term"`            // term of its last vote; null: never voted
+	Vote           *string              `json:"vote"`                 // Raft address of the candidate that it voted for
+	FirstIndex     uint64               `json:"first_index"`          // first entry in the log
+	LastIndex      uint64               `json:"last_index"`           // last entry in the log
+	Configuration  *configurationOutput `json:"configuration"`        // latest Raft configuration; null: none
+	Snapshots      []raftSnapshotOutput `json:"snapshots"`            // Raft snapshots, newest first
+	Unfinished     []string             `json:"unfinished_snapshots"` // names of incomplete snapshots
+	Entries        []raftEntryOutput    `json:"entries"`              // selected log entries
+	Damage         []damageOutput       `json:"damage"`               // corrupt locations
 }
 
 // configurationOutput is the Raft configuration at a log index.
 type configurationOutput struct {
-	Index   uint64                   `json:"index"`
-	Servers []configuredServerOutput `json:"servers"`
+	Index   uint64                   `json:"index"`   // log index of the configuration
+	Servers []configuredServerOutput `json:"servers"` // members of the cluster
 }
 
 type configuredServerOutput struct {
-	ServerID    string `json:"server_id"`
-	Name        string `json:"name"`
-	RaftAddress string `json:"raft_address"`
-	Voter       bool   `json:"voter"`
-	Standby     bool   `json:"standby"` // demoted by an operator
+	ServerID    string `json:"server_id"`    // Raft server ID
+	Name        string `json:"name"`         // controller name
+	RaftAddress string `json:"raft_address"` // host:port of Raft
+	Voter       bool   `json:"voter"`        // it counts for the quorum
+	Standby     bool   `json:"standby"`      // an operator demoted it
 }
 
 type raftSnapshotOutput struct {
-	ID            string              `json:"id"`
-	Index         uint64              `json:"index"`
-	Term          uint64              `json:"term"`
-	Bytes         int64               `json:"bytes"`
-	WrittenAt     *time.Time          `json:"written_at"`
-	StateAt       *time.Time          `json:"state_at"` // time of the last command
-	ClusterID     *string             `json:"cluster_id"`
-	Configuration configurationOutput `json:"configuration"`
+	ID            string              `json:"id"`            // name of the snapshot
+	Index         uint64              `json:"index"`         // last entry in it
+	Term          uint64              `json:"term"`          // term of that entry
+	Bytes         int64               `json:"bytes"`         // size
+	WrittenAt     *time.Time          `json:"written_at"`    // time at which it was written
+	StateAt       *time.Time          `json:"state_at"`      // time of the last command in it
+	ClusterID     *string             `json:"cluster_id"`    // ID of its cluster
+	Configuration configurationOutput `json:"configuration"` // Raft configuration in it
 }
 
 type raftEntryOutput struct {
-	Index    uint64                   `json:"index"`
-	Term     uint64                   `json:"term"`
-	Type     string                   `json:"type"` // command, checkpoint, noop, barrier, configuration
-	At       *time.Time               `json:"at"`
-	File     string                   `json:"file"` // raft.db, or raft.wal for the newest
-	Bytes    int                      `json:"bytes"`
-	Offset   int64                    `json:"offset"` // in the file
-	Commands []string                 `json:"commands"`
-	Servers  []configuredServerOutput `json:"servers"` // configuration entries only
+	Index    uint64                   `json:"index"`    // log index
+	Term     uint64                   `json:"term"`     // Raft term
+	Type     string                   `json:"type"`     // command, checkpoint, noop, barrier or configuration
+	At       *time.Time               `json:"at"`       // timestamp of the entry
+	File     string                   `json:"file"`     // location in dir: raft.db, raft.wal for the newest entries, or log
+	Bytes    int                      `json:"bytes"`    // size
+	Offset   int64                    `json:"offset"`   // byte offset in the file; -1: unknown
+	Commands []string                 `json:"commands"` // kinds of its commands, such as submit_jobs
+	Servers  []configuredServerOutput `json:"servers"`  // members, in a configuration entry
 }
 
 func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {

@@ -48,10 +48,10 @@ func openOffline(c *cli.Context) (*consensus.Offline, error) {
 
 // damageOutput is one corrupt location.
 type damageOutput struct {
-	File    string  `json:"file"`   // relative to dir
-	Offset  *int64  `json:"offset"` // byte offset; null if unknown
-	Index   *uint64 `json:"index"`  // log index; null if not in an entry
-	Problem string  `json:"problem"`
+	File    string  `json:"file"`    // path relative to dir
+	Offset  *int64  `json:"offset"`  // byte offset; null if unknown
+	Index   *uint64 `json:"index"`   // log index; null if not in an entry
+	Problem string  `json:"problem"` // description of the corruption
 }
 
 func toDamageOutputs(list []consensus.Damage) []damageOutput {

@@ -43,21 +43,21 @@ Refused while another member answers on its Raft port. Read docs/recovery.md fir
 
 // raftRecoverOutput is the JSON output of raft recover.
 type raftRecoverOutput struct {
-	Dir            string                   `json:"dir"`
-	Done           bool                     `json:"done"` // false: only planned
-	Name           string                   `json:"name"`
-	ServerID       string                   `json:"server_id"`
-	ClusterID      string                   `json:"cluster_id"`
-	NewServerID    *string                  `json:"new_server_id"`
-	NewClusterID   *string                  `json:"new_cluster_id"`
-	Backup         *string                  `json:"backup"`      // path of the old directory
-	LeftBehind     []configuredServerOutput `json:"left_behind"` // must join with empty directories
-	StateIndex     uint64                   `json:"state_index"` // last entry that is kept
-	StateTerm      uint64                   `json:"state_term"`
-	StateAt        *time.Time               `json:"state_at"` // time of the last kept command
-	LastIndex      uint64                   `json:"last_index"`
-	UnconfirmedMax uint64                   `json:"unconfirmed_entries_max"` // kept, and perhaps never acknowledged
-	Damage         []damageOutput           `json:"damage"`
+	Dir            string                   `json:"dir"`                     // the recovered directory
+	Done           bool                     `json:"done"`                    // false for a dry run
+	Name           string                   `json:"name"`                    // controller name
+	ServerID       string                   `json:"server_id"`               // Raft server ID before the recovery
+	ClusterID      string                   `json:"cluster_id"`              // cluster ID before the recovery
+	NewServerID    *string                  `json:"new_server_id"`           // server ID after the recovery
+	NewClusterID   *string                  `json:"new_cluster_id"`          // cluster ID after the recovery
+	Backup         *string                  `json:"backup"`                  // path of the old data
+	LeftBehind     []configuredServerOutput `json:"left_behind"`             // other members, which must rejoin with empty directories
+	StateIndex     uint64                   `json:"state_index"`             // last entry that is kept
+	StateTerm      uint64                   `json:"state_term"`              // term of that entry
+	StateAt        *time.Time               `json:"state_at"`                // time of the last kept command
+	LastIndex      uint64                   `json:"last_index"`              // last entry in the log
+	UnconfirmedMax uint64                   `json:"unconfirmed_entries_max"` // number of kept entries that may never have been acknowledged
+	Damage         []damageOutput           `json:"damage"`                  // corrupt locations, which are discarded
 }
 
 func raftRecover(c *cli.Context, now time.Time) error {

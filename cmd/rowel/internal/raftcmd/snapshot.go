@@ -128,24 +128,24 @@ func snapshotInspect(c *cli.Context) error {
 	return errors.Join(damage, err)
 }
 
-// snapshotOutput is the JSON output of snapshot save and inspect.
+// snapshotOutput is the JSON output of snapshot save and snapshot inspect.
 type snapshotOutput struct {
-	File      string            `json:"file"`
-	Bytes     int64             `json:"bytes"`
-	Whole     bool              `json:"whole"` // complete, with valid checksums
-	Format    int               `json:"format"`
-	ClusterID *string           `json:"cluster_id"`
-	Cluster   *string           `json:"cluster"` // cluster name; null in format 1
-	Index     uint64            `json:"index"`
-	Term      *uint64           `json:"term"`    // null in format 1
-	At        *time.Time        `json:"at"`      // time of the last change
-	Version   *string           `json:"version"` // Rowel version of the writer; null in format 1
-	SHA256    *string           `json:"sha256"`  // null in format 1
-	NextJob   uint64            `json:"next_job"`
-	Jobs      map[string]uint64 `json:"jobs"` // by state
-	Nodes     int               `json:"nodes"`
-	Members   int               `json:"members"` // controllers with a recorded address
-	Plugins   int               `json:"plugins"`
+	File      string            `json:"file"`       // path of the snapshot
+	Bytes     int64             `json:"bytes"`      // its size
+	Whole     bool              `json:"whole"`      // the file is intact: all checksums are valid
+	Format    int               `json:"format"`     // version of the file format
+	ClusterID *string           `json:"cluster_id"` // ID of the saved cluster
+	Cluster   *string           `json:"cluster"`    // cluster name; null in format 1
+	Index     uint64            `json:"index"`      // last log entry in the state
+	Term      *uint64           `json:"term"`       // term of that entry; null in format 1
+	At        *time.Time        `json:"at"`         // time of the last change
+	Version   *string           `json:"version"`    // Rowel version of the writer; null in format 1
+	SHA256    *string           `json:"sha256"`     // checksum; null in format 1
+	NextJob   uint64            `json:"next_job"`   // next job ID
+	Jobs      map[string]uint64 `json:"jobs"`       // number of jobs by state
+	Nodes     int               `json:"nodes"`      // number of nodes
+	Members   int               `json:"members"`    // number of controllers with a recorded address
+	Plugins   int               `json:"plugins"`    // number of installed plugins
 }
 
 func toSnapshotOutput(path string, size int64, s controller.SnapshotContents) snapshotOutput {

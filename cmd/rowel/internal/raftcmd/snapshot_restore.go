@@ -52,12 +52,12 @@ assigned after the save. See docs/backup.md.`,
 
 // snapshotRestoreOutput is the JSON output of snapshot restore.
 type snapshotRestoreOutput struct {
-	File    string `json:"file"`
-	Jobs    uint64 `json:"jobs"` // jobs after the restore
-	NextJob uint64 `json:"next_job"`
-	Stopped uint64 `json:"stopped"` // running jobs that the restore ended
+	File    string `json:"file"`     // path of the snapshot
+	Jobs    uint64 `json:"jobs"`     // number of jobs after the restore
+	NextJob uint64 `json:"next_job"` // next job ID
+	Stopped uint64 `json:"stopped"`  // number of running jobs that the restore ended
 
-	TokensDropped uint64 `json:"tokens_dropped"`
+	TokensDropped uint64 `json:"tokens_dropped"` // number of the snapshot's tokens that were dropped
 }
 
 func snapshotRestore(c *cli.Context) error {

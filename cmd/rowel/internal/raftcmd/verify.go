@@ -28,17 +28,17 @@ offset. DIR is the controller's data_dir. The command is read-only, and locks ou
 
 // raftVerifyOutput is the JSON output of raft verify.
 type raftVerifyOutput struct {
-	Dir        string         `json:"dir"` // directory of raft.db
-	Whole      bool           `json:"whole"`
-	StoreBytes int64          `json:"store_bytes"`
+	Dir        string         `json:"dir"`         // directory of raft.db
+	Whole      bool           `json:"whole"`       // the data is intact
+	StoreBytes int64          `json:"store_bytes"` // size of raft.db
 	Pages      int            `json:"pages"`       // used pages of raft.db
-	FirstIndex uint64         `json:"first_index"` // 0: the log is empty
-	LastIndex  uint64         `json:"last_index"`
-	Snapshots  int            `json:"snapshots"`   // snapshots read completely
-	StateIndex uint64         `json:"state_index"` // last entry up to which the state was replayed
-	Quarantine *string        `json:"quarantine"`  // reason; null if not quarantined
+	FirstIndex uint64         `json:"first_index"` // first entry in the log; 0: the log is empty
+	LastIndex  uint64         `json:"last_index"`  // last entry in the log
+	Snapshots  int            `json:"snapshots"`   // number of snapshots verified
+	StateIndex uint64         `json:"state_index"` // last entry replayed
+	Quarantine *string        `json:"quarantine"`  // reason for the quarantine; null: not quarantined
 	Diagnosis  *string        `json:"diagnosis"`   // cause of the quarantine, according to the replay
-	Damage     []damageOutput `json:"damage"`
+	Damage     []damageOutput `json:"damage"`      // corrupt locations
 }
 
 func raftVerify(c *cli.Context) error {

@@ -26,9 +26,9 @@ const maxScriptBytes = 4 << 20
 
 // submitOutput is the JSON output of submit.
 type submitOutput struct {
-	JobID     core.JobID `json:"job_id"`
-	Duplicate bool       `json:"duplicate"`
-	Notes     []string   `json:"notes"` // messages from admission plugins
+	JobID     core.JobID `json:"job_id"`    // ID of the job
+	Duplicate bool       `json:"duplicate"` // the request was a retry of an accepted submission
+	Notes     []string   `json:"notes"`     // messages from admission rules
 }
 
 // Submit returns the command "rowel submit".

@@ -26,12 +26,12 @@ func Kinds() []Kind { return []Kind{Restriction, Changed, Unsupported, Unneeded}
 
 // Note is a setting that was not carried over as it is.
 type Note struct {
-	Kind   Kind   `json:"kind"`
-	File   string `json:"file"`
-	Line   int    `json:"line"`
-	Key    string `json:"key"`
-	Value  string `json:"value"` // passwords are masked
-	Reason string `json:"reason"`
+	Kind   Kind   `json:"kind"`   // restriction (an access rule or limit to review), changed, unsupported or unneeded
+	File   string `json:"file"`   // Slurm file with the setting
+	Line   int    `json:"line"`   // line number
+	Key    string `json:"key"`    // name of the setting
+	Value  string `json:"value"`  // its value, with passwords masked
+	Reason string `json:"reason"` // explanation
 }
 
 type setting = slurmconf.Setting

@@ -8,12 +8,12 @@ import (
 
 // Certificate is the JSON form of an agent's certificate.
 type Certificate struct {
-	Name      string                `json:"name"`
-	Role      string                `json:"role"` // agent, or controller for a shared certificate
-	Serial    string                `json:"serial"`
-	State     core.CertificateState `json:"state"`
-	IssuedAt  time.Time             `json:"issued_at"`
-	ExpiresAt time.Time             `json:"expires_at"`
+	Name      string                `json:"name"`       // name of the agent
+	Role      string                `json:"role"`       // agent, or controller for a shared certificate
+	Serial    string                `json:"serial"`     // serial number in hex
+	State     core.CertificateState `json:"state"`      // valid, expiring, expired or revoked
+	IssuedAt  time.Time             `json:"issued_at"`  // start of validity
+	ExpiresAt time.Time             `json:"expires_at"` // end of validity
 }
 
 // ToCertificate returns the JSON form of a certificate, nil for the zero value.

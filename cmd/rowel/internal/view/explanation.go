@@ -6,27 +6,27 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Explanation is the JSON output of explain.
+// Explanation is the JSON output of explain and submit --test-only.
 type Explanation struct {
-	Job             string       `json:"job"` // as squeue shows it
-	Reason          string       `json:"reason"`
-	Message         string       `json:"message"`
-	Nodes           uint32       `json:"nodes"` // nodes requested
-	CPUs            uint32       `json:"cpus"`  // per node
-	MemoryMiB       uint64       `json:"memory_mib"`
-	Gres            string       `json:"gres"`
-	TotalNodes      uint32       `json:"total_nodes"`
-	FreeNodes       uint32       `json:"free_nodes"` // nodes that fit the job now
-	Rules           []ruleOutput `json:"rules"`      // each node counts under the first rule it fails
-	JobsAhead       uint32       `json:"jobs_ahead"`
-	ExpectedStartAt *time.Time   `json:"expected_start_at"` // null: not known
-	ExpectedNodes   []string     `json:"expected_nodes"`
+	Job             string       `json:"job"`               // job ID, as squeue shows it
+	Reason          string       `json:"reason"`            // pending reason; see docs/states.md
+	Message         string       `json:"message"`           // details of the reason
+	Nodes           uint32       `json:"nodes"`             // number of nodes requested
+	CPUs            uint32       `json:"cpus"`              // CPUs per node
+	MemoryMiB       uint64       `json:"memory_mib"`        // memory per node
+	Gres            string       `json:"gres"`              // generic resources per node
+	TotalNodes      uint32       `json:"total_nodes"`       // number of nodes in the cluster
+	FreeNodes       uint32       `json:"free_nodes"`        // number of nodes that can run the job now
+	Rules           []ruleOutput `json:"rules"`             // scheduling rules; each node counts under the first rule that excludes it
+	JobsAhead       uint32       `json:"jobs_ahead"`        // number of jobs of its partition ahead of it
+	ExpectedStartAt *time.Time   `json:"expected_start_at"` // estimated start; null: unknown
+	ExpectedNodes   []string     `json:"expected_nodes"`    // nodes of the estimate
 }
 
 type ruleOutput struct {
-	Rule     string   `json:"rule"`
-	Nodes    uint32   `json:"nodes"`
-	Examples []string `json:"examples"`
+	Rule     string   `json:"rule"`     // description of the rule
+	Nodes    uint32   `json:"nodes"`    // number of nodes that it excludes
+	Examples []string `json:"examples"` // names of some of them
 }
 
 // ToExplanation converts an explanation to its JSON form.

@@ -8,67 +8,67 @@ import (
 
 // JobList is the JSON output of queue and wait.
 type JobList struct {
-	Jobs []Job `json:"jobs"`
+	Jobs []Job `json:"jobs"` // the selected jobs
 }
 
 // Job is the JSON form of a job record.
 type Job struct {
-	ID           string      `json:"id"` // as squeue shows it: "12", "12_3", "12_[4-7%2]"
-	JobID        core.JobID  `json:"job_id"`
-	ArrayJobID   *core.JobID `json:"array_job_id"`
-	ArrayIndex   *uint32     `json:"array_index"`   // array elements only
-	ArrayPending *string     `json:"array_pending"` // pending indexes, such as "4-7"
-	Name         string      `json:"name"`
-	User         string      `json:"user"`
-	UID          uint32      `json:"uid"`
-	GID          uint32      `json:"gid"`
-	Partition    string      `json:"partition"`
-	Comment      string      `json:"comment"`
+	ID           string      `json:"id"`            // job ID as squeue shows it: "12", "12_3" or "12_[4-7%2]"
+	JobID        core.JobID  `json:"job_id"`        // numeric job ID
+	ArrayJobID   *core.JobID `json:"array_job_id"`  // ID of the array; null outside arrays
+	ArrayIndex   *uint32     `json:"array_index"`   // index of an array element
+	ArrayPending *string     `json:"array_pending"` // indexes of an array that have not started, such as "4-7"
+	Name         string      `json:"name"`          // job name
+	User         string      `json:"user"`          // owner
+	UID          uint32      `json:"uid"`           // user ID
+	GID          uint32      `json:"gid"`           // group ID
+	Partition    string      `json:"partition"`     // current partition
+	Comment      string      `json:"comment"`       // text of --comment
 
-	State       core.JobState `json:"state"`
-	Reason      string        `json:"reason"` // "None" if there is none
-	Message     string        `json:"message"`
-	Priority    uint32        `json:"priority"`
-	Nice        uint32        `json:"nice"`
-	Attempt     uint32        `json:"attempt"`
-	CancelledBy *string       `json:"cancelled_by"`
-	RequeuedBy  *string       `json:"requeued_by"`  // set during a requeue and on requeued attempts
-	PreemptedBy *core.JobID   `json:"preempted_by"` // the preempting job, if any
-	Held        *string       `json:"held"`         // "user", "operator"; null: not held
+	State       core.JobState `json:"state"`        // job state; see docs/states.md
+	Reason      string        `json:"reason"`       // reason for the state; "None" if there is none
+	Message     string        `json:"message"`      // details of the reason
+	Priority    uint32        `json:"priority"`     // higher starts first
+	Nice        uint32        `json:"nice"`         // value of --nice
+	Attempt     uint32        `json:"attempt"`      // number of the attempt; 0: not started yet
+	CancelledBy *string       `json:"cancelled_by"` // user who cancelled the job
+	RequeuedBy  *string       `json:"requeued_by"`  // user who requeued it; set during a requeue and on requeued attempts
+	PreemptedBy *core.JobID   `json:"preempted_by"` // the preempting job, until this job's processes are gone
+	Held        *string       `json:"held"`         // user or operator; null: not held
 
-	NodeCount        uint32  `json:"node_count"`
-	Tasks            uint32  `json:"tasks"`
-	CPUsPerTask      uint32  `json:"cpus_per_task"`
-	MemoryMiB        uint64  `json:"memory_mib"`         // on each node; 0: not constrained
-	MemPerCPU        uint64  `json:"mem_per_cpu_mib"`    // 0: not given
-	TimeLimitSeconds *int64  `json:"time_limit_seconds"` // null: unlimited
-	WorkDir          string  `json:"work_dir"`
-	Output           *string `json:"output"` // null: kept by the agent
-	Error            *string `json:"error"`  // null: same as output
+	NodeCount        uint32  `json:"node_count"`         // number of nodes
+	Tasks            uint32  `json:"tasks"`              // number of tasks
+	CPUsPerTask      uint32  `json:"cpus_per_task"`      // CPUs per task
+	MemoryMiB        uint64  `json:"memory_mib"`         // memory per node; 0: not constrained
+	MemPerCPU        uint64  `json:"mem_per_cpu_mib"`    // memory per CPU; 0: not given
+	TimeLimitSeconds *int64  `json:"time_limit_seconds"` // time limit; null: unlimited
+	WorkDir          string  `json:"work_dir"`           // working directory
+	Output           *string `json:"output"`             // file for standard output; null: the node's spool
+	Error            *string `json:"error"`              // file for standard error; null: the same as output
 
-	Nodes  []placementOutput `json:"nodes"` // in order of rank
-	Policy string            `json:"policy"`
-	Cycle  uint64            `json:"cycle"`
+	Nodes  []placementOutput `json:"nodes"`  // allocation on each node, in order of rank
+	Policy string            `json:"policy"` // policy that placed the job
+	Cycle  uint64            `json:"cycle"`  // scheduling cycle that placed it
 
-	SubmittedAt    *time.Time `json:"submitted_at"`
-	StartedAt      *time.Time `json:"started_at"`
-	EndedAt        *time.Time `json:"ended_at"`
-	ExpectedEndAt  *time.Time `json:"expected_end_at"` // when the time limit is reached
-	ElapsedSeconds int64      `json:"elapsed_seconds"`
-	ExitCode       *int32     `json:"exit_code"` // null until finished
-	Signal         *int32     `json:"signal"`    // null: none
+	SubmittedAt    *time.Time `json:"submitted_at"`    // time of submission
+	StartedAt      *time.Time `json:"started_at"`      // start time
+	EndedAt        *time.Time `json:"ended_at"`        // end time
+	ExpectedEndAt  *time.Time `json:"expected_end_at"` // time at which the time limit is reached
+	ElapsedSeconds int64      `json:"elapsed_seconds"` // run time
+	ExitCode       *int32     `json:"exit_code"`       // exit code; null until finished
+	Signal         *int32     `json:"signal"`          // signal that killed the job; null: none
 
-	CPUSeconds *float64 `json:"cpu_seconds"`   // CPU time used; null if unfinished or not measured
-	MaxRSS     *uint64  `json:"max_rss_bytes"` // peak memory; null if unfinished or not measured
+	CPUSeconds *float64 `json:"cpu_seconds"`   // CPU time used, TotalCPU in docs/accounting.md; null if unfinished or not measured
+	MaxRSS     *uint64  `json:"max_rss_bytes"` // peak memory, MaxRSS in docs/accounting.md; null if unfinished or not measured
 
 	termsOutput
 }
 
 // placementOutput is a job's share of one node.
 type placementOutput struct {
-	Node      string `json:"node"`
-	CPUs      uint32 `json:"cpus"`
-	MemoryMiB uint64 `json:"memory_mib"`
+	Node      string `json:"node"`       // node name
+	CPUs      uint32 `json:"cpus"`       // allocated CPUs
+	MemoryMiB uint64 `json:"memory_mib"` // allocated memory
 }
 
 // ToJobs converts job records to their JSON form. The result is never nil.

@@ -11,42 +11,42 @@ import (
 
 // termsOutput holds a job's accounting fields and scheduling constraints.
 type termsOutput struct {
-	Account string `json:"account"`
-	QOS     string `json:"qos"`
+	Account string `json:"account"` // account charged
+	QOS     string `json:"qos"`     // quality of service
 
-	Partitions    []string `json:"partitions"` // eligible partitions; while pending, the current one first
-	MaxNodes      *uint32  `json:"max_nodes"`  // null: same as node_count
-	Gres          string   `json:"gres"`       // on each node
-	Exclusive     bool     `json:"exclusive"`
-	ExclusiveUser bool     `json:"exclusive_user"`
-	Licenses      string   `json:"licenses"`
-	Constraint    string   `json:"constraint"`
-	NodeList      string   `json:"node_list"`
-	Prefer        string   `json:"prefer"`        // features preferred if they do not delay the start
-	CPUsPerNode   uint32   `json:"cpus_per_node"` // minimum
-	Overcommit    bool     `json:"overcommit"`    // a node's tasks share one task's CPUs
-	Exclude       string   `json:"exclude"`
-	Reservation   *string  `json:"reservation"`
-	TmpMiB        uint64   `json:"tmp_mib"`    // minimum size of /tmp on each node
-	Contiguous    bool     `json:"contiguous"` // requires consecutive node names
-	SpreadJob     bool     `json:"spread_job"` // uses as many nodes as possible
-	NoKill        bool     `json:"no_kill"`    // survives the failure of any node but the first
-	WCKey         *string  `json:"wckey"`      // accounting label
+	Partitions    []string `json:"partitions"`     // eligible partitions; while pending, the current one first
+	MaxNodes      *uint32  `json:"max_nodes"`      // maximum number of nodes; null: the same as node_count
+	Gres          string   `json:"gres"`           // generic resources per node
+	Exclusive     bool     `json:"exclusive"`      // allocates whole nodes
+	ExclusiveUser bool     `json:"exclusive_user"` // shares nodes only with the owner's jobs
+	Licenses      string   `json:"licenses"`       // requested licenses
+	Constraint    string   `json:"constraint"`     // required node features
+	NodeList      string   `json:"node_list"`      // nodes that the allocation must include
+	Prefer        string   `json:"prefer"`         // features preferred if they do not delay the start
+	CPUsPerNode   uint32   `json:"cpus_per_node"`  // minimum CPUs per node
+	Overcommit    bool     `json:"overcommit"`     // a node's tasks share one task's CPUs
+	Exclude       string   `json:"exclude"`        // nodes that the allocation must not include
+	Reservation   *string  `json:"reservation"`    // reservation to run in
+	TmpMiB        uint64   `json:"tmp_mib"`        // minimum size of /tmp on each node
+	Contiguous    bool     `json:"contiguous"`     // requires consecutive node names
+	SpreadJob     bool     `json:"spread_job"`     // uses as many nodes as possible
+	NoKill        bool     `json:"no_kill"`        // survives the failure of any node but the first
+	WCKey         *string  `json:"wckey"`          // workload characterization key
 
-	PolicyHints []string `json:"policy_hints"` // KEY=VALUE
+	PolicyHints []string `json:"policy_hints"` // hints for plugins, as KEY=VALUE
 
-	CPULayout core.CPULayout `json:"cpu_layout,omitzero"`
+	CPULayout core.CPULayout `json:"cpu_layout,omitzero"` // requested arrangement of CPUs
 
-	BeginAt        *time.Time `json:"begin_at"`
-	DeadlineAt     *time.Time `json:"deadline_at"`
+	BeginAt        *time.Time `json:"begin_at"`         // earliest start time
+	DeadlineAt     *time.Time `json:"deadline_at"`      // latest end time
 	MinTimeSeconds *int64     `json:"min_time_seconds"` // shortest acceptable time limit
-	Dependencies   []string   `json:"dependencies"`     // in --dependency syntax
+	Dependencies   []string   `json:"dependencies"`     // dependencies, in the syntax of --dependency
 	AnyDependency  bool       `json:"any_dependency"`   // one satisfied dependency suffices
 	WaitsFor       []string   `json:"waits_for"`        // unsatisfied dependencies
 
-	Input    *string `json:"input"`
-	MailType string  `json:"mail_type"`
-	MailUser *string `json:"mail_user"` // null: the job's owner
+	Input    *string `json:"input"`     // file for standard input
+	MailType string  `json:"mail_type"` // events that send mail
+	MailUser *string `json:"mail_user"` // recipient of mail; null: the job's owner
 }
 
 func toTermsOutput(j *core.Job) termsOutput {

@@ -103,25 +103,25 @@ func (r Record) Elapsed(now time.Time) time.Duration {
 
 // Step is the JSON form of a job step.
 type Step struct {
-	ID               string     `json:"id"` // as in "7.0" or "7_3.batch"
-	Job              core.JobID `json:"job"`
-	Attempt          uint32     `json:"attempt"`
-	Name             string     `json:"name"`
-	State            string     `json:"state"`
-	Message          string     `json:"message"`
-	NodeList         string     `json:"node_list"`
-	Tasks            uint32     `json:"tasks"`
-	CPUs             uint32     `json:"cpus"`
-	MemoryMiB        uint64     `json:"memory_mib"`
-	GPUs             uint32     `json:"gpus"`
-	TimeLimitSeconds int64      `json:"time_limit_seconds"` // 0: only the job's limit applies
-	StartedAt        time.Time  `json:"started_at"`
-	EndedAt          *time.Time `json:"ended_at"` // null while it runs
-	ExitCode         int32      `json:"exit_code"`
-	Signal           int32      `json:"signal"`
-	UserCPUSeconds   float64    `json:"user_cpu_seconds"`
-	SystemCPUSeconds float64    `json:"system_cpu_seconds"`
-	MaxRSSBytes      uint64     `json:"max_rss_bytes"`
+	ID               string     `json:"id"`                 // step ID, such as "7.0" or "7_3.batch"
+	Job              core.JobID `json:"job"`                // job_id of its job
+	Attempt          uint32     `json:"attempt"`            // attempt of its job
+	Name             string     `json:"name"`               // step name
+	State            string     `json:"state"`              // step state, such as RUNNING or COMPLETED
+	Message          string     `json:"message"`            // why the step was ended; may be empty
+	NodeList         string     `json:"node_list"`          // its nodes, as a host list
+	Tasks            uint32     `json:"tasks"`              // number of tasks
+	CPUs             uint32     `json:"cpus"`               // total CPUs on all its nodes
+	MemoryMiB        uint64     `json:"memory_mib"`         // total memory on all its nodes
+	GPUs             uint32     `json:"gpus"`               // total GPUs on all its nodes
+	TimeLimitSeconds int64      `json:"time_limit_seconds"` // time limit; 0: only the job's limit applies
+	StartedAt        time.Time  `json:"started_at"`         // start time
+	EndedAt          *time.Time `json:"ended_at"`           // end time; null while it runs
+	ExitCode         int32      `json:"exit_code"`          // highest exit code of its tasks
+	Signal           int32      `json:"signal"`             // signal that killed it; 0: none
+	UserCPUSeconds   float64    `json:"user_cpu_seconds"`   // CPU time in user mode
+	SystemCPUSeconds float64    `json:"system_cpu_seconds"` // CPU time in the kernel
+	MaxRSSBytes      uint64     `json:"max_rss_bytes"`      // peak memory of its largest task
 }
 
 // ToSteps returns the JSON form of the steps among records, never nil.
