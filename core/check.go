@@ -51,15 +51,15 @@ func (r Routine) Validate() error {
 	interval := time.Duration(r.Interval)
 	switch {
 	case interval < 0 || interval%time.Second != 0 || interval > MaxCheckInterval:
-		return Errorf(Invalid, "a check is asked every 1s to %s, in whole seconds, not every %s", Duration(MaxCheckInterval), r.Interval)
+		return Errorf(Invalid, "invalid check interval: use whole seconds from 1s to %s, not %s", Duration(MaxCheckInterval), r.Interval)
 	case r.When != "" && r.When != CheckIdle:
-		return Errorf(Invalid, "a check cannot be asked when %.40q: leave it out, or write %q", r.When, CheckIdle)
+		return Errorf(Invalid, "invalid check condition %.40q: omit it, or use %q", r.When, CheckIdle)
 	case r.On != "" && r.On != CheckOnLeader:
-		return Errorf(Invalid, "a check cannot be asked on %.40q: leave it out, or write %q", r.On, CheckOnLeader)
+		return Errorf(Invalid, "invalid check location %.40q: omit it, or use %q", r.On, CheckOnLeader)
 	case r.When == CheckIdle && r.On == CheckOnLeader:
-		return Errorf(Invalid, "a check on the leader needs no idle node")
+		return Errorf(Invalid, "a check that runs on the leader cannot require an idle node")
 	case r.MaxUnavailable != 0 && r.When != CheckIdle:
-		return Errorf(Invalid, "max_unavailable is for checks that are asked when %q", CheckIdle)
+		return Errorf(Invalid, "max_unavailable requires when = %q", CheckIdle)
 	}
 	selector, err := ParseConstraint(r.Select)
 	if err != nil {

@@ -78,9 +78,9 @@ func names[T any](c *specChecker, kind string, list []T, known map[string]bool, 
 		at := kind + "." + n
 		switch {
 		case !isWord(n):
-			c.addf(at, "%.80q is no name: use up to %d letters, digits, '-', '_', '.', '@' and '/'", n, maxGresName)
+			c.addf(at, "invalid name %.80q: use up to %d letters, digits, '-', '_', '.', '@' and '/'", n, maxGresName)
 		case known[n]:
-			c.addf(at, "appears twice: put its keys into one block")
+			c.addf(at, "duplicate block: merge its keys into one block")
 		}
 		known[n] = true
 	}
@@ -98,7 +98,7 @@ func (c *specChecker) known(at, kind string, in map[string]bool, refs ...string)
 
 func (c *specChecker) duration(at string, d Duration) {
 	if d < 0 || time.Duration(d) > MaxTimeLimit || time.Duration(d)%time.Second != 0 {
-		c.addf(at, "%v is not between one second and ten years, in whole seconds", d)
+		c.addf(at, "invalid duration %v: use whole seconds from one second to ten years", d)
 	}
 }
 
@@ -118,7 +118,7 @@ func (c *specChecker) gres(at string, list Gres) {
 
 func (c *specChecker) oneOf(at, value string, valid ...string) {
 	if value != "" && !slices.Contains(valid, value) {
-		c.addf(at, "%.80q is not known: valid are %s", value, strings.Join(valid, ", "))
+		c.addf(at, "invalid value %.80q: valid values are %s", value, strings.Join(valid, ", "))
 	}
 }
 
@@ -127,7 +127,7 @@ func (c *specChecker) checkQOS(q *QOS) {
 	c.limits(at+".limits", &q.Limits)
 	c.known(at+".preempts", "qos", c.qos, q.Preempts...)
 	if slices.Contains(q.Preempts, q.Name) {
-		c.addf(at+".preempts", "names itself: a partition's tier decides within one QOS")
+		c.addf(at+".preempts", "a QOS cannot preempt itself: within one QOS, the partition's tier decides")
 	}
 	c.oneOf(at+".preempt", q.Preempt, PreemptOff, PreemptCancel, PreemptRequeue, PreemptSuspend)
 }
@@ -135,20 +135,20 @@ func (c *specChecker) checkQOS(q *QOS) {
 func (c *specChecker) checkUser(u *User) {
 	at := "user." + u.Name
 	if len(u.Accounts) == 0 {
-		c.addf(at, "has no account: name one, or leave the user out")
+		c.addf(at, "has no account: add one, or remove the user")
 	}
 	seen := map[string]bool{}
 	for i := range u.Accounts {
 		m := &u.Accounts[i]
 		in := at + ".account." + m.Account
 		if seen[m.Account] {
-			c.addf(in, "appears twice: put its keys into one block")
+			c.addf(in, "duplicate block: merge its keys into one block")
 		}
 		seen[m.Account] = true
 		c.known(in, "account", c.accounts, m.Account)
 		c.limits(in+".limits", &m.Limits)
 		if m.Limits.PerUser != (Bounds{}) {
-			c.addf(in+".limits.per_user", "is about one user, as all here is: move it to group")
+			c.addf(in+".limits.per_user", "is not valid in a user's own limits: move it to group")
 		}
 	}
 }
@@ -161,9 +161,9 @@ func (c *specChecker) checkRights(r *Rights) {
 	}{{"admins", r.Admins}, {"operators", r.Operators}, {"viewers", r.Viewers}} {
 		for _, user := range l.list {
 			if !isWord(user) {
-				c.addf("rights."+l.key, "%.80q is no name of a user", user)
+				c.addf("rights."+l.key, "invalid user name %.80q", user)
 			} else if known[user] != "" {
-				c.addf("rights."+l.key, "%s is among the %s already: a user has one role", user, known[user])
+				c.addf("rights."+l.key, "%s is already listed in %s: a user has one role", user, known[user])
 			}
 			known[user] = l.key
 		}
@@ -188,10 +188,10 @@ func (c *specChecker) limits(at string, l *Limits) {
 		c.gres(in+".gres", b.bounds.Gres)
 		c.duration(in+".wall", b.bounds.Wall)
 		if b.key != "per_job" && b.bounds.Wall != 0 {
-			c.addf(in+".wall", "is a limit of one job: move it to per_job")
+			c.addf(in+".wall", "is a per-job limit: move it to per_job")
 		}
 		if b.key == "per_job" && (b.bounds.Jobs != nil || b.bounds.Submitted != nil) {
-			c.addf(in, "jobs and submitted are counts of several jobs: move them to group or per_user")
+			c.addf(in, "jobs and submitted are not per-job limits: move them to group or per_user")
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (c *specChecker) checkNodes(n *NodeSpec) {
 	c.hosts(at, n.Nodes)
 	for _, feature := range n.Features {
 		if !isFeature(feature) {
-			c.addf(at+".features", "%.80q is no feature: use a word, or NAME=VALUE", feature)
+			c.addf(at+".features", "invalid feature %.80q: use a word, or NAME=VALUE", feature)
 		}
 	}
 }
@@ -212,14 +212,14 @@ func (c *specChecker) checkPlugins(at string, list []PluginUse) {
 		p := &list[i]
 		in := at + "." + p.Name
 		if seen[p.Name] {
-			c.addf(in, "appears twice: one version of a plugin is at work at a time")
+			c.addf(in, "duplicate plugin: only one version of a plugin can be active")
 		}
 		seen[p.Name] = true
 		if p.Name == "" || p.Version == "" {
-			c.addf(in, "needs a name and a version: rowel plugin list shows those that are installed")
+			c.addf(in, "requires a name and a version: rowel plugin list shows the installed plugins")
 		}
 		if CheckPluginConfigSize(p.Config) != nil || len(p.Config) > 0 && !json.Valid(p.Config) {
-			c.addf(in+".config", "is not JSON of at most %d bytes", MaxPluginConfigBytes)
+			c.addf(in+".config", "must be valid JSON of at most %d bytes", MaxPluginConfigBytes)
 		}
 		if err := p.Routine.Validate(); err != nil {
 			c.addf(in+".routine", "%v", err)

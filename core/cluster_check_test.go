@@ -52,11 +52,11 @@ func TestCheckNamesThePlaceOfEveryProblem(t *testing.T) {
 		says   string
 		change func(*ClusterSpec)
 	}{
-		{"partition.gpu.default: another partition is the default", func(s *ClusterSpec) { s.Partitions[0].Default, s.Partitions[1].Default = true, true }},
-		{"partition: none is the default", func(s *ClusterSpec) { s.Partitions[0].Default = false }},
+		{"partition.gpu.default: another partition is already the default", func(s *ClusterSpec) { s.Partitions[0].Default, s.Partitions[1].Default = true, true }},
+		{"partition: no default partition", func(s *ClusterSpec) { s.Partitions[0].Default = false }},
 		{`partition.gpu.nodes: node list "g[1-": a bracket`, func(s *ClusterSpec) { s.Partitions[1].Nodes = "g[1-" }},
-		{"partition.gpu.select: \"[a|b]\" counts or compares", func(s *ClusterSpec) { s.Partitions[1].Select = "[a|b]" }},
-		{`partition.gpu.state: "off" is not known: valid are up,`, func(s *ClusterSpec) { s.Partitions[1].State = "off" }},
+		{"partition.gpu.select: invalid selector \"[a|b]\"", func(s *ClusterSpec) { s.Partitions[1].Select = "[a|b]" }},
+		{`partition.gpu.state: invalid value "off": valid values are up,`, func(s *ClusterSpec) { s.Partitions[1].State = "off" }},
 		{"partition.gpu.time_limit: 25h is more than max_time, 24h", func(s *ClusterSpec) { s.Partitions[1].TimeLimit = Duration(25 * time.Hour) }},
 		{"partition.gpu.min_nodes: 3 is more than", func(s *ClusterSpec) { s.Partitions[1].MinNodes, s.Partitions[1].MaxNodes = 3, 2 }},
 		{`partition.gpu.allow.accounts: account "x" does not exist`, func(s *ClusterSpec) { s.Partitions[1].Allow.Accounts = []string{"x"} }},
@@ -64,24 +64,24 @@ func TestCheckNamesThePlaceOfEveryProblem(t *testing.T) {
 		{"partition.cpu.plugin: 2 policies", func(s *ClusterSpec) {
 			s.Partitions[0].Plugins = []PluginUse{{Name: "a", Version: "1"}, {Name: "b", Version: "1"}}
 		}},
-		{"partition.a b: \"a b\" is no name", func(s *ClusterSpec) { s.Partitions[0].Name = "a b" }},
-		{"qos.long: appears twice", func(s *ClusterSpec) { s.QOS = append(s.QOS, QOS{Name: "long"}) }},
-		{"qos.debug.preempts: names itself", func(s *ClusterSpec) { s.QOS[0].Preempts = []string{"debug"} }},
-		{"qos.long.limits.group.wall: is a limit of one job", func(s *ClusterSpec) { s.QOS[1].Limits.Group.Wall = Duration(time.Hour) }},
+		{"partition.a b: invalid name \"a b\"", func(s *ClusterSpec) { s.Partitions[0].Name = "a b" }},
+		{"qos.long: duplicate block", func(s *ClusterSpec) { s.QOS = append(s.QOS, QOS{Name: "long"}) }},
+		{"qos.debug.preempts: a QOS cannot preempt itself", func(s *ClusterSpec) { s.QOS[0].Preempts = []string{"debug"} }},
+		{"qos.long.limits.group.wall: is a per-job limit", func(s *ClusterSpec) { s.QOS[1].Limits.Group.Wall = Duration(time.Hour) }},
 		{"qos.long.limits.per_job: jobs and submitted", func(s *ClusterSpec) { s.QOS[1].Limits.PerJob.Jobs = number(1) }},
-		{"account.science.parent: more than 16 accounts", func(s *ClusterSpec) { s.Accounts[1].Parent = "physics" }},
-		{`account.science.default_qos: "debug" is not among`, func(s *ClusterSpec) { s.Accounts[1].QOS, s.Accounts[1].DefaultQOS = []string{"long"}, "debug" }},
+		{"account.science.parent: the account hierarchy has a cycle", func(s *ClusterSpec) { s.Accounts[1].Parent = "physics" }},
+		{`account.science.default_qos: "debug" is not in the account's qos list`, func(s *ClusterSpec) { s.Accounts[1].QOS, s.Accounts[1].DefaultQOS = []string{"long"}, "debug" }},
 		{"user.ann: has no account", func(s *ClusterSpec) { s.Users[0].Accounts = nil }},
-		{"user.ann.account.physics.limits.per_user: is about one user", func(s *ClusterSpec) { s.Users[0].Accounts[0].Limits.PerUser.CPUs = number(1) }},
+		{"user.ann.account.physics.limits.per_user: is not valid in a user's own limits", func(s *ClusterSpec) { s.Users[0].Accounts[0].Limits.PerUser.CPUs = number(1) }},
 		{"licenses: generic resources \"b:1,a:1\" are not in their canonical form", func(s *ClusterSpec) { s.Licenses = "b:1,a:1" }},
-		{`node.n[1-9].features: "a&b" is no feature`, func(s *ClusterSpec) { s.Nodes[0].Features = []string{"a&b"} }},
-		{"reservation.power: has node n1 at the same time as reservation course", func(s *ClusterSpec) {
+		{`node.n[1-9].features: invalid feature "a&b"`, func(s *ClusterSpec) { s.Nodes[0].Features = []string{"a&b"} }},
+		{"reservation.power: overlaps on node n1 with reservation course", func(s *ClusterSpec) {
 			s.Reservations[1].Maintenance, s.Reservations[1].Users = false, []string{"ann"}
 		}},
 		{"reservation.course.end: 2026-07-01T00:00:00Z is not after the start", func(s *ClusterSpec) { s.Reservations[0].End = s.Reservations[0].Start }},
-		{"reservation.course: is for nobody", func(s *ClusterSpec) { s.Reservations[0].Users = nil }},
-		{"priority.max_age: 1.5s is not", func(s *ClusterSpec) { s.Priority.MaxAge = Duration(1500 * time.Millisecond) }},
-		{"plugin.limits: needs a name and a version", func(s *ClusterSpec) { s.Plugins = []PluginUse{{Name: "limits"}} }},
+		{"reservation.course: has no users or accounts", func(s *ClusterSpec) { s.Reservations[0].Users = nil }},
+		{"priority.max_age: invalid duration 1.5s", func(s *ClusterSpec) { s.Priority.MaxAge = Duration(1500 * time.Millisecond) }},
+		{"plugin.limits: requires a name and a version", func(s *ClusterSpec) { s.Plugins = []PluginUse{{Name: "limits"}} }},
 	} {
 		t.Run(c.says, func(t *testing.T) {
 			s := fullSpec()

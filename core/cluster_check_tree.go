@@ -11,13 +11,13 @@ func (c *specChecker) checkPartitions() {
 		p := &c.Partitions[i]
 		if p.Default {
 			if defaults++; defaults > 1 {
-				c.addf("partition."+p.Name+".default", "another partition is the default already: jobs go to one")
+				c.addf("partition."+p.Name+".default", "another partition is already the default: only one can be")
 			}
 		}
 		c.checkPartition(p, "partition."+p.Name)
 	}
 	if defaults == 0 {
-		c.addf("partition", "none is the default: give the one where jobs go that name none default = true")
+		c.addf("partition", "no default partition: set default = true in one of them")
 	}
 }
 
@@ -28,7 +28,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	if constraint, err := ParseConstraint(p.Select); err != nil {
 		c.addf(at+".select", "%v", err)
 	} else if len(constraint.Counted) > 0 || len(constraint.Options) > 1 {
-		c.addf(at+".select", "%.200q counts or compares nodes: a partition takes each by itself", p.Select)
+		c.addf(at+".select", "invalid selector %.200q: node counts and [a|b] are not allowed here", p.Select)
 	}
 	c.oneOf(at+".state", p.State, PartitionUp, PartitionDown, PartitionDrain, PartitionInactive)
 	c.oneOf(at+".preempt", p.Preempt, PreemptOff, PreemptCancel, PreemptRequeue, PreemptSuspend)
@@ -44,7 +44,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 		c.addf(at+".min_nodes", "%d is more than max_nodes, %d", p.MinNodes, p.MaxNodes)
 	}
 	if p.MemPerCPU > MaxMemoryMiB {
-		c.addf(at+".mem_per_cpu_mib", "%d is more than any node has", p.MemPerCPU)
+		c.addf(at+".mem_per_cpu_mib", "%d exceeds the maximum for a node", p.MemPerCPU)
 	}
 	for _, access := range []struct {
 		key  string
@@ -59,7 +59,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	}
 	c.checkPlugins(at+".plugin", p.Plugins)
 	if len(p.Plugins) > 1 {
-		c.addf(at+".plugin", "%d policies cannot decide about one partition: leave one", len(p.Plugins))
+		c.addf(at+".plugin", "%d policies in one partition: keep only one", len(p.Plugins))
 	}
 }
 
@@ -83,14 +83,14 @@ func (c *specChecker) checkAccounts() {
 			depth++
 		}
 		if depth > maxAccountDepth {
-			c.addf(at+".parent", "more than %d accounts are above each other, or they go round in a circle", maxAccountDepth)
+			c.addf(at+".parent", "the account hierarchy has a cycle or is more than %d levels deep", maxAccountDepth)
 		}
 		c.limits(at+".limits", &a.Limits)
 		c.known(at+".qos", "qos", c.qos, a.QOS...)
 		if a.DefaultQOS != "" {
 			c.known(at+".default_qos", "qos", c.qos, a.DefaultQOS)
 			if len(a.QOS) > 0 && !slices.Contains(a.QOS, a.DefaultQOS) {
-				c.addf(at+".default_qos", "%.80q is not among those that the account may ask for", a.DefaultQOS)
+				c.addf(at+".default_qos", "%.80q is not in the account's qos list", a.DefaultQOS)
 			}
 		}
 	}
@@ -102,7 +102,7 @@ const MaxReservations = 512
 
 func (c *specChecker) checkReservations() {
 	if n := len(c.Reservations); n > MaxReservations {
-		c.addf("reservation", "there are %d, the limit is %d: leave out those that are over", n, MaxReservations)
+		c.addf("reservation", "too many reservations: %d, the limit is %d; remove expired ones", n, MaxReservations)
 		return
 	}
 	known := map[string]bool{}
@@ -114,7 +114,7 @@ func (c *specChecker) checkReservations() {
 		for j := range c.Reservations[:i] {
 			if other := &c.Reservations[j]; !r.Maintenance && !other.Maintenance && r.overlaps(other) {
 				if node := common(r, other, hosts[i], hosts[j]); node != "" {
-					c.addf("reservation."+r.Name, "has node %s at the same time as reservation %s", node, other.Name)
+					c.addf("reservation."+r.Name, "overlaps on node %s with reservation %s", node, other.Name)
 				}
 			}
 		}
@@ -135,9 +135,9 @@ func (c *specChecker) checkReservation(r *Reservation, at string) (hosts []strin
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)
 	switch shared := len(r.Users)+len(r.Accounts) > 0; {
 	case r.Maintenance && shared:
-		c.addf(at+".maintenance", "keeps everybody out: leave out users and accounts")
+		c.addf(at+".maintenance", "a maintenance reservation admits no jobs: remove users and accounts")
 	case !r.Maintenance && !shared:
-		c.addf(at, "is for nobody: name users or accounts, or set maintenance = true")
+		c.addf(at, "has no users or accounts: add some, or set maintenance = true")
 	}
 	return hosts
 }

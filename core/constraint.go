@@ -48,7 +48,7 @@ func ParseConstraint(text string) (Constraint, error) {
 	p := &constraintParser{text: text, rest: text}
 	c := p.expression()
 	if p.err == nil && p.rest != "" {
-		p.fail("%q is not expected", p.rest[:1])
+		p.fail("unexpected %q", p.rest[:1])
 	}
 	if p.err != nil {
 		return Constraint{}, p.err
@@ -121,7 +121,7 @@ func (p *constraintParser) operand() Constraint {
 		name := p.rest[:end]
 		p.rest = p.rest[end:]
 		if !isFeature(name) {
-			p.fail("%q is no feature", name)
+			p.fail("invalid feature %q", name)
 		}
 		c = Constraint{Options: []FeatureTest{{Any: [][]string{{name}}}}}
 	}
@@ -140,7 +140,7 @@ func (p *constraintParser) counted(c Constraint) Constraint {
 	nodes, err := strconv.ParseUint(p.rest[:end], 10, 32)
 	p.rest = p.rest[end:]
 	if err != nil || nodes == 0 || nodes > MaxNodesPerJob || len(c.Options) != 1 {
-		p.fail("a feature is followed by * and how many nodes are to have it")
+		p.fail("a node count must follow the *")
 		return c
 	}
 	return Constraint{Counted: []FeatureCount{{c.Options[0], uint32(nodes)}}}
@@ -173,7 +173,7 @@ func (p *constraintParser) matching() Constraint {
 func (p *constraintParser) join(operator byte, a, b Constraint) Constraint {
 	if len(a.Counted)+len(b.Counted) > 0 {
 		if operator == '|' || len(a.Options)+len(b.Options) > 0 {
-			p.fail("counts are joined by & and with other counts only")
+			p.fail("counts can be joined only by &, and only with other counts")
 		}
 		if len(a.Counted)+len(b.Counted) > maxCounts {
 			p.fail("it has more than %d counts", maxCounts)
@@ -183,7 +183,7 @@ func (p *constraintParser) join(operator byte, a, b Constraint) Constraint {
 	}
 	if operator == '|' {
 		if len(a.Options) != 1 || len(b.Options) != 1 {
-			p.fail("brackets are joined by & only")
+			p.fail("brackets can be joined only by &")
 			return a
 		}
 		return Constraint{Options: []FeatureTest{{Any: p.bound(append(slices.Clone(a.Options[0].Any), b.Options[0].Any...))}}}

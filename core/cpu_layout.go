@@ -28,7 +28,7 @@ type CPULayout struct {
 func (l CPULayout) validate() error {
 	if l.ThreadsPerCore > MaxThreadsPerCore || max(l.Sockets, l.CoresPerSocket) > MaxCPUsPerTask ||
 		l.TasksPerSocket > MaxTasksPerJob {
-		return Errorf(Invalid, "the job asks for more sockets, cores or threads than any node could have")
+		return Errorf(Invalid, "the job requests more sockets, cores or threads than any node can have")
 	}
 	return nil
 }

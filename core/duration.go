@@ -27,7 +27,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil
 func (d *Duration) UnmarshalText(text []byte) error {
 	parsed, err := time.ParseDuration(string(text))
 	if err != nil {
-		return Errorf(Invalid, `%.80q is no duration such as "90s", "30m" or "24h"`, text)
+		return Errorf(Invalid, `invalid duration %.80q: use a value such as "90s", "30m" or "24h"`, text)
 	}
 	*d = Duration(parsed)
 	return nil

@@ -38,14 +38,19 @@ func (k Kind) String() string {
 // Errorf returns an error of a kind. The message is for the user, and should give the problem, its location
 // and the remedy. A %w verb wraps a cause, as in fmt.Errorf.
 func Errorf(kind Kind, format string, args ...any) error {
-	return &kindError{kind: kind, error: fmt.Errorf(format, args...)}
+	return &kindError{kind: kind, error: fmt.Errorf(format, args...), format: format, args: args}
 }
 
 // kindError keeps the text and the chain of a fmt.Errorf error and adds a kind.
 type kindError struct {
 	error
-	kind Kind
+	kind   Kind
+	format string
+	args   []any
 }
+
+// Template returns the arguments of Errorf, from which the state machine derives the wording of older releases.
+func (e *kindError) Template() (format string, args []any) { return e.format, e.args }
 
 func (e *kindError) Unwrap() error { return errors.Unwrap(e.error) }
 

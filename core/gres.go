@@ -47,7 +47,7 @@ func ParseGres(text string) (Gres, error) {
 	}
 	list := joinGres(items)
 	if n := len(list.Items()); n > maxGresItems {
-		return "", Errorf(Invalid, "%d generic resources are named, the limit is %d", n, maxGresItems)
+		return "", Errorf(Invalid, "too many generic resources: %d, the limit is %d", n, maxGresItems)
 	}
 	return list, nil
 }
@@ -62,7 +62,7 @@ func parseGresItem(text string) (GresItem, error) {
 			count <<= 10
 		}
 		if err != nil || count > maxGresCount {
-			return item, Errorf(Invalid, "generic resource %q: %q is no count from 0 to %d", text, last, maxGresCount)
+			return item, Errorf(Invalid, "generic resource %q: invalid count %q, use 0 to %d", text, last, maxGresCount)
 		}
 		item.Count, parts = uint32(count), parts[:len(parts)-1]
 	}
@@ -71,7 +71,7 @@ func parseGresItem(text string) (GresItem, error) {
 		item.Type = parts[1]
 	}
 	if len(parts) > 2 || !isWord(item.Name) || (len(parts) == 2 && !isWord(item.Type)) {
-		return item, Errorf(Invalid, "generic resource %q is not NAME, NAME:COUNT or NAME:TYPE:COUNT, such as gpu:a100:2", text)
+		return item, Errorf(Invalid, "invalid generic resource %q: use NAME, NAME:COUNT or NAME:TYPE:COUNT, such as gpu:a100:2", text)
 	}
 	return item, nil
 }

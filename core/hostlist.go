@@ -99,7 +99,7 @@ func hostRange(text string) (first, last uint64, width int, err error) {
 	first, errFirst := strconv.ParseUint(from, 10, 32)
 	last, errLast := strconv.ParseUint(to, 10, 32)
 	if errFirst != nil || errLast != nil || last < first || width > 10 {
-		return 0, 0, 0, Errorf(Invalid, "%.40q is no number and no range such as 1-16", text)
+		return 0, 0, 0, Errorf(Invalid, "invalid range %.40q: use a number or a range such as 1-16", text)
 	}
 	return first, last, width, nil
 }

@@ -164,7 +164,7 @@ func ParseArray(text string) (*ArraySpec, error) {
 			return nil, bad(err.Error())
 		}
 		if len(ranges) > 0 && r.First <= ranges[len(ranges)-1].Last {
-			return nil, bad("indices must be in growing order")
+			return nil, bad("indices must be in ascending order")
 		}
 		ranges = append(ranges, r)
 		if total += uint64(r.len()); total > MaxArrayElements {
@@ -183,20 +183,20 @@ func parseIndexRange(item string) (IndexRange, error) {
 	firstText, lastText, ranged := strings.Cut(span, "-")
 	first, err := strconv.ParseUint(firstText, 10, 31)
 	if err != nil {
-		return IndexRange{}, fmt.Errorf("%.40q is no index", item)
+		return IndexRange{}, fmt.Errorf("invalid index %.40q", item)
 	}
 	r := IndexRange{First: uint32(first), Last: uint32(first), Step: 1}
 	if ranged {
 		last, err := strconv.ParseUint(lastText, 10, 31)
 		if err != nil || uint32(last) < r.First {
-			return IndexRange{}, fmt.Errorf("%.40q is no range", item)
+			return IndexRange{}, fmt.Errorf("invalid range %.40q", item)
 		}
 		r.Last = uint32(last)
 	}
 	if stepped {
 		step, err := strconv.ParseUint(stepText, 10, 31)
 		if err != nil || step == 0 || !ranged {
-			return IndexRange{}, fmt.Errorf("%.40q has a bad step", item)
+			return IndexRange{}, fmt.Errorf("invalid step in %.40q", item)
 		}
 		r.Step = uint32(step)
 		r.Last = r.First + (r.Last-r.First)/r.Step*r.Step

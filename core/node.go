@@ -84,7 +84,7 @@ func (n *Node) Why() string {
 	case len(n.Objections) > 0:
 		return "check " + n.Objections[0].Check + ": " + n.Objections[0].Reason
 	case n.Claim.Check != "":
-		return "check " + n.Claim.Check + " has it to itself"
+		return "check " + n.Claim.Check + " has exclusive use of the node"
 	}
 	return ""
 }

@@ -58,23 +58,23 @@ func (c *ActivatePlugin) Validate() error {
 func (c *ActivatePlugin) Fits(p *Plugin) error {
 	switch {
 	case p.Kind != PluginPolicy && c.Partition == ShadowSlot:
-		return Errorf(Invalid, "plugin %s is of kind %s: only a policy can be tried beside the one that decides", p.Ref(), p.Kind)
+		return Errorf(Invalid, "plugin %s is of kind %s: only a policy can run in shadow mode", p.Ref(), p.Kind)
 	case p.Kind == PluginCheck && c.Partition != "":
 		return Errorf(Invalid, "plugin %s is a health check: declare it outside the partition, with routine { partitions = %q }", p.Ref(), c.Partition)
 	case p.Kind != PluginPolicy && c.Partition != "":
-		return Errorf(Invalid, "plugin %s is of kind %s: a partition is for policies", p.Ref(), p.Kind)
+		return Errorf(Invalid, "plugin %s is of kind %s: a partition applies only to policies", p.Ref(), p.Kind)
 	case p.Kind == PluginPolicy && c.Position != 0:
-		return Errorf(Invalid, "plugin %s is a policy: a position is for admissions and checks", p.Ref())
+		return Errorf(Invalid, "plugin %s is a policy: a position applies only to admission rules and health checks", p.Ref())
 	case p.Kind != PluginCheck && c.Routine != (Routine{}):
-		return Errorf(Invalid, "plugin %s is of kind %s: when it is asked, and how its verdicts count, is for checks", p.Ref(), p.Kind)
+		return Errorf(Invalid, "plugin %s is of kind %s: schedule and verdict settings apply only to health checks", p.Ref(), p.Kind)
 	case c.Routine.On == CheckOnLeader && len(p.Grants) > 0:
-		return Errorf(Invalid, "plugin %s asks for grants, and a check on the leader sees nothing of the node but its facts", p.Ref())
+		return Errorf(Invalid, "plugin %s requests grants, which a check on the leader cannot use: run it on the nodes", p.Ref())
 	case c.Routine.On == CheckOnLeader && len(c.Grants) > 0:
 		return Errorf(Invalid, "plugin %s cannot use grants on the leader: run it on the nodes", p.Ref())
 	}
 	for _, grant := range c.Grants {
 		if p.Kind != PluginCheck && !slices.Contains(p.Grants, grant) {
-			return Errorf(Invalid, "plugin %s does not ask for the grant %.80q", p.Ref(), grant)
+			return Errorf(Invalid, "plugin %s does not request the grant %.80q", p.Ref(), grant)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func (r PluginRef) String() string { return r.Name + "@" + r.Version }
 func ParsePluginRef(text string) (PluginRef, error) {
 	name, version, ok := strings.Cut(text, "@")
 	if !ok || name == "" || version == "" {
-		return PluginRef{}, Errorf(Invalid, "%.80q is no plugin's name and version: write NAME@VERSION, as rowel plugin list prints it", text)
+		return PluginRef{}, Errorf(Invalid, "invalid plugin reference %.80q: use NAME@VERSION, as rowel plugin list prints it", text)
 	}
 	return PluginRef{name, version}, nil
 }
@@ -79,7 +79,7 @@ func (p *Plugin) Validate() error {
 		return Errorf(Invalid, "a plugin has a name and a version, at most %d bytes together and without '@' and '/'", MaxNameBytes)
 	}
 	if len(p.SHA256) != 64 || strings.Trim(p.SHA256, "0123456789abcdef") != "" {
-		return Errorf(Invalid, "plugin %s has the SHA-256 %.80q, which is none", p.Ref(), p.SHA256)
+		return Errorf(Invalid, "plugin %s has an invalid SHA-256 %.80q", p.Ref(), p.SHA256)
 	}
 	if p.Size == 0 || p.Size > MaxPluginBytes {
 		return Errorf(Exhausted, "plugin %s has %d bytes, the limit is %d", p.Ref(), p.Size, MaxPluginBytes)
@@ -89,7 +89,7 @@ func (p *Plugin) Validate() error {
 		size += len(grant)
 	}
 	if size > MaxPluginTextBytes {
-		return Errorf(Exhausted, "plugin %s says %d bytes about itself, the limit is %d", p.Ref(), size, MaxPluginTextBytes)
+		return Errorf(Exhausted, "plugin %s has %d bytes of metadata, the limit is %d", p.Ref(), size, MaxPluginTextBytes)
 	}
 	return nil
 }

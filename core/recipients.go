@@ -21,11 +21,11 @@ func (s *JobSpec) Recipients() ([]string, error) {
 	}
 	list := strings.Split(to, ",")
 	if len(list) > maxRecipients {
-		return nil, Errorf(Invalid, "mail goes to at most %d addresses, not %d", maxRecipients, len(list))
+		return nil, Errorf(Invalid, "too many mail addresses: the limit is %d, got %d", maxRecipients, len(list))
 	}
 	for _, address := range list {
 		if !recipient.MatchString(address) {
-			return nil, Errorf(Invalid, "%.80q is no address that mail could go to: write it as in ann@example.org", address)
+			return nil, Errorf(Invalid, "invalid mail address %.80q: use a form such as ann@example.org", address)
 		}
 	}
 	return list, nil

@@ -159,10 +159,10 @@ func (t *Terms) validateTimes() error {
 		}
 	}
 	if t.Signal < 0 || t.Signal > 64 {
-		return Errorf(Invalid, "%d is no signal", t.Signal)
+		return Errorf(Invalid, "invalid signal %d", t.Signal)
 	}
 	if t.CPUsPerGPU > MaxCPUsPerTask || t.CPUsPerNode > MaxCPUsPerTask || t.MemPerGPU > MaxMemoryMiB || t.TasksPerNode > MaxTasksPerJob {
-		return Errorf(Invalid, "the job asks for more CPUs, memory or tasks than any node could have")
+		return Errorf(Invalid, "the job requests more CPUs, memory or tasks than any node can have")
 	}
 	if len(t.Dependencies) > maxDependencies {
 		return Errorf(Invalid, "the job depends on %d others, the limit is %d", len(t.Dependencies), maxDependencies)
@@ -184,10 +184,10 @@ func (d Dependency) validate() error {
 			return Errorf(Invalid, "dependency %s names no job", d.Kind)
 		}
 		if d.Delay < 0 || d.Delay > MaxTimeLimit || d.Delay%time.Minute != 0 || (d.Delay > 0 && d.Kind != After) {
-			return Errorf(Invalid, "dependency %s: only after takes a delay, in whole minutes", d.Kind)
+			return Errorf(Invalid, "invalid dependency %s: only type after takes a delay, in whole minutes", d.Kind)
 		}
 		return nil
 	}
-	return Errorf(Invalid, "dependency %q is not known: there are %s", d.Kind,
+	return Errorf(Invalid, "unknown dependency type %q: valid types are %s", d.Kind,
 		strings.Join([]string{After, AfterAny, AfterOK, AfterNotOK, AfterCorr, Singleton}, ", "))
 }

@@ -60,7 +60,7 @@ func (s *JobSpec) Validate() error {
 		return Errorf(Invalid, "time limit %v is not between one second and ten years", s.TimeLimit)
 	}
 	if s.Requeue && s.NoRequeue {
-		return Errorf(Invalid, "a job is queued again after the failure of a node or never, not both")
+		return Errorf(Invalid, "--requeue and --no-requeue are mutually exclusive")
 	}
 	if s.Array != nil {
 		if err := s.Array.validate(); err != nil {
@@ -108,13 +108,13 @@ func (s *JobSpec) validateCounts() error {
 		}
 	}
 	if s.MaxNodes != 0 && (s.MaxNodes < s.Nodes || s.MaxNodes > MaxNodesPerJob) {
-		return Errorf(Invalid, "the most nodes that will do are %d, fewer than the least, %d, or more than %d", s.MaxNodes, s.Nodes, MaxNodesPerJob)
+		return Errorf(Invalid, "invalid maximum node count %d: it must be from the minimum, %d, to %d", s.MaxNodes, s.Nodes, MaxNodesPerJob)
 	}
 	if s.Tasks < s.Nodes {
-		return Errorf(Invalid, "%d tasks cannot cover %d nodes: ask for at least one task on each", s.Tasks, s.Nodes)
+		return Errorf(Invalid, "%d tasks are too few for %d nodes: request at least one task per node", s.Tasks, s.Nodes)
 	}
 	if cpus := uint64(s.Tasks) * uint64(s.CPUsPerTask); cpus > MaxTasksPerJob {
-		return Errorf(Invalid, "the job asks for %d CPUs, more than %d", cpus, MaxTasksPerJob)
+		return Errorf(Invalid, "too many CPUs requested: %d, the limit is %d", cpus, MaxTasksPerJob)
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (p *Payload) Validate() error {
 		return Errorf(Invalid, "the script has a NUL byte at offset %d: it is not a text file", at)
 	}
 	if len(p.Script) > 0 && !bytes.HasPrefix(p.Script, []byte("#!")) {
-		return Errorf(Invalid, "the script does not start with #!, so nothing says what runs it: add a first line such as #!/bin/sh")
+		return Errorf(Invalid, "the script does not start with #!: add an interpreter line such as #!/bin/sh")
 	}
 	for i, arg := range p.Argv {
 		if strings.IndexByte(arg, 0) >= 0 {

@@ -49,8 +49,8 @@ func TestValidateNamesTheFieldThatIsWrong(t *testing.T) {
 		{"CPUs per task must be from 1", func(s *JobSpec) { s.CPUsPerTask = 0 }},
 		{"memory in MiB must be", func(s *JobSpec) { s.MemoryMiB = 1 << 60 }},
 		{"nice must be", func(s *JobSpec) { s.Nice = BasePriority + 1 }},
-		{"1 tasks cannot cover 2 nodes", func(s *JobSpec) { s.Nodes = 2 }},
-		{"the job asks for 1114112 CPUs", func(s *JobSpec) { s.Tasks, s.CPUsPerTask = 17, 65536 }},
+		{"1 tasks are too few for 2 nodes", func(s *JobSpec) { s.Nodes = 2 }},
+		{"too many CPUs requested: 1114112", func(s *JobSpec) { s.Tasks, s.CPUsPerTask = 17, 65536 }},
 		{"an array has 1 to 100000 elements", func(s *JobSpec) { s.Array = &ArraySpec{} }},
 		{"array is 5000 bytes long", func(s *JobSpec) {
 			s.Array = &ArraySpec{Indices: mustParse(t, "0"), Description: strings.Repeat("0", 5000)}

@@ -127,15 +127,15 @@ func (w *Where) Refuses(sites []Site) error {
 		}
 	}
 	if w.contiguous && !Neighbours(slices.Sorted(maps.Keys(given))) {
-		return Errorf(Conflict, "the names of its nodes do not follow one another")
+		return Errorf(Conflict, "the nodes are not contiguous")
 	}
 	for _, name := range w.listed {
 		if _, ok := given[name]; !ok {
-			return Errorf(Conflict, "node %s must be among its nodes", name)
+			return Errorf(Conflict, "required node %s is missing", name)
 		}
 	}
 	if !w.matches(sites) {
-		return Errorf(Conflict, "its nodes do not have the features that it asks for")
+		return Errorf(Conflict, "the nodes do not satisfy the job's constraint")
 	}
 	return nil
 }
@@ -156,18 +156,18 @@ func (w *Where) matches(sites []Site) bool {
 func (s *JobSpec) validateWhere() error {
 	w := s.On().Where()
 	if listed := len(w.Listed()); listed > int(s.Nodes) {
-		return Errorf(Invalid, "the job names %d nodes that it must get and asks for %d: ask for at least %[1]d", listed, s.Nodes)
+		return Errorf(Invalid, "the node list has %d nodes but the job requests %d: request at least %[1]d", listed, s.Nodes)
 	}
 	counted := uint64(0)
 	for _, c := range w.Counts() {
 		counted += uint64(c.Nodes)
 	}
 	if counted > uint64(s.Nodes) {
-		return Errorf(Invalid, "the constraint is about %d nodes and the job asks for %d: ask for at least %[1]d", counted, s.Nodes)
+		return Errorf(Invalid, "the constraint needs %d nodes but the job requests %d: request at least %[1]d", counted, s.Nodes)
 	}
 	for _, name := range w.Listed() {
 		if w.Excludes(name) {
-			return Errorf(Invalid, "node %s is both named and excluded", name)
+			return Errorf(Invalid, "node %s is both required and excluded", name)
 		}
 	}
 	return nil

@@ -26,13 +26,13 @@ func TestTermsSayWhichNodesWillDoTogether(t *testing.T) {
 		{Terms{Exclude: "n[2-3]"}, "n1, n4", ""},
 		{Terms{Exclude: "n[2-3]"}, "n1, n3", "node n3 is excluded"},
 		{Terms{NodeList: "n1"}, "n1, n4", ""},
-		{Terms{NodeList: "n[1-2]"}, "n1, n4", "node n2 must be among its nodes"},
+		{Terms{NodeList: "n[1-2]"}, "n1, n4", "required node n2 is missing"},
 		{Terms{Constraint: "a|b"}, "n1:a, n2:b", ""},
-		{Terms{Constraint: "a|b"}, "n1:a, n2:c", "its nodes do not have the features that it asks for"},
+		{Terms{Constraint: "a|b"}, "n1:a, n2:c", "the nodes do not satisfy the job's constraint"},
 		{Terms{Constraint: "[a|b]"}, "n1:a b, n2:b", ""},
-		{Terms{Constraint: "[a|b]"}, "n1:a, n2:b", "its nodes do not have the features that it asks for"},
+		{Terms{Constraint: "[a|b]"}, "n1:a, n2:b", "the nodes do not satisfy the job's constraint"},
 		{Terms{Constraint: "a*1&b*2"}, "n1:a b, n2:b, n3:b", ""},
-		{Terms{Constraint: "a*1&b*2"}, "n1:a b, n2:a b, n3", "its nodes do not have the features that it asks for"},
+		{Terms{Constraint: "a*1&b*2"}, "n1:a b, n2:a b, n3", "the nodes do not satisfy the job's constraint"},
 		{Terms{Constraint: "a*1&b*1"}, "n1:a, n2:b, n3", ""},
 	} {
 		err := test.terms.Where().Refuses(sites(test.nodes))

@@ -181,7 +181,7 @@ func TestAdmissionRulesStandBeforeTheQueue(t *testing.T) {
 	}
 	activate(fmt.Sprintf(`{"refuse": %q}`, me.Username))
 	_, stderr, code = cli(t, c, "", "submit", "--wrap", "true")
-	if code != core.ExitFailure || !strings.Contains(stderr, "admission rule gate refuses the job: ask "+me.Username) {
+	if code != core.ExitFailure || !strings.Contains(stderr, "admission rule gate rejected the job: ask "+me.Username) {
 		t.Errorf("submit exits %d and says %q, want the refusal", code, stderr)
 	}
 	if _, stderr, code := cli(t, c, "", "plugin", "deactivate", "gate"); code != 0 {

@@ -78,7 +78,7 @@ func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
 		return c.finish(c.submit(job)[0], time.Minute)
 	}
 	ended := run("head -c 100M /dev/zero")
-	if ended.State != core.JobFailed || !strings.Contains(ended.Message, "is full") {
+	if ended.State != core.JobFailed || !strings.Contains(ended.Message, "no space left for the output file") {
 		t.Errorf("the job that filled the disk ended %s: %q", ended.State, ended.Message)
 	}
 	next := c.submit(c.script("next", "true"))[0]

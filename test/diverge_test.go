@@ -49,7 +49,7 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 	if code := victim.wait(20 * time.Second); code != core.ExitCannotOpen {
 		t.Errorf("started again it exited %d, want %d", code, core.ExitCannotOpen)
 	}
-	if said := victim.log.tail(3); !strings.Contains(said, "quarantined") || !strings.Contains(said, "move the directory away") {
+	if said := victim.log.tail(3); !strings.Contains(said, "quarantined") || !strings.Contains(said, "move the data directory away") {
 		t.Errorf("it does not say why and what to do:\n%s", said)
 	}
 	shown, _, code := cli(t, c, "", "raft", "inspect", victim.data)
@@ -58,7 +58,7 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 	}
 
 	shown, _, code = cli(t, c, "", "raft", "verify", victim.data)
-	if code != 0 || !strings.Contains(shown, "gives the same as then") {
+	if code != 0 || !strings.Contains(shown, "gives the same divergent state") {
 		t.Errorf("raft verify exited %d and does not say that the log is what differs:\n%s", code, shown)
 	}
 

@@ -36,7 +36,7 @@ type accident struct {
 // deadly are the faults that must end the process with 70.
 var deadly = []accident{
 	{
-		name: "the disk dies", says: "core is dead",
+		name: "the disk dies", says: "core has failed",
 		happens: func(_ *replica, d *disk) { d.dies() },
 	},
 	{
@@ -59,7 +59,7 @@ var deadly = []accident{
 		happens: func(r *replica, _ *disk) { _ = os.Remove(r.store()) },
 	},
 	{
-		name: "the store is cut short", says: "core is dead",
+		name: "the store is cut short", says: "core has failed",
 		happens: func(r *replica, _ *disk) { _ = os.Truncate(r.store(), 4096) },
 	},
 	{
@@ -74,7 +74,7 @@ var deadly = []accident{
 		repair:  func(*replica, *disk) {},
 	},
 	{
-		name: "the process aborts", says: "core is dead",
+		name: "the process aborts", says: "core has failed",
 		happens: func(r *replica, _ *disk) { _ = syscall.Kill(r.daemon(), syscall.SIGABRT) },
 		repair:  func(*replica, *disk) {},
 	},

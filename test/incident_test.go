@@ -467,7 +467,7 @@ func TestClonedDataDirectoryIsRefused(t *testing.T) {
 	if code := w.replicas[clone].wait(10 * time.Second); code != core.ExitCannotOpen {
 		t.Errorf("the clone exited %d, want %d", code, core.ExitCannotOpen)
 	}
-	if want := fmt.Sprintf("belongs to server %q", w.replicas[original].name); !strings.Contains(w.replicas[clone].log.String(), want) {
+	if want := fmt.Sprintf("belongs to controller %q", w.replicas[original].name); !strings.Contains(w.replicas[clone].log.String(), want) {
 		t.Errorf("the clone does not say %q:\n%s", want, w.replicas[clone].log.tail(3))
 	}
 	w.checkHolds(leader, held)

@@ -40,7 +40,7 @@ func TestPeopleLogInWithTheAccountsOfTheirSite(t *testing.T) {
 		"for another program": {issuer.Token(map[string]any{"account": "nobody", "aud": "wiki"}), "audience"},
 		"of yesterday":        {issuer.Token(map[string]any{"account": "nobody", "exp": time.Now().Add(-24 * time.Hour).Unix()}), "expired"},
 		"by another issuer":   {oidctest.New(t).Token(map[string]any{"account": "nobody", "iss": issuer.URL}), "signature"},
-		"without the claim":   {issuer.Token(nil), "no claim account"},
+		"without the claim":   {issuer.Token(nil), "lacks the user name claim account"},
 		"of root":             {issuer.Token(map[string]any{"account": "root"}), "who is root here"},
 	} {
 		if out, err := run(refused.token, login...); err == nil || !strings.Contains(out, refused.says) {
@@ -53,7 +53,7 @@ func TestPeopleLogInWithTheAccountsOfTheirSite(t *testing.T) {
 	if out, err := run("", "run", "--", "id", "-un"); err != nil || out != "nobody\n" {
 		t.Errorf("the job: %v, %q, want nobody", err, out)
 	}
-	if out, err := run("", "node", "drain", "n1", "--reason", "test"); err == nil || !strings.Contains(out, "takes the role operator") {
+	if out, err := run("", "node", "drain", "n1", "--reason", "test"); err == nil || !strings.Contains(out, "without the operator role") {
 		t.Errorf("what takes an operator: %v, %q", err, out)
 	}
 }

@@ -115,7 +115,7 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 	if code := gone.wait(10 * time.Second); code != 0 || !strings.Contains(gone.log.String(), "no longer a member of its cluster") {
 		t.Errorf("the removed controller exits with %d", code)
 	}
-	if said := c.member(1, "remove", gone.name); !strings.Contains(said, "no server") {
+	if said := c.member(1, "remove", gone.name); !strings.Contains(said, "not found: the members are") {
 		t.Errorf("removing who is gone is refused with %q", said)
 	}
 
@@ -136,9 +136,9 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 	gone.kill()
 	eventually(t, 10*time.Second, "the leader warns of who is silent", func() bool {
 		stdout, _, _ := cli(t, c, "", "status", "--address", c.leader().api)
-		return strings.Contains(stdout, "controller "+gone.name+" at "+gone.raft+" has not answered for") && strings.Contains(stdout, "one more failure stops the cluster")
+		return strings.Contains(stdout, "controller "+gone.name+" at "+gone.raft+" has been unreachable for") && strings.Contains(stdout, "one more failure stops the cluster")
 	})
-	if said := c.member(1, "remove", other.name); !strings.Contains(said, gone.name+" does not answer") {
+	if said := c.member(1, "remove", other.name); !strings.Contains(said, gone.name+" is unreachable") {
 		t.Errorf("removing a controller that quorum needs is refused with %q", said)
 	}
 	c.member(0, "remove", gone.name)

@@ -60,7 +60,7 @@ func TestNodeShowTellsWhatIsWrongWithANode(t *testing.T) {
 	shown := c.rowel("node", "show", "n1")
 	for _, want := range []string{
 		`ClockSkew=-9\d\.\d+s`,
-		`Lacks=jobs can use more memory, CPUs and processes than they have: this machine has no control groups`,
+		`Lacks=memory, CPU and process limits of jobs are not enforced: cgroups are not available`,
 	} {
 		if !regexp.MustCompile(want).MatchString(shown) {
 			t.Errorf("node show does not say %s:\n%s", want, shown)

@@ -18,7 +18,7 @@ func TestPeersThatNameAControllerTwiceOrNotAtAll(t *testing.T) {
 		w.start(i)
 	}
 	for i := range w.replicas {
-		w.checkWaits(i, "raft.peers names this server twice")
+		w.checkWaits(i, "raft.peers lists this controller twice")
 	}
 	for i := range w.replicas {
 		w.stop(i)

@@ -50,7 +50,7 @@ func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
 
 	back := others[0]
 	back.process.start()
-	if code := back.process.wait(20 * time.Second); code != core.ExitOK || !strings.Contains(back.process.log.String(), "cluster was recovered without it") {
+	if code := back.process.wait(20 * time.Second); code != core.ExitOK || !strings.Contains(back.process.log.String(), "cluster was recovered without this controller") {
 		t.Errorf("%s came back with its old directory and exited %d:\n%s", back.name, code, back.process.log.tail(5))
 	}
 	if err := os.RemoveAll(back.data); err != nil {

@@ -165,7 +165,7 @@ func TestSavedStateOutlivesAllControllers(t *testing.T) {
 	lendMachineCode(t, only.data)
 	only.start()
 	eventually(t, 20*time.Second, "the new cluster is ready", only.ready)
-	if _, stderr, code := cli(t, c, "", "snapshot", "restore", file); code != core.ExitFailure || !strings.Contains(stderr, "of another cluster") {
+	if _, stderr, code := cli(t, c, "", "snapshot", "restore", file); code != core.ExitFailure || !strings.Contains(stderr, "belongs to another cluster") {
 		t.Errorf("restore without --foreign: exit code %d: %s", code, stderr)
 	}
 	if _, stderr, code := cli(t, c, "", "snapshot", "restore", file, "--foreign", "--next-job", "100"); code != 0 {

@@ -94,7 +94,7 @@ func TestHooksRunOnEveryNodeWithTasks(t *testing.T) {
 	next := c.script("gang", fmt.Sprintf("%s run true && exit 9; rm %s; %[1]s run echo ran", rowel, mended))
 	next.Spec.Nodes, next.Spec.Tasks, next.Spec.Output = 2, 2, "out"
 	ended, lines := c.outputOf(next)
-	if said := strings.Join(lines, "\n"); ended.ExitCode != 0 || strings.Count(said, "ran") != 2 || !strings.Contains(said, "node n2: it cannot run tasks: "+why) {
+	if said := strings.Join(lines, "\n"); ended.ExitCode != 0 || strings.Count(said, "ran") != 2 || !strings.Contains(said, "node n2: cannot run tasks: "+why) {
 		t.Errorf("the job ended %s with output %q, want that its first step failed because of the %s", ended.State, lines, why)
 	}
 	drained(why)

@@ -108,7 +108,7 @@ func TestClusterInTLS(t *testing.T) {
 			t.Fatal(err)
 		}
 		eventually(t, 10*time.Second, "the renewed certificate is read", func() bool {
-			return strings.Contains(daemon.log.String(), "certificates were read: changed=true")
+			return strings.Contains(daemon.log.String(), "certificates reloaded: changed=true")
 		})
 	}
 	if job := c.finish(submitted.Jobs[0], 20*time.Second); job.ExitCode != 3 || job.Spec.User != "root" {
@@ -218,7 +218,7 @@ func TestAuthorityIsReplacedWithoutARestart(t *testing.T) {
 	}
 	eventually(t, 30*time.Second, "connections that the old authority vouched for are closed", func() bool {
 		return slices.ContainsFunc(c.replicas, func(r *replica) bool {
-			return strings.Contains(r.log.String(), "closing connection: no authority that counts")
+			return strings.Contains(r.log.String(), "closing connection: the other controller's certificate is not signed")
 		})
 	})
 	eventually(t, 20*time.Second, "jobs are taken in", func() bool {

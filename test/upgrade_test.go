@@ -84,7 +84,7 @@ func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 	}
 	eventually(t, 30*time.Second, "the cluster uses what is new", func() bool {
 		return slices.ContainsFunc(c.replicas, func(r *replica) bool {
-			return strings.Contains(r.log.String(), "every member knows a higher feature level now")
+			return strings.Contains(r.log.String(), "feature level raised")
 		})
 	})
 	upgrade(agent)

@@ -93,7 +93,7 @@ func TestRaftInspectExitsWith65OnDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := rowel(t, "raft", "inspect", dir)
-	got.fails(t, core.ExitBadInput, ": identity: corrupt: checksum does not match")
+	got.fails(t, core.ExitBadInput, ": identity: corrupt: checksum mismatch")
 	if !strings.Contains(got.stdout, "Log ") {
 		t.Errorf("what is whole is not printed: %s", got.stdout)
 	}
@@ -134,7 +134,7 @@ func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := rowel(t, "raft", "verify", dir, "--json")
-	got.fails(t, core.ExitBadInput, "raft.db at byte 12288: corrupt: the file was cut short")
+	got.fails(t, core.ExitBadInput, "raft.db at byte 12288: corrupt: the file is truncated")
 	var out verifyJSON
 	if err := json.Unmarshal([]byte(got.stdout), &out); err != nil {
 		t.Fatal(err)
@@ -147,7 +147,7 @@ func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
 func TestRaftRecoverRefusesAControllerThatIsAlone(t *testing.T) {
 	t.Parallel()
 	dir := stoppedController(t)
-	rowel(t, "raft", "recover", dir, "--accept-data-loss").fails(t, core.ExitFailure, "it needs nobody else, start it")
+	rowel(t, "raft", "recover", dir, "--accept-data-loss").fails(t, core.ExitFailure, "no recovery is needed, start it")
 	rowel(t, "raft", "recover", filepath.Join(dir, "mistyped"), "--dry-run").fails(t, core.ExitCannotOpen, "no such file")
 }
 
@@ -185,5 +185,5 @@ func TestRaftRecoverKeepsWhatCanBeReadOfADamagedStore(t *testing.T) {
 
 func TestRaftInspectExitsWith73WhereNothingCanBeOpened(t *testing.T) {
 	rowel(t, "raft", "inspect", filepath.Join(t.TempDir(), "mistyped")).fails(t, core.ExitCannotOpen, "no such file or directory")
-	rowel(t, "raft", "inspect", t.TempDir()).fails(t, core.ExitCannotOpen, "holds no server's data")
+	rowel(t, "raft", "inspect", t.TempDir()).fails(t, core.ExitCannotOpen, "contains no controller data")
 }

@@ -72,7 +72,7 @@ func TestSnapshotInspectNoticesDamage(t *testing.T) {
 		t.Errorf("what can be read is not shown:\n%s", got.stdout)
 	}
 	rowel(t, "snapshot", "inspect", writeFile(t, file, string(whole[:len(whole)-1]))).fails(t, core.ExitBadInput, "corrupt")
-	rowel(t, "snapshot", "inspect", writeFile(t, file, "#!/bin/sh\necho\n")).fails(t, core.ExitBadInput, "it is no snapshot")
+	rowel(t, "snapshot", "inspect", writeFile(t, file, "#!/bin/sh\necho\n")).fails(t, core.ExitBadInput, "not a snapshot")
 }
 
 func TestSnapshotSaveThatFailsLeavesTheOldFile(t *testing.T) {
@@ -105,7 +105,7 @@ func TestSnapshotRestoreReplacesTheQueue(t *testing.T) {
 		t.Errorf("queued are\n%s", queue)
 	}
 	other, _ := runningController(t)
-	rowel(t, "--address", other, "snapshot", "restore", path).fails(t, core.ExitFailure, "the snapshot is of another cluster")
+	rowel(t, "--address", other, "snapshot", "restore", path).fails(t, core.ExitFailure, "the snapshot belongs to another cluster")
 	rowel(t, "--address", other, "snapshot", "restore", path, "--foreign", "--next-job", "500").ok(t)
 	if out := rowel(t, "--address", other, "submit", "--wrap", "true").ok(t); !strings.Contains(out, "500") {
 		t.Errorf("the next job is %s", out)

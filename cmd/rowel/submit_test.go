@@ -130,7 +130,7 @@ func TestSubmitRefusesBadScriptsWith65(t *testing.T) {
 		file("hint", "#!/bin/sh\n#SBATCH --bb=2\n"):                "hint: line 2: --bb is not supported: Rowel has no burst buffers",
 		file("time", "#!/bin/sh\n#SBATCH --time=-1\n"):             `time: --time: invalid time limit "-1" (negative)`,
 		file("large", "#!/bin/sh\n"+strings.Repeat("#", 4<<20)):    "large: the script is larger than 4 MiB",
-		file("cpus", "#!/bin/sh\n#SBATCH -n60000 -c60000\n"):       "the job asks for 3600000000 CPUs",
+		file("cpus", "#!/bin/sh\n#SBATCH -n60000 -c60000\n"):       "too many CPUs requested: 3600000000",
 		file("both", "#!/bin/sh\n#SBATCH --mem=1 --mem-per-cpu=1"): "both: --mem and --mem-per-cpu are mutually exclusive",
 		filepath.Join(dir, "missing"):                              "missing: no such file or directory",
 		dir:                                                        "is a directory",

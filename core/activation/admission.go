@@ -146,16 +146,16 @@ func (r *Room) call(ctx context.Context, asked rule, request *abi.AdmissionReque
 	case asked.guest == nil && asked.onFailure == abi.OnFailureAllow:
 		return plugin.Ruling{Admitted: true, Fault: errNotSeated}, nil
 	case asked.guest == nil:
-		return plugin.Ruling{Message: "the rule does not start", Fault: errNotSeated}, nil
+		return plugin.Ruling{Message: "the rule failed to start", Fault: errNotSeated}, nil
 	}
 	ruling, err := asked.guest.plugin.Admit(ctx, request)
 	if err != nil {
-		return ruling, core.Errorf(core.Unavailable, "ask admission rule %s: %w", asked.activation.Name, err)
+		return ruling, core.Errorf(core.Unavailable, "call admission rule %s: %w", asked.activation.Name, err)
 	}
 	return ruling, nil
 }
 
-var errNotSeated = errors.New("it does not start")
+var errNotSeated = errors.New("it failed to start")
 
 // count keeps the figures of rulings, and logs a failure that is news.
 func (r *Room) count(asked core.PluginRef, ruling plugin.Ruling) {
@@ -173,7 +173,7 @@ func (r *Room) count(asked core.PluginRef, ruling plugin.Ruling) {
 	r.mu.Unlock()
 	var fault *plugin.Fault
 	if errors.As(ruling.Fault, &fault) && fault.Kind != plugin.FaultOpen {
-		r.log.Warn("admission rule failed, its on_failure decides", "plugin", asked.Name, "plugin_version", asked.Version,
+		r.log.Warn("admission rule failed, applying its on_failure", "plugin", asked.Name, "plugin_version", asked.Version,
 			"kind", fault.Kind, "admitted", ruling.Admitted, "error", fault.Cause)
 	}
 }
@@ -214,7 +214,7 @@ func rehearseRule(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 		Partitions: []abi.Partition{{Name: core.DefaultPartition, Nodes: 1, InService: 1, CPUs: 1, Memory: 1024}},
 	})
 	if err == nil && ruling.Fault != nil {
-		return fmt.Errorf("asked about a made-up job: %w", ruling.Fault)
+		return fmt.Errorf("test call with a synthetic job: %w", ruling.Fault)
 	}
 	return err
 }

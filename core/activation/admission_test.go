@@ -56,7 +56,7 @@ func TestRefusalNamesTheRule(t *testing.T) {
 	s := newSite(t)
 	s.activate(core.ActivatePlugin{Plugin: s.gate("gate"), Config: `{"refuse":"eve"}`})
 	_, err := s.Admit(t.Context(), "eve", job("a"))
-	if core.KindOf(err) != core.Denied || err.Error() != "admission rule gate refuses the job: ask eve to go away" {
+	if core.KindOf(err) != core.Denied || err.Error() != "admission rule gate rejected the job: ask eve to go away" {
 		t.Errorf("got %v", err)
 	}
 	if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil {
@@ -69,7 +69,7 @@ func TestRuleCannotMakeAJobThatCannotBe(t *testing.T) {
 	s.activate(core.ActivatePlugin{Plugin: s.gate("gate"), Config: `{"nodes":4000000}`})
 	asked := job("a")
 	_, err := s.Admit(t.Context(), "ada", asked)
-	if core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rule gate turns the job into one that cannot be") {
+	if core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rule gate amended the job into an invalid one") {
 		t.Errorf("got %v", err)
 	}
 	if asked.Spec.Nodes != 1 {
@@ -98,7 +98,7 @@ func TestFailingRuleDecidesByItsOnFailure(t *testing.T) {
 func TestRuleThatFailsItsTrialIsNotPrepared(t *testing.T) {
 	s := newSite(t)
 	err := s.Prepare(t.Context(), core.ActivatePlugin{Plugin: s.gate("gate"), Config: `{"trap":true}`})
-	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "made-up job") {
+	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "synthetic job") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -42,7 +42,7 @@ func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activ
 		return core.Errorf(core.Invalid, "%w", err)
 	}
 	if err := rehearseCheck(ctx, check, r.Data(check)); err != nil {
-		return core.Errorf(core.Conflict, "plugin %s failed when it was tried: %w", a.PluginRef, err)
+		return core.Errorf(core.Conflict, "plugin %s failed its activation test: %w", a.PluginRef, err)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func rehearseCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error 
 		Filesystems: []abi.Filesystem{{Path: "/", SizeMiB: gib, FreeMiB: gib}},
 	}})
 	if err == nil && found.Fault != nil {
-		return fmt.Errorf("asked about a made-up node: %w", found.Fault)
+		return fmt.Errorf("test call with a synthetic node: %w", found.Fault)
 	}
 	return err
 }
@@ -96,7 +96,7 @@ func (r *Room) Examine(ctx context.Context, active *core.Activation, node string
 	began := time.Now()
 	request := abi.CheckRequest{Node: node, Now: began.UnixMilli(), Data: r.Data(check)}
 	if err := json.Unmarshal(facts, &request.Facts); err != nil {
-		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: "the agent's facts are not understood: " + err.Error(), At: began}, true
+		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: "invalid node facts from the agent: " + err.Error(), At: began}, true
 	}
 	if known := r.config.View().Node(node); known != nil {
 		request.Facts.Labels = known.Labels // older agents do not send them

@@ -60,7 +60,7 @@ func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation) 
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		return core.Errorf(core.Conflict, "plugin %s failed when it was tried: %w", a.PluginRef, err)
+		return core.Errorf(core.Conflict, "plugin %s failed its activation test: %w", a.PluginRef, err)
 	}
 	r.mu.Lock()
 	g.rehearsed = true
@@ -121,7 +121,7 @@ func (r *Room) open(ctx context.Context, view *state.View, a *core.Activation) (
 	}
 	if loaded.SHA256() != a.SHA256 {
 		closeAll(ctx, []*guest{{plugin: loaded}})
-		return nil, core.Errorf(core.Internal, "the state keeps other bytes than those of plugin %s: install it again under another version", a.PluginRef)
+		return nil, core.Errorf(core.Internal, "checksum mismatch in the stored module of plugin %s: install it again under another version", a.PluginRef)
 	}
 	return loaded, nil
 }
@@ -130,7 +130,7 @@ func (r *Room) open(ctx context.Context, view *state.View, a *core.Activation) (
 func unpack(view *state.View, a *core.Activation) ([]byte, error) {
 	packed := view.PackedModule(a.SHA256)
 	if packed == nil {
-		return nil, core.Errorf(core.NotFound, "plugin %s is not installed: rowel plugin list shows those that are", a.PluginRef)
+		return nil, core.Errorf(core.NotFound, "plugin %s is not installed: see rowel plugin list", a.PluginRef)
 	}
 	module, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(packed)), core.MaxPluginBytes+1))
 	if err != nil {

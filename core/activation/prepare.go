@@ -13,7 +13,7 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	view := r.config.View()
 	p := view.Plugin(c.Plugin)
 	if p == nil {
-		return core.Errorf(core.NotFound, "plugin %.80s is not installed: rowel plugin list shows those that are", c.Plugin)
+		return core.Errorf(core.NotFound, "plugin %.80s is not installed: see rowel plugin list", c.Plugin)
 	}
 	if err := c.Validate(); err != nil {
 		return err

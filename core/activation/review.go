@@ -40,7 +40,7 @@ func (r *review) run(job core.Submission) (core.Submission, error) {
 	}
 	if r.amended = set != nil && *set != (abi.Amendment{}); r.amended {
 		if job, err = plugin.AmendSubmission(job, set); err != nil {
-			return job, core.Errorf(core.Denied, "admission rule %s turns the job into one that cannot be: %w", r.rule, err)
+			return job, core.Errorf(core.Denied, "admission rule %s amended the job into an invalid one: %w", r.rule, err)
 		}
 		r.payload, r.given = job.Payload, union(r.given, plugin.AmendedFields(*set))
 	}
@@ -135,7 +135,7 @@ func (r *review) refusal(e *effective, message string) error {
 	if e.cause != "" {
 		message += " (" + e.cause + ")"
 	}
-	return core.Errorf(core.Denied, "admission rule %s refuses the job: %s", r.rule, message)
+	return core.Errorf(core.Denied, "admission rule %s rejected the job: %s", r.rule, message)
 }
 
 // confirm returns a Denied error unless the rule accepts the amended job as it is at each node count. An

@@ -109,7 +109,7 @@ func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginS
 		return
 	}
 	if r.fail(slot, err) {
-		r.log.Error("plugin is not put to work, what worked before goes on",
+		r.log.Error("plugin activation failed, the previous version stays active",
 			"plugin", a.Name, "plugin_version", a.Version, "index", a.Index, "error", err)
 	}
 }

@@ -87,7 +87,7 @@ func TestOtherBytesThanInstalledAreNotRun(t *testing.T) {
 	s := newSite(t)
 	s.install(core.Plugin{Name: "swapped", Version: "1.0.0", Kind: core.PluginPolicy, SHA256: strings.Repeat("0", 64)}, modeModule(t))
 	err := s.Prepare(t.Context(), core.ActivatePlugin{Plugin: core.PluginRef{Name: "swapped", Version: "1.0.0"}})
-	if core.KindOf(err) != core.Internal || !strings.Contains(err.Error(), "other bytes") {
+	if core.KindOf(err) != core.Internal || !strings.Contains(err.Error(), "checksum mismatch") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -126,7 +126,7 @@ func (r *Room) fill(s *seat, slot *core.PluginSlot) (idle []*guest, done bool) {
 	}
 	next.plugin.Reset()
 	s.guest, s.at, s.reset, s.failed = next, *a, slot.ResetIndex, nil
-	r.log.Info("plugin put to work", "plugin", a.Name, "plugin_version", a.Version, "index", a.Index)
+	r.log.Info("plugin activated", "plugin", a.Name, "plugin_version", a.Version, "index", a.Index)
 	return idle, true
 }
 

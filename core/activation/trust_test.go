@@ -21,10 +21,10 @@ func TestOnlySignedPluginsAreInstalledAndLoadedWhereKeysAreTrusted(t *testing.T)
 		says      string
 	}{
 		"unsigned":       {"", core.Denied, "not signed"},
-		"by a stranger":  {string(minisign.Sign(stranger, modeModule(t))), core.Denied, "plugins.trusted_keys does not have"},
-		"of other bytes": {string(minisign.Sign(private, []byte("other"))), core.Denied, "not of these bytes"},
-		"tampered with":  {strings.Replace(good, "\ntrusted comment: ", "\ntrusted comment: x", 1), core.Denied, "not of these bytes"},
-		"nonsense":       {"nonsense", core.Invalid, "none that minisign makes"},
+		"by a stranger":  {string(minisign.Sign(stranger, modeModule(t))), core.Denied, "not in plugins.trusted_keys"},
+		"of other bytes": {string(minisign.Sign(private, []byte("other"))), core.Denied, "signature verification failed"},
+		"tampered with":  {strings.Replace(good, "\ntrusted comment: ", "\ntrusted comment: x", 1), core.Denied, "signature verification failed"},
+		"nonsense":       {"nonsense", core.Invalid, "invalid minisign signature"},
 	} {
 		_, err := s.Inspect(t.Context(), modeModule(t), test.signature)
 		if core.KindOf(err) != test.kind || !strings.Contains(err.Error(), test.says) {

@@ -130,7 +130,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 // tryGroups finds out whether jobs can have control groups, and what those will not limit.
 func (a *Agent) tryGroups() error {
 	if a.cfg.Groups == GroupsOff {
-		a.lacks = []string{"control groups are switched off: jobs can use more memory, CPUs and processes than they have"}
+		a.lacks = []string{"cgroups are disabled: memory, CPU and process limits of jobs are not enforced"}
 		return nil
 	}
 	host, err := cgroup.Open(a.spool.Dir())
@@ -138,14 +138,14 @@ func (a *Agent) tryGroups() error {
 		err = host.Try()
 	}
 	if err != nil {
-		a.lacks = []string{fmt.Sprintf("jobs can use more memory, CPUs and processes than they have: %v", err)}
+		a.lacks = []string{fmt.Sprintf("memory, CPU and process limits of jobs are not enforced: %v", err)}
 	} else if missing := host.Lacks(); len(missing) > 0 {
-		a.lacks = []string{"jobs are not limited in what this machine has no control groups for: " + strings.Join(missing, ", ")}
+		a.lacks = []string{"job limits are not enforced for these missing cgroup controllers: " + strings.Join(missing, ", ")}
 	}
 	a.groups = err == nil
 	a.shares.confined = a.groups && !slices.Contains(host.Lacks(), "cpuset")
 	if len(a.lacks) > 0 && a.cfg.Groups == GroupsRequired {
-		return core.Errorf(core.Invalid, "control groups are required: %s", a.lacks[0])
+		return core.Errorf(core.Invalid, "cgroups are required: %s", a.lacks[0])
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	// Shims and jobs must not inherit what this process was started with.
 	_ = unix.CloseRange(3, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC) // kernels before 5.11 cannot
 	for _, lack := range a.lacks {
-		a.logger.Warn("node runs with less than it should", "reason", lack)
+		a.logger.Warn("node runs with reduced functionality", "reason", lack)
 	}
 	if a.cfg.StartSocket != nil {
 		stop, err := a.cfg.StartSocket()
@@ -218,7 +218,7 @@ func (a *Agent) Run(ctx context.Context) error {
 func (a *Agent) partFromJobs() {
 	running := a.registry.close()
 	if len(running) > 0 {
-		a.logger.Info("agent stops", "jobs", len(running), "jobs_end", a.cfg.EndJobs)
+		a.logger.Info("agent stopping", "jobs", len(running), "jobs_end", a.cfg.EndJobs)
 	}
 	for _, j := range running {
 		if !a.cfg.EndJobs {

@@ -97,11 +97,11 @@ func (c *Config) validate() error {
 		return err
 	}
 	if len(c.Controllers) == 0 {
-		return core.Errorf(core.Invalid, "node %s has no controller to report to: name at least one", c.NodeName)
+		return core.Errorf(core.Invalid, "no controller address is configured for node %s: set at least one", c.NodeName)
 	}
 	for _, address := range c.Controllers {
 		if _, _, err := net.SplitHostPort(address); err != nil && !strings.HasPrefix(address, "unix:/") {
-			return core.Errorf(core.Invalid, "controller address %q is neither host:port nor unix:/path: %w", address, err)
+			return core.Errorf(core.Invalid, "invalid controller address %q: use host:port or unix:/path: %w", address, err)
 		}
 	}
 	if !filepath.IsAbs(c.SpoolDir) {
@@ -116,7 +116,7 @@ func (c *Config) validate() error {
 		}
 	}
 	if len(c.Shim) == 0 {
-		return core.Errorf(core.Invalid, "nothing says how a shim is started")
+		return core.Errorf(core.Invalid, "no shim command is configured")
 	}
 	if c.KillWait < 0 {
 		return core.Errorf(core.Invalid, "kill wait %v is negative", c.KillWait)
@@ -149,9 +149,9 @@ type NotLeaderError struct {
 // Error names the leader if it is known.
 func (e *NotLeaderError) Error() string {
 	if e.Leader == "" {
-		return "the controller does not lead and knows no leader"
+		return "the controller is not the leader and knows no leader"
 	}
-	return fmt.Sprintf("the controller does not lead: %s does", e.Leader)
+	return fmt.Sprintf("the controller is not the leader: the leader is %s", e.Leader)
 }
 
 // pace is every duration that is nobody's business but this package's and its tests'.

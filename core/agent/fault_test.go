@@ -44,7 +44,7 @@ func TestCgroupThatCannotBeMadeIsTheNodesFault(t *testing.T) {
 		a.shares.cpus = topology.CPUs{{ID: 100000}, {ID: 100001}} // as if they went offline
 	})
 	s.launch(testJob(t, 1), script("true"))
-	if report := s.report(); !report.Unstarted || !strings.Contains(report.Drain, "control group") {
+	if report := s.report(); !report.Unstarted || !strings.Contains(report.Drain, "cgroup") {
 		t.Errorf("report %+v, want a node fault", report)
 	}
 }

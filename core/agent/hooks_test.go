@@ -60,7 +60,7 @@ func TestFailingPrologDrainsTheNodeAndRunsNothing(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ name, script, want string }{
 		{"exit code", "echo checking; echo no scratch disk >&2; exit 4", "on n1: exit code 4: no scratch disk"},
-		{"too slow", "sleep 300", "on n1: not over after 300ms"},
+		{"too slow", "sleep 300", "on n1: timed out after 300ms"},
 		{"missing", "", "on n1: no such file or directory"},
 	}
 	for _, test := range tests {

@@ -41,7 +41,7 @@ func TestMemoryHogEndsAsOutOfMemory(t *testing.T) {
 	s.launch(job, script("head -c 200M /dev/zero | tail -n 1 > /dev/null; echo survived > here; exit 3"))
 	report := s.report()
 	if report.State != core.JobOutOfMemory || report.Reason != core.ReasonOutOfMemory || report.ExitCode != 3 ||
-		!strings.Contains(report.Message, "64 MiB of memory on n1") {
+		!strings.Contains(report.Message, "exceeded its 64 MiB on n1") {
 		t.Errorf("report %+v, want OUT_OF_MEMORY with the script's exit code", report)
 	}
 	fence(t, s)

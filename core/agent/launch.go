@@ -42,7 +42,7 @@ func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here 
 		return attempt, here, err
 	}
 	if info.Spec.Nodes == 0 || info.ArrayMaster() {
-		return attempt, here, core.Errorf(core.Invalid, "job %s is not one that can run", attempt)
+		return attempt, here, core.Errorf(core.Invalid, "invalid launch: job %s is not runnable", attempt)
 	}
 	return attempt, demandOf(info, node), wire.ToPayload(launch.GetPayload()).Validate()
 }
@@ -51,7 +51,7 @@ func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here 
 func (a *Agent) launch(launch *wire.Launch) {
 	attempt, here, invalid := checkLaunch(launch, a.cfg.NodeName)
 	if attempt.Job == 0 {
-		a.logger.Error("the controller launched a job without a number", "error", invalid)
+		a.logger.Error("launch without a job ID ignored", "error", invalid)
 		return
 	}
 	j := newJob(attempt)
@@ -63,7 +63,7 @@ func (a *Agent) launch(launch *wire.Launch) {
 	for _, other := range older {
 		other.stop(core.JobReport{
 			State:   core.JobCancelled,
-			Message: fmt.Sprintf("attempt %d took its place", attempt.Number),
+			Message: fmt.Sprintf("superseded by attempt %d", attempt.Number),
 		})
 	}
 	host := holds(launch)

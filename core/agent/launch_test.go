@@ -26,7 +26,7 @@ func TestLaunchReportsHowTheJobEnded(t *testing.T) {
 		{"success", script("exit 0"), core.JobReport{State: core.JobCompleted}},
 		{"exit code", script("exit 7"), core.JobReport{State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, ExitCode: 7}},
 		{"signal", script("kill -9 $$"), core.JobReport{
-			State: core.JobFailed, Reason: core.ReasonRaisedSignal, Signal: 9, Message: "ended by SIGKILL",
+			State: core.JobFailed, Reason: core.ReasonRaisedSignal, Signal: 9, Message: "killed by SIGKILL",
 		}},
 		{"command", core.Payload{Argv: []string{"/bin/sh", "-c", "exit 3"}}, core.JobReport{
 			State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, ExitCode: 3,
@@ -88,14 +88,14 @@ func TestLaunchFailureNamesTheCause(t *testing.T) {
 	}{
 		{"missing directory", func(j *core.Job) { j.Spec.WorkDir = "/no/such/dir" }, script(""), `working directory "/no/such/dir": no such file`},
 		{"directory is a file", func(j *core.Job) { j.Spec.WorkDir = "/etc/passwd" }, script(""), `"/etc/passwd" is not a directory`},
-		{"missing command", func(*core.Job) {}, core.Payload{Argv: []string{"no-such-command"}}, `"no-such-command" is not in the job's PATH`},
+		{"missing command", func(*core.Job) {}, core.Payload{Argv: []string{"no-such-command"}}, `"no-such-command" not found in the job's PATH`},
 		{"missing program", func(*core.Job) {}, core.Payload{Argv: []string{"/no/such/program"}}, "start /no/such/program: no such file"},
 		{"missing interpreter", func(*core.Job) {}, core.Payload{Script: []byte("#!/no/such/shell\n")}, `"#!/no/such/shell"`},
 		{"output in missing directory", func(j *core.Job) { j.Spec.Output = "sub/out" }, script(""), "sub/out: no such file"},
 		{"missing input", func(j *core.Job) { j.Spec.Terms = &core.Terms{Input: "in-%j"} }, script(""), "standard input: open"},
 		{"error is a directory", func(j *core.Job) { j.Spec.Error = "/tmp" }, script(""), "error file: open /tmp"},
 		{"nothing to run", func(*core.Job) {}, core.Payload{}, "nothing to run"},
-		{"no nodes", func(j *core.Job) { j.Spec.Nodes = 0 }, script(""), "not one that can run"},
+		{"no nodes", func(j *core.Job) { j.Spec.Nodes = 0 }, script(""), "not runnable"},
 	}
 	_, s := connected(t)
 	for i, test := range tests {

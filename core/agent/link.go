@@ -59,7 +59,7 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		switch {
 		case errors.As(err, &elsewhere):
 			leader = elsewhere.Leader
-			l.Logger.Debug("controller does not lead", "addr", address, "leader", leader)
+			l.Logger.Debug("controller is not the leader", "addr", address, "leader", leader)
 		case !welcomed && isRefusal(err):
 			if time.Since(refusals[address]) > complaintInterval {
 				refusals[address] = time.Now()
@@ -67,7 +67,7 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 			}
 		case welcomed || time.Since(complaint) > complaintInterval:
 			complaint = time.Now()
-			l.Logger.Warn("no stream to the leader, jobs run on", "addr", address, "error", err)
+			l.Logger.Warn("no connection to the leader, jobs keep running", "addr", address, "error", err)
 		}
 		if leader != "" && redirects < maxRedirects {
 			redirects++

@@ -40,7 +40,7 @@ func (p *pool) take() (*shim.Client, error) {
 func (p *pool) warm() error {
 	c, err := shim.Start(p.command, p.spool, rand.Text())
 	if err != nil {
-		return fmt.Errorf("no shim can be started, and so no job: %w", err)
+		return fmt.Errorf("cannot start jobs because no shim starts: %w", err)
 	}
 	p.put(c)
 	return nil

@@ -64,7 +64,7 @@ func (r *readers) start(ctx context.Context, request *wire.ReadOutput) {
 		defer cancel()
 		last := &wire.OutputChunk{Request: number, Done: true}
 		if full {
-			last.Error = "the node serves too many readers of output now: try again later"
+			last.Error = "too many output readers on this node: try again later"
 		} else {
 			defer r.release(number, this)
 			offset, err := r.serve(ctx, request)
@@ -148,7 +148,7 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, 
 // open finds the file; whoever follows a job may be here before the job has made it.
 func (r *readers) open(ctx context.Context, key spool.Attempt, job *core.Job, request *wire.ReadOutput) (*os.File, error) {
 	if request.GetOffset() > math.MaxInt64 {
-		return nil, fmt.Errorf("offset %d is beyond any file", request.GetOffset())
+		return nil, fmt.Errorf("offset %d is out of range", request.GetOffset())
 	}
 	output, err := shim.FindOutput(r.agent.spool, job, r.agent.cfg.NodeName, request.GetStream())
 	if err != nil {
@@ -163,7 +163,7 @@ func (r *readers) open(ctx context.Context, key spool.Attempt, job *core.Job, re
 		case !errors.Is(err, fs.ErrNotExist):
 			return nil, fmt.Errorf("output of job %s: %w", job.DisplayID(), err)
 		case over || !request.GetFollow():
-			return nil, fmt.Errorf("no output of job %s at %s: it did not run here, or the file was removed", job.DisplayID(), output.Path)
+			return nil, fmt.Errorf("output of job %s not found at %s: the job did not run here, or the file was removed", job.DisplayID(), output.Path)
 		}
 		if err := r.agent.awaitOutput(ctx, key); err != nil {
 			return nil, err

@@ -146,9 +146,9 @@ func TestReadOutputSaysWhyThereIsNone(t *testing.T) {
 		request *wire.ReadOutput
 		want    string
 	}{
-		{"never ran here", never, &wire.ReadOutput{Request: 1, Follow: true}, "no output of job 9"},
+		{"never ran here", never, &wire.ReadOutput{Request: 1, Follow: true}, "output of job 9"},
 		{"not a file", nowhere, &wire.ReadOutput{Request: 2}, "/dev/null is not a regular file"},
-		{"absurd offset", never, &wire.ReadOutput{Request: 3, Offset: 1 << 63}, "beyond any file"},
+		{"absurd offset", never, &wire.ReadOutput{Request: 3, Offset: 1 << 63}, "out of range"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -169,8 +169,8 @@ func TestReadersAreBounded(t *testing.T) {
 		s.read(&wire.ReadOutput{Request: number + 1, Follow: true}, job)
 	}
 	s.read(&wire.ReadOutput{Request: maxReaders + 1}, job)
-	if _, problem := s.rest(maxReaders+1, 0); !strings.Contains(problem, "too many readers") {
-		t.Errorf("error %q, want one about too many readers", problem)
+	if _, problem := s.rest(maxReaders+1, 0); !strings.Contains(problem, "too many output readers") {
+		t.Errorf("error %q, want one about too many output readers", problem)
 	}
 }
 

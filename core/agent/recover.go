@@ -24,7 +24,7 @@ func (a *Agent) recover() error {
 		return err
 	}
 	for _, name := range strangers {
-		a.logger.Warn("file in the spool is no job record and stays where it is", "file", name)
+		a.logger.Warn("unknown file in the spool ignored", "file", name)
 	}
 	lost := map[spool.Attempt]spool.Record{}
 	for _, attempt := range attempts {
@@ -63,7 +63,7 @@ func (a *Agent) callShims() error {
 	for _, name := range names {
 		c, err := shim.Call(a.spool, name)
 		if err != nil {
-			a.logger.Debug("shim is gone", "shim", name, "error", err)
+			a.logger.Debug("shim has exited", "shim", name, "error", err)
 			if err := a.spool.DropShim(name); err != nil {
 				return fmt.Errorf("socket of a dead shim: %w", err)
 			}
@@ -79,7 +79,7 @@ func (a *Agent) callShims() error {
 		j.steps.uid, j.steps.managed = c.ManagesSteps()
 		a.registry.adopt(j)
 		a.shares.keep(attempt, share)
-		a.logger.Info("job taken over", "job", attempt.Job, "attempt", attempt.Number)
+		a.logger.Info("job recovered", "job", attempt.Job, "attempt", attempt.Number)
 		go func() {
 			defer a.registry.over(j)
 			a.adopt(j)
@@ -91,15 +91,15 @@ func (a *Agent) callShims() error {
 // clearLost ends what is left of jobs whose shim is dead.
 func (a *Agent) clearLost(lost map[spool.Attempt]spool.Record) {
 	if err := shim.ClearLost(a.spool, a.tmpDir, lost); err != nil {
-		a.logger.Error("something is left of lost jobs", "jobs", len(lost), "error", err)
+		a.logger.Error("cleanup of lost jobs failed", "jobs", len(lost), "error", err)
 	}
 }
 
 // lostWith says what happened to a job of which nobody knows how it ended.
 func (a *Agent) lostWith(r spool.Record) core.JobReport {
-	why := fmt.Sprintf("the process that kept the job on %s was killed", a.cfg.NodeName)
+	why := fmt.Sprintf("the job's shim process on %s was killed", a.cfg.NodeName)
 	if r.Process != nil && r.Process.Boot != a.boot {
-		why = fmt.Sprintf("%s was started anew while the job ran", a.cfg.NodeName)
+		why = fmt.Sprintf("%s rebooted while the job ran", a.cfg.NodeName)
 	}
 	return core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: why}
 }
@@ -110,7 +110,7 @@ func (a *Agent) finishLost(attempt spool.Attempt, report core.JobReport) {
 	report.Job, report.Attempt = attempt.Job, attempt.Number
 	if !a.unreadable[attempt] {
 		if err := a.spool.Ended(report); err != nil {
-			a.logger.Warn("end not kept in the spool", "job", attempt.Job, "attempt", attempt.Number, "error", err)
+			a.logger.Warn("cannot write the job's result to the spool", "job", attempt.Job, "attempt", attempt.Number, "error", err)
 		}
 	}
 	a.finish(attempt, report)

@@ -18,7 +18,7 @@ func wantLost(t *testing.T, report core.JobReport, id core.JobID) {
 	t.Helper()
 	want := core.JobReport{
 		Job: id, Attempt: 1, State: core.JobNodeFail, Reason: core.ReasonNodeDown,
-		Message: "the process that kept the job on n1 was killed",
+		Message: "the job's shim process on n1 was killed",
 	}
 	if diff := cmp.Diff(want, report, anyUsage); diff != "" {
 		t.Errorf("report (-want +got):\n%s", diff)
@@ -196,7 +196,7 @@ func TestJobThatRanWhenTheMachineWasStartedAnewIsLost(t *testing.T) {
 	}
 	stream := startNode(t, dir).accept()
 	stream.welcome()
-	if report := stream.report(); report.State != core.JobNodeFail || !strings.Contains(report.Message, "n1 was started anew") {
+	if report := stream.report(); report.State != core.JobNodeFail || !strings.Contains(report.Message, "n1 rebooted") {
 		t.Errorf("report %+v, want NODE_FAIL since the machine was started anew", report)
 	}
 }

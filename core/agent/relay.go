@@ -115,7 +115,7 @@ func (r *relay) nextHop(p *frame.Packet) hop {
 	case to == "" && m.GetToCaller():
 		return j.hopToCaller(m.GetCaller(), r.up)
 	case j.peer(to) == nil:
-		return hop{refusal: fmt.Sprintf("node %.80s is none of job %s's", to, j.job.DisplayID())}
+		return hop{refusal: fmt.Sprintf("node %.80s is not allocated to job %s", to, j.job.DisplayID())}
 	case j.peer(to).GetAddress() == "":
 		return hop{queue: r.up}
 	}
@@ -147,7 +147,7 @@ func (r *relay) take(order *wire.StepTransit) {
 	if order.GetJob() != nil {
 		var err error
 		if job, err = wire.ToJob(order.GetJob()); err != nil {
-			r.logger.Error("host of a job not started", "job", m.GetJob(), "error", err)
+			r.logger.Error("step host not started", "job", m.GetJob(), "error", err)
 			return
 		}
 	}
@@ -206,7 +206,7 @@ func (r *relay) localHop(p *frame.Packet, starts *core.Job) hop {
 	case r.local.running(name.attempt) != nil: // the host will reconnect
 		return hop{}
 	}
-	return hop{refusal: "node " + m.GetNode() + ": nobody is there"}
+	return hop{refusal: "node " + m.GetNode() + ": no step host is running"}
 }
 
 // expectHost starts a host and returns the queue in which packets wait for it, or nil if it cannot start now. It
@@ -239,9 +239,9 @@ func (r *relay) abandon(name endName, expected *end, report *core.JobReport) {
 	if !r.leave(name, expected) || report == nil {
 		return
 	}
-	why := cmp.Or(report.Message, fmt.Sprintf("what starts them ended with exit code %d", report.ExitCode))
+	why := cmp.Or(report.Message, fmt.Sprintf("the step host exited with code %d", report.ExitCode))
 	for _, p := range expected.down.Close() {
-		r.refuse(p, "node "+r.node+": it cannot run tasks: "+why)
+		r.refuse(p, "node "+r.node+": cannot run tasks: "+why)
 	}
 }
 
@@ -254,7 +254,7 @@ func (r *relay) deliverToManager(p *frame.Packet) {
 			r.refuse(p, "no step manager")
 		}
 	case r.local.ended(attempt):
-		r.refuse(p, "job "+attempt.Job.String()+" does not run any more")
+		r.refuse(p, "job "+attempt.Job.String()+" is no longer running")
 	}
 }
 

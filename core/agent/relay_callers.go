@@ -84,7 +84,7 @@ func (o *outsideCallers) hopToCaller(name string, leader *frame.Queue) hop {
 	case link != nil:
 		return hop{queue: link}
 	case known:
-		return hop{refusal: "nobody follows"}
+		return hop{refusal: "the caller has disconnected"}
 	case time.Now().Before(o.redial): // the leader would answer that the caller is gone
 		return hop{}
 	}

@@ -48,7 +48,7 @@ func (j *linkedJob) destination(m *wire.StepMessage) string {
 func (j *linkedJob) refusal(p *frame.Packet) string {
 	switch {
 	case j.finished():
-		return "job " + j.job.ID.String() + " does not run any more"
+		return "job " + j.job.ID.String() + " is no longer running"
 	case j.phase == wire.StepJobPhase_STEP_JOB_PHASE_ENDING && p.Starts():
 		return "job " + j.job.DisplayID() + " is ending"
 	}

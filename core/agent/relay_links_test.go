@@ -147,7 +147,7 @@ func TestStartsFollowTheJobsPhase(t *testing.T) {
 		want  string
 	}{
 		{wire.StepJobPhase_STEP_JOB_PHASE_ENDING, "job 7 is ending"},
-		{wire.StepJobPhase_STEP_JOB_PHASE_FINISHED, "job 7 does not run any more"},
+		{wire.StepJobPhase_STEP_JOB_PHASE_FINISHED, "job 7 is no longer running"},
 	} {
 		n.updateJob(&wire.StepJob{Job: 7, Attempt: 1, Phase: tc.phase})
 		send(start)
@@ -184,7 +184,7 @@ func TestManagerLearnsThatAnOutsideCallerHasExited(t *testing.T) {
 		n.send(&wire.StepTransit{Uid: linkOwner, Message: m})
 		return len(n.managed) > 0
 	})
-	if m := <-n.managed; m.GetUndelivered() != "nobody follows" || len(n.up.Take()) != 0 {
+	if m := <-n.managed; m.GetUndelivered() != "the caller has disconnected" || len(n.up.Take()) != 0 {
 		t.Errorf("the manager got %v, or the leader was asked", m)
 	}
 }

@@ -51,7 +51,7 @@ func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
 			return
 		}
 		if err != nil { // out of file descriptors, say
-			r.logger.Warn("cannot take in processes of steps, retrying", "error", err)
+			r.logger.Warn("cannot accept step connections, retrying", "error", err)
 			time.Sleep(100 * time.Millisecond)
 			continue
 		}

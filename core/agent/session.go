@@ -36,7 +36,7 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
 	late := time.AfterFunc(a.pace.welcome, func() {
-		end(fmt.Errorf("controller %s did not welcome the node within %v", address, a.pace.welcome))
+		end(fmt.Errorf("timed out: controller %s did not acknowledge the registration within %v", address, a.pace.welcome))
 	})
 	defer late.Stop()
 
@@ -226,7 +226,7 @@ func (c *conversation) sendHeartbeat() error {
 // send gives up on a stream that takes no message for too long.
 func (c *conversation) send(message *wire.AgentMessage) error {
 	stuck := time.AfterFunc(c.agent.pace.send, func() {
-		c.end(fmt.Errorf("the controller took no message for %v", c.agent.pace.send))
+		c.end(fmt.Errorf("timed out: the controller read no message for %v", c.agent.pace.send))
 	})
 	defer stuck.Stop()
 	message.SentAt = wire.FromTime(time.Now())

@@ -176,11 +176,11 @@ func TestAgentThatUsersCannotReachSaysWhatToChange(t *testing.T) {
 	}
 	job.Spec.WorkDir = "/"
 	s.launch(job, script(""))
-	want := shut + " is closed to them, and jobs need " + shut + "/spool: chmod o+x " + shut + ", or set spool_dir"
+	want := shut + " is not accessible to them, and jobs need " + shut + "/spool: chmod o+x " + shut + ", or set spool_dir"
 	if report := s.report(); report.State != core.JobBootFail || !report.Unstarted || !strings.Contains(report.Drain, want) {
 		t.Errorf("report %+v, want that the node is drained since %q", report, want)
 	}
-	if got := lacks(); !strings.Contains(got, shut+" is closed to them") {
+	if got := lacks(); !strings.Contains(got, shut+" is not accessible to them") {
 		t.Errorf("an agent that is started there lacks %q, want that users cannot reach it", got)
 	}
 }

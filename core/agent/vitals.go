@@ -44,7 +44,7 @@ func (a *Agent) openVitals() error {
 	fetch := a.cfg.FetchModule
 	if fetch == nil {
 		fetch = func(context.Context, *core.Activation) ([]byte, error) {
-			return nil, core.Errorf(core.Unavailable, "this agent reaches no controller but by its stream")
+			return nil, core.Errorf(core.Unavailable, "cannot fetch plugins: this agent has no API client")
 		}
 	}
 	var err error
@@ -84,7 +84,7 @@ func (a *Agent) useChecks(checks *wire.Checks) {
 	for _, m := range checks.GetList() {
 		activation, err := wire.ToActivation(m.GetActivation())
 		if err != nil || activation == nil {
-			a.logger.Error("check is not understood, and not asked", "plugin", m.GetActivation().GetPlugin().GetName(), "error", err)
+			a.logger.Error("invalid health check ignored", "plugin", m.GetActivation().GetPlugin().GetName(), "error", err)
 			continue
 		}
 		orders = append(orders, checkup.Order{

@@ -60,22 +60,22 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 // mayCreate returns why somebody may not have such a token made, or nil.
 func (s accessService) mayCreate(id identity, token *core.Token) error {
 	if s.config.Credentials == nil {
-		return core.Errorf(core.Conflict, "controller %s has no certificate, and tokens are shown in TLS alone: docs/security.md says how to make one", s.config.Name)
+		return core.Errorf(core.Conflict, "tokens require TLS, and controller %s has no certificate: see docs/security.md", s.config.Name)
 	}
 	if token.Role != core.TokenUser {
 		if id.Role < core.RoleAdmin {
-			return core.Errorf(core.Denied, "user %s may not let machines join: that takes the role admin, and theirs is %s", id.User, id.Role)
+			return core.Errorf(core.Denied, "permission denied: user %s cannot create join tokens without the admin role (current role: %s)", id.User, id.Role)
 		}
 		return s.prepareJoinToken(token)
 	}
 	if token.Name != id.User && id.Role < core.RoleAdmin {
-		return core.Errorf(core.Denied, "user %s may not make tokens of others: that takes the role admin, and theirs is %s", id.User, id.Role)
+		return core.Errorf(core.Denied, "permission denied: user %s cannot create tokens for other users without the admin role (current role: %s)", id.User, id.Role)
 	}
 	if id.ByToken {
-		return core.Errorf(core.Denied, "a token makes no other: who has stolen one could keep it for ever. Log in by certificate, or on a controller's machine")
+		return core.Errorf(core.Denied, "permission denied: a token cannot create another token; use a client certificate or a controller's Unix socket")
 	}
 	if id.Role < core.RoleAdmin && s.tokensOf(id.User) >= maxOwnTokens {
-		return core.Errorf(core.Exhausted, "user %s has %d tokens already, which is the limit: revoke some", id.User, maxOwnTokens)
+		return core.Errorf(core.Exhausted, "token limit reached: user %s has %d tokens; revoke some", id.User, maxOwnTokens)
 	}
 	if token.Most == "" {
 		return nil
@@ -175,7 +175,7 @@ func (s accessService) RecordEvents(ctx context.Context, request *connect.Reques
 		return nil, err
 	}
 	if len(events) > maxWaitingEvents+1 {
-		return nil, core.Errorf(core.Invalid, "%d events in one request, the most is %d", len(events), maxWaitingEvents+1)
+		return nil, core.Errorf(core.Invalid, "too many events in one request: %d, the limit is %d", len(events), maxWaitingEvents+1)
 	}
 	_, err = s.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
 	return connect.NewResponse(&wire.RecordEventsResponse{}), err

@@ -35,7 +35,7 @@ func TestRulesRefuseAndChangeSubmissions(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = client.Submit(t.Context(), "k2", []core.Submission{named("refused")})
-	if core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rule strict refuses the job: not for "+self.Username) {
+	if core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rule strict rejected the job: not for "+self.Username) {
 		t.Errorf("a refusal gives %v, want the rule, and who asks as the kernel knows them", err)
 	}
 	_, err = client.Submit(t.Context(), "k3", []core.Submission{named("plain"), named("refused")})

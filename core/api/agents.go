@@ -19,7 +19,7 @@ type agentService struct{ *Server }
 // Connect serves one agent for as long as this replica leads.
 func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
 	if leader := s.config.Leader(); !leader.Self {
-		refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s does not lead", s.config.Name))
+		refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name))
 		refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
 		if leader.APIAddress != "" {
 			refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
@@ -43,7 +43,7 @@ type serverStream struct {
 func (s serverStream) Receive() (*wire.AgentMessage, error) {
 	message, err := s.BidiStream.Receive()
 	if name := message.GetHello().GetNode().GetName(); err == nil && s.node != "" && name != "" && name != s.node {
-		return nil, core.Errorf(core.Denied, "it calls itself node %.80q, and its certificate is of the agent of node %s", name, s.node)
+		return nil, core.Errorf(core.Denied, "permission denied: the agent registers as node %.80q, but its certificate is for node %s", name, s.node)
 	}
 	return message, err
 }

@@ -213,7 +213,7 @@ func (t *trail) take() []core.AuditEvent {
 	events := t.waiting
 	if t.others > 0 {
 		events = append(events, core.AuditEvent{
-			At: time.Now().UTC(), User: "several", Denied: true, Refused: "more was denied than is told one by one", Times: t.others,
+			At: time.Now().UTC(), User: "several", Denied: true, Refused: "further denials were not recorded individually", Times: t.others,
 		})
 	}
 	t.waiting, t.others = nil, 0
@@ -234,7 +234,7 @@ func (s *Server) tell(ctx context.Context) error {
 		for events := s.trail.take(); len(events) > 0; {
 			n := min(len(events), maxWaitingEvents)
 			if err := s.record(ctx, events[:n]); err != nil {
-				s.log.Warn("events for the audit trail are lost", "events", len(events), "error", err)
+				s.log.Warn("audit log events dropped", "events", len(events), "error", err)
 				break
 			}
 			events = events[n:]

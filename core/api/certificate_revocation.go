@@ -78,7 +78,7 @@ func (s *Server) revocationsOf(q *wire.RevokeCertificatesRequest) (revocations [
 			return nil, core.Errorf(core.Invalid, "invalid certificate: %w", err)
 		}
 		if holder, err := pki.HolderOf(cert); err != nil || holder.Cluster != cluster {
-			return nil, core.Errorf(core.Invalid, "invalid certificate: %.80q is no agent, controller or user of cluster %s",
+			return nil, core.Errorf(core.Invalid, "invalid certificate: %.80q is not an agent, controller or user of cluster %s",
 				cert.Subject.CommonName, cluster)
 		}
 		c := pki.Describe(cert)

@@ -107,7 +107,7 @@ func (c *connection) certified(trust *pki.Trust) (pki.Holder, error) {
 		c.judged.Store(judged)
 	}
 	if c.expired() {
-		return pki.Holder{}, core.Errorf(core.Unavailable, "the certificate of %s has expired since it connected: connect again with the next one", judged.holder)
+		return pki.Holder{}, core.Errorf(core.Unavailable, "the certificate of %s expired during the connection: reconnect with a renewed one", judged.holder)
 	}
 	return judged.holder, judged.err
 }

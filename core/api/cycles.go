@@ -32,7 +32,7 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 	}
 	ctx, release := s.whileLeading(ctx)
 	defer release()
-	s.log.Info("cycles are being recorded", "user", callerOf(ctx).User)
+	s.log.Info("recording scheduling cycles", "user", callerOf(ctx).User)
 	return s.config.Cycles.Follow(ctx, func(cycle *wire.RecordedCycle) error {
 		if err := sendLargeData(stream, cycle); err != nil {
 			return err

@@ -58,7 +58,7 @@ func (s clusterService) Events(ctx context.Context, request *connect.Request[wir
 // know. Records say when each step was, so that nothing between the two is passed over.
 func (v sight) eventsOf(before, after *state.View) []*wire.Event {
 	if after.Restored() > before.Index() && before.Index() > 0 {
-		return []*wire.Event{{At: wire.FromTime(after.Time()), Kind: "cluster", Name: "state", State: "RESTORED", Text: "the state was replaced by a saved one"}}
+		return []*wire.Event{{At: wire.FromTime(after.Time()), Kind: "cluster", Name: "state", State: "RESTORED", Text: "the state was restored from a snapshot"}}
 	}
 	var events []*wire.Event
 	for attempt := range after.AttemptsEndedSince(before.Index()) {
@@ -129,7 +129,7 @@ func attemptEvents(before, attempt *core.Job) []*wire.Event {
 	if before == nil || !attempt.StartedAt.Equal(before.StartedAt) {
 		events = append(events, jobEvent(attempt, attempt.StartedAt, core.JobRunning, "on "+core.FoldHosts(nodesOf(attempt))))
 	}
-	return append(events, jobEvent(attempt, attempt.EndedAt, attempt.State, endOf(attempt)), jobEvent(attempt, attempt.EndedAt, core.JobPending, "queued again by "+attempt.RequeuedBy))
+	return append(events, jobEvent(attempt, attempt.EndedAt, attempt.State, endOf(attempt)), jobEvent(attempt, attempt.EndedAt, core.JobPending, "requeued by "+attempt.RequeuedBy))
 }
 
 func endOf(job *core.Job) string {

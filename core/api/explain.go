@@ -48,7 +48,7 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 					return answer, nil
 				}
 			}
-			return nil, core.Errorf(core.Conflict, "job %s is %s: it does not wait to start", jobs[0].DisplayID(), jobs[0].State)
+			return nil, core.Errorf(core.Conflict, "job %s is %s, not pending", jobs[0].DisplayID(), jobs[0].State)
 		})
 }
 

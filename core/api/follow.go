@@ -73,7 +73,7 @@ func (s *Server) changed(ctx context.Context, view *state.View) error {
 			return context.Cause(ctx)
 		case <-lead.C:
 			if !s.config.Leader().Self {
-				return core.Errorf(core.NotLeader, "controller %s does not lead any more", s.config.Name)
+				return core.Errorf(core.NotLeader, "controller %s is no longer the leader", s.config.Name)
 			}
 		}
 	}

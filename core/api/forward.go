@@ -58,7 +58,7 @@ func (s *Server) whileLeading(ctx context.Context) (context.Context, context.Can
 				return
 			}
 		}
-		cancel(core.Errorf(core.Unknown, "leadership moved on from %s while it had this request: it may be done", passedTo.Name))
+		cancel(core.Errorf(core.Unknown, "controller %s lost leadership during the request, outcome unknown", passedTo.Name))
 	}()
 	return ctx, func() { cancel(nil) }
 }
@@ -70,11 +70,11 @@ func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 	case leader.Self:
 		return nil, nil
 	case leader.Name == "":
-		return nil, core.Errorf(core.Unavailable, "no leader is elected at the moment")
+		return nil, core.Errorf(core.Unavailable, "no leader is elected")
 	case leader.Name == s.config.Name:
 		return nil, core.Errorf(core.Unavailable, "controller %s was just elected and is still applying its log", leader.Name)
 	case header.Get(rpc.ForwardedHeader) != "":
-		return nil, core.Errorf(core.NotLeader, "controller %s does not lead any more", s.config.Name)
+		return nil, core.Errorf(core.NotLeader, "controller %s is no longer the leader", s.config.Name)
 	case leader.APIAddress == "":
 		return nil, core.Errorf(core.Unavailable, "leader %s has not announced its API address yet", leader.Name)
 	}
@@ -193,7 +193,7 @@ func fromLeader(ctx context.Context, err error) error {
 		return cause
 	}
 	if rpc.IsDialError(err) {
-		return core.Errorf(core.Unavailable, "the leader does not answer: %w", err)
+		return core.Errorf(core.Unavailable, "the leader is unreachable: %w", err)
 	}
 	return rpc.FromStatus(err)
 }

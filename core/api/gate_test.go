@@ -113,8 +113,8 @@ func TestWhoAsksTooMuchIsToldSo(t *testing.T) {
 		pauses time.Duration
 		want   string
 	}{
-		{"too often", true, 4000, 0, "user bob asks more than 1000 times a second"},
-		{"too many under way", false, 5000, time.Millisecond, "user bob has 4096 requests under way"},
+		{"too often", true, 4000, 0, "rate limit exceeded for user bob (1000 requests/s)"},
+		{"too many under way", false, 5000, time.Millisecond, "concurrent request limit exceeded for user bob (4096)"},
 		{"in measure", true, 5000, time.Millisecond, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -157,7 +157,7 @@ func TestUserCannotTakeEveryConnection(t *testing.T) {
 	if err := errors.Join(ask(first), ask(second), ask(first)); err != nil {
 		t.Fatal(err)
 	}
-	if err := ask(third); core.KindOf(err) != core.Exhausted || !strings.Contains(err.Error(), "2 connections already") {
+	if err := ask(third); core.KindOf(err) != core.Exhausted || !strings.Contains(err.Error(), "connection limit exceeded for user bob (2)") {
 		t.Errorf("the third connection: %v", err)
 	}
 	if err := ask(r.clientAs(s.as(pki.User, "ann", time.Now()))); err != nil {

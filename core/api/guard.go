@@ -71,7 +71,7 @@ func (s *Server) whileAllowed(ctx context.Context, call string, header http.Head
 				err = s.authorize(call, id)
 			}
 			if err == nil && id.Role < callerOf(ctx).Role {
-				err = core.Errorf(core.Unavailable, "the role of user %s is %s now: ask again", id.User, id.Role)
+				err = core.Errorf(core.Unavailable, "the role of user %s changed to %s: retry the request", id.User, id.Role)
 			}
 			if err != nil {
 				cancel(err)
@@ -103,6 +103,6 @@ func (g *guard) answered(procedure string, began time.Time, err *error) {
 func (g *guard) recover(procedure string, err *error) {
 	if panicked := recover(); panicked != nil {
 		g.server.log.Error("call panicked", "call", procedure, "error", panicked, "stack", string(debug.Stack()))
-		*err = rpc.ToStatus(core.Errorf(core.Internal, "the controller failed at %s; its log says where", procedure))
+		*err = rpc.ToStatus(core.Errorf(core.Internal, "internal error in %s: see the controller's log", procedure))
 	}
 }

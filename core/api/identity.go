@@ -190,7 +190,7 @@ func (s *Server) bearer(text string) (identity, error) {
 		return stranger, err
 	}
 	if token.Role != core.TokenUser {
-		return stranger, core.Errorf(core.Denied, "the token is for %s %s to join the cluster: rowel join uses it", token.Role, token.Name)
+		return stranger, core.Errorf(core.Denied, "invalid token: this is a join token for %s %s; use it with rowel join", token.Role, token.Name)
 	}
 	id := s.person(token.Name)
 	id.ByToken = true
@@ -209,11 +209,11 @@ func (s *Server) signedIn(ctx context.Context, token string) (identity, error) {
 	}
 	holder := pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.User, Name: name}
 	if err := holder.Validate(); err != nil {
-		return stranger, core.Errorf(core.Denied, "the ID token names nobody: %w", err)
+		return stranger, core.Errorf(core.Denied, "the ID token has no valid user name: %w", err)
 	}
 	id := s.person(name)
 	if id.UID == 0 || name == "root" {
-		return stranger, core.Errorf(core.Denied, "the ID token names %s, who is root here: use a token of rowel token create, or a certificate", name)
+		return stranger, core.Errorf(core.Denied, "the ID token names %s, who is root here: use a token from rowel token create, or a certificate", name)
 	}
 	id.ByToken = true
 	return id, nil
@@ -249,7 +249,7 @@ func (s *Server) carry(id identity, header http.Header) {
 	}
 	text, err := json.Marshal(id)
 	if err != nil {
-		panic(fmt.Sprintf("an identity cannot be written: %v", err))
+		panic(fmt.Sprintf("cannot encode an identity: %v", err))
 	}
 	header.Set(rpc.ForwardedHeader, s.config.Name)
 	header.Set(rpc.CallerHeader, string(text))
@@ -270,16 +270,16 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 	case id.Anybody && !(inCluster && job.UID == id.UID):
 		return nil
 	case id.UID == noID:
-		return core.Errorf(core.Denied, "user %s is not known on controller %s, so that no job can run as them: make the account there", id.User, s.config.Name)
+		return core.Errorf(core.Denied, "user %s not found on controller %s: create the account there to submit jobs", id.User, s.config.Name)
 	case inCluster && job.UID != id.UID:
-		return core.Errorf(core.Denied, "user %s may not submit jobs of uid %d", id.User, job.UID)
+		return core.Errorf(core.Denied, "permission denied: user %s cannot submit jobs as uid %d", id.User, job.UID)
 	}
 	job.User, job.UID = id.User, id.UID // limits are counted by the name
 	if job.GID == id.GID || id.Anybody || inGroup(id.UID, job.GID) {
 		return nil
 	}
 	if inCluster {
-		return core.Errorf(core.Denied, "user %s is not in group %d, as which the job is to run", id.User, job.GID)
+		return core.Errorf(core.Denied, "permission denied: user %s is not a member of the job's group %d", id.User, job.GID)
 	}
 	job.GID = id.GID // it named a group of the machine where it was written
 	return nil

@@ -64,7 +64,7 @@ func (s *Server) signal(id identity, jobs core.JobSelection, q *wire.SignalJobsR
 	send := func(of core.JobSelection) error {
 		running, err := view.Running(of, id.User)
 		if err == nil && (q.GetSignal() < 1 || q.GetSignal() > maxSignal) {
-			return core.Errorf(core.Invalid, "%d is no signal: they go from 1 to %d", q.GetSignal(), maxSignal)
+			return core.Errorf(core.Invalid, "invalid signal %d: use 1 to %d", q.GetSignal(), maxSignal)
 		}
 		for _, job := range running {
 			if err = s.config.Agents.Signal(job, q.GetSignal(), q.GetScope()); err != nil {

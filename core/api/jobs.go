@@ -37,7 +37,7 @@ func (s jobService) SubmitEach(ctx context.Context, request *connect.Request[wir
 
 func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitEachRequest) (*wire.SubmitEachResponse, error) {
 	if n := len(q.GetRequests()); n > rpc.MaxBatch {
-		return nil, core.Errorf(core.Invalid, "%d submissions in one request, the most is %d", n, rpc.MaxBatch)
+		return nil, core.Errorf(core.Invalid, "too many submissions in one request: %d, the limit is %d", n, rpc.MaxBatch)
 	}
 	outcomes := make([]*wire.SubmitOutcome, len(q.GetRequests()))
 	commands, drafted := make([]core.Command, 0, len(outcomes)), make([]int, 0, len(outcomes))
@@ -135,11 +135,11 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 				return command, nil, err
 			}
 			if !s.config.SendsMail {
-				unsent = []string{"no mail will come: the controllers of this cluster have no mail program (mail.program)"}
+				unsent = []string{"no mail will be sent: mail.program is not set on the controllers"}
 			}
 		}
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
-			return command, nil, core.Errorf(core.Denied, "only operators give jobs a priority: use --nice to lower it")
+			return command, nil, core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
 		}
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
@@ -151,7 +151,7 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 			restrictToPlainCores(&job.Spec)
 		}
 		if size := len(job.Payload.Script); size > s.config.MaxScriptBytes {
-			return command, nil, core.Errorf(core.Exhausted, "the script has %d bytes, this cluster takes %d: put data in files", size, s.config.MaxScriptBytes)
+			return command, nil, core.Errorf(core.Exhausted, "script too large: %d bytes, the limit is %d; move data into files", size, s.config.MaxScriptBytes)
 		}
 		command.Jobs = append(command.Jobs, job)
 	}
@@ -169,7 +169,7 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 // foretell says when a job would start that is not to be queued.
 func (s *Server) foretell(jobs []core.Submission) (*wire.ExplainResponse, error) {
 	if len(jobs) != 1 {
-		return nil, core.Errorf(core.Invalid, "one job at a time is tested, not %d", len(jobs))
+		return nil, core.Errorf(core.Invalid, "only one job can be tested at a time, not %d", len(jobs))
 	}
 	job, err := s.config.View().TrySubmit(jobs[0], time.Now())
 	if err != nil {

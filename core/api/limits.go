@@ -33,7 +33,7 @@ func (s *Server) limit(id identity, conn *connection) (*ratelimit.Request, error
 	case id.Node != "" && id.Role == core.RoleNone: // a rejected claim must not use up the named user's limits
 		name, limits = "an unauthenticated user on node "+id.Node, anonymousLimits
 	case id.User == stranger.User:
-		name, limits = "somebody at "+id.From, anonymousLimits
+		name, limits = "an unauthenticated client at "+id.From, anonymousLimits
 	}
 	if conn == nil || conn.known.Load() || id.Node != "" {
 		return s.limiter.Begin(name, limits, nil)

@@ -100,7 +100,7 @@ func (s memberService) Add(ctx context.Context, request *connect.Request[wire.Ad
 		},
 		func(ctx context.Context, q *wire.AddMemberRequest) (*wire.AddMemberResponse, error) {
 			if host, port, err := net.SplitHostPort(q.GetRaftAddress()); err != nil || host == "" || port == "" {
-				return nil, core.Errorf(core.Invalid, "%.80q is no Raft address: write host:port", q.GetRaftAddress())
+				return nil, core.Errorf(core.Invalid, "invalid Raft address %.80q: use host:port", q.GetRaftAddress())
 			}
 			member, err := s.config.Members.Add(ctx, q.GetRaftAddress())
 			return &wire.AddMemberResponse{Member: member}, err

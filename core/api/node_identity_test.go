@@ -174,10 +174,10 @@ func TestJobsFromNodesRunAsTheCaller(t *testing.T) {
 		want           string
 	}{
 		{"login1", "bob", otherUID, otherUID, otherUID, "<nil> bob"},
-		{"login1", "bob", otherUID, 0, 0, "jobs of uid 0"},
-		{"login1", "bob", otherUID, otherUID, 0, "not in group 0"},
-		{"n1", "alice", ownerUID, otherUID, 0, "jobs of uid 7002"},
-		{"mgmt", "eve", adminUID, 0, 0, "jobs of uid 0"},
+		{"login1", "bob", otherUID, 0, 0, "jobs as uid 0"},
+		{"login1", "bob", otherUID, otherUID, 0, "not a member of the job's group 0"},
+		{"n1", "alice", ownerUID, otherUID, 0, "jobs as uid 7002"},
+		{"mgmt", "eve", adminUID, 0, 0, "jobs as uid 0"},
 		{"mgmt", "root", 0, otherUID, otherUID, "<nil> claimed"},
 	} {
 		_, header := r.claim(tc.node, tc.user, tc.uid)

@@ -27,7 +27,7 @@ func (s nodeAdminService) Remove(
 
 func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
 	if len(q.GetNames()) == 0 {
-		return nil, core.Errorf(core.Invalid, "no node is named")
+		return nil, core.Errorf(core.Invalid, "no node specified")
 	}
 	view, command := s.config.View(), core.RemoveNodes{Names: q.GetNames(), Force: q.GetForce()}
 	var busy []string

@@ -73,7 +73,7 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 		},
 		func(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
 			if q.GetReason() == "" {
-				return nil, core.Errorf(core.Invalid, "draining a node needs a reason, for whoever finds it drained")
+				return nil, core.Errorf(core.Invalid, "a reason is required to drain a node")
 			}
 			return &wire.DrainResponse{}, s.setDrain(ctx, id, q.GetNames(), true, q.GetReason())
 		})
@@ -92,7 +92,7 @@ func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.R
 			answer := &wire.ResumeResponse{}
 			for _, name := range q.GetNames() {
 				if node := s.config.View().Node(name); node != nil && !node.Schedulable() {
-					answer.Notes = append(answer.Notes, fmt.Sprintf("node %s takes no jobs yet: %s", name, node.Why()))
+					answer.Notes = append(answer.Notes, fmt.Sprintf("node %s does not accept jobs yet: %s", name, node.Why()))
 				}
 			}
 			return answer, nil
@@ -102,7 +102,7 @@ func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.R
 // setDrain checks all names before it changes the first node.
 func (s *Server) setDrain(ctx context.Context, id identity, names []string, drain bool, reason string) error {
 	if len(names) == 0 {
-		return core.Errorf(core.Invalid, "no node is named")
+		return core.Errorf(core.Invalid, "no node specified")
 	}
 	view := s.config.View()
 	for _, name := range names {
@@ -120,5 +120,5 @@ func (s *Server) setDrain(ctx context.Context, id identity, names []string, drai
 }
 
 func noSuchNode(name string) error {
-	return core.Errorf(core.NotFound, "node %q does not exist: `rowel nodes` lists those that have registered", name)
+	return core.Errorf(core.NotFound, "node %q does not exist: `rowel nodes` lists the registered nodes", name)
 }

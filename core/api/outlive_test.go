@@ -55,12 +55,12 @@ func TestStreamsEndWithWhatTheyWereGivenFor(t *testing.T) {
 		},
 		"a token that expires": {
 			ends: func(*replica, *connection) { time.Sleep(2 * time.Hour) },
-			want: "has expired",
+			want: "expired",
 		},
 		"a certificate that expires": {
 			holder: pki.Holder{Cluster: "prod", Role: pki.User, Name: "ann"},
 			ends:   func(*replica, *connection) { time.Sleep(2 * time.Hour) },
-			want:   "connect again",
+			want:   "reconnect",
 		},
 		"a role that is taken back": {
 			holder: pki.Holder{Cluster: "prod", Role: pki.User, Name: "ann"},
@@ -68,7 +68,7 @@ func TestStreamsEndWithWhatTheyWereGivenFor(t *testing.T) {
 				_, seen := r.store.View().Spec()
 				r.must(core.ReplaceSpec{By: "root", Seen: seen})
 			},
-			want: "is user now",
+			want: "changed to user",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestAuthorityThatDoesNotCountAnyMoreLetsNobodyIn(t *testing.T) {
 	if changed, err := r.server.config.Credentials.Reload(); !changed || err != nil {
 		t.Fatal(changed, err)
 	}
-	if _, err := ann.Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "signed by no authority") {
+	if _, err := ann.Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "not signed by a trusted CA") {
 		t.Errorf("on the connection from before: %v", err)
 	}
 }

@@ -86,7 +86,7 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 			Plugin: earlier.PluginRef, Partition: q.GetPartition(), Config: earlier.Config, Grants: earlier.Grants, Routine: earlier.Routine,
 		}
 		if err := s.config.Plugins.Prepare(ctx, command); err != nil {
-			return nil, core.Errorf(core.KindOf(err), "cannot go back to %s: %w", earlier.PluginRef, err)
+			return nil, core.Errorf(core.KindOf(err), "cannot roll back to %s: %w", earlier.PluginRef, err)
 		}
 	}
 	result, err := s.config.Replica.Propose(ctx, core.RollbackPlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})

@@ -25,7 +25,7 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 	case s.installs <- struct{}{}:
 		defer func() { <-s.installs }()
 	default:
-		return nil, core.Errorf(core.Exhausted, "%d plugins are being installed through controller %s already: try again when they are done", cap(s.installs), s.config.Name)
+		return nil, core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress on controller %s: try again later", cap(s.installs), s.config.Name)
 	}
 	header, module, err := receiveModule(stream)
 	if err != nil {
@@ -56,7 +56,7 @@ func receiveModule(stream *connect.ClientStream[wire.InstallPluginRequest]) (*wi
 		return nil, nil, core.Errorf(core.Invalid, "the module is empty")
 	}
 	if want, got := header.GetSha256(), digest(module); want != "" && want != got {
-		return nil, nil, core.Errorf(core.Invalid, "the module has the SHA-256 %s, not %.80s: it is not the file that was meant, or was damaged on its way", got, want)
+		return nil, nil, core.Errorf(core.Invalid, "checksum mismatch: the module has the SHA-256 %s, not %.80s; it is the wrong file or was corrupted in transit", got, want)
 	}
 	return header, module, nil
 }
@@ -84,7 +84,7 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 		return known, true, isCalled(known, name)
 	}
 	if err := s.config.Admit(); err != nil {
-		return nil, false, core.Errorf(core.KindOf(err), "no plugin is installed: %w", err)
+		return nil, false, core.Errorf(core.KindOf(err), "plugin not installed: %w", err)
 	}
 	plugin, err := s.config.Plugins.Inspect(ctx, module, signature)
 	if err == nil {
@@ -94,7 +94,7 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 		return nil, false, err
 	}
 	if other := s.config.View().Plugin(plugin.Ref()); other != nil && known == nil {
-		return nil, false, core.Errorf(core.Conflict, "plugin %s is installed already with other bytes: give this one another version, or remove that one", plugin.Ref())
+		return nil, false, core.Errorf(core.Conflict, "plugin %s is already installed with different content: change the version, or remove the installed one", plugin.Ref())
 	}
 	plugin.InstalledBy = by
 	if duplicate = known != nil; duplicate { // its bytes are there: what is new is the signature
@@ -112,7 +112,7 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 // isCalled returns an error if a plugin has another name than is expected; empty: any.
 func isCalled(plugin *core.Plugin, name string) error {
 	if name != "" && plugin.Name != name {
-		return core.Errorf(core.Invalid, "the file's plugin is called %s, not %s", plugin.Ref(), name)
+		return core.Errorf(core.Invalid, "name mismatch: the file contains plugin %s, not %s", plugin.Ref(), name)
 	}
 	return nil
 }

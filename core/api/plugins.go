@@ -89,7 +89,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 		if q.GetVersion() != "" {
 			ref += "@" + q.GetVersion()
 		}
-		return nil, core.Errorf(core.NotFound, "plugin %.80q is not installed: rowel plugin list shows those that are", ref)
+		return nil, core.Errorf(core.NotFound, "plugin %.80q is not installed: see rowel plugin list", ref)
 	}
 	for _, kind := range pluginKinds {
 		for _, slot := range view.PluginSlots(kind) {

@@ -34,7 +34,7 @@ func (fakePlugins) Inspect(_ context.Context, module []byte, signature string) (
 // Prepare finds that plugins named bad do not work.
 func (fakePlugins) Prepare(_ context.Context, c core.ActivatePlugin) error {
 	if c.Plugin.Name == "bad" {
-		return core.Errorf(core.Conflict, "plugin %s failed when it was tried: told to", c.Plugin)
+		return core.Errorf(core.Conflict, "plugin %s failed its activation test: told to", c.Plugin)
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (fakePlugins) Prepare(_ context.Context, c core.ActivatePlugin) error {
 func (fakePlugins) Admit(_ context.Context, user string, job *core.Submission) ([]string, error) {
 	switch job.Spec.Name {
 	case "refused":
-		return nil, core.Errorf(core.Denied, "admission rule strict refuses the job: not for %s", user)
+		return nil, core.Errorf(core.Denied, "admission rule strict rejected the job: not for %s", user)
 	case "amended":
 		job.Spec.Comment = "seen"
 		return []string{"strict: comment set"}, nil
@@ -140,11 +140,11 @@ func TestInstallRefusesBeforeAnythingIsWritten(t *testing.T) {
 		kind   core.Kind
 		says   string
 	}{
-		{module("strict@1.0.0", 200), "", core.Conflict, "another version"},
-		{module("other@1.0.0", 100), strings.Repeat("0", 64), core.Invalid, "not the file that was meant"},
+		{module("strict@1.0.0", 200), "", core.Conflict, "change the version"},
+		{module("other@1.0.0", 100), strings.Repeat("0", 64), core.Invalid, "checksum mismatch"},
 		{[]byte("#!/bin/sh"), "", core.Invalid, "no plugin"},
 		{nil, "", core.Invalid, "empty"},
-		{module("big@1.0.0", core.MaxPluginBytes+1), "", core.Exhausted, "more than 32 MiB"},
+		{module("big@1.0.0", core.MaxPluginBytes+1), "", core.Exhausted, "the limit is 32 MiB"},
 	} {
 		_, _, err := client.InstallPlugin(t.Context(), tc.module, tc.sha256, "", nil)
 		if core.KindOf(err) != tc.kind || !strings.Contains(err.Error(), tc.says) {
@@ -271,7 +271,7 @@ func TestRollbackTriesWhatItBringsBack(t *testing.T) {
 	if _, _, err := client.ActivatePlugin(t.Context(), core.ActivatePlugin{Plugin: strict}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.RollbackPlugin(t.Context(), "strict", ""); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "cannot go back to bad@1.0.0") {
+	if _, err := client.RollbackPlugin(t.Context(), "strict", ""); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "cannot roll back to bad@1.0.0") {
 		t.Errorf("going back to what does not work gives %v", err)
 	}
 	if err := client.DeactivatePlugin(t.Context(), "strict", ""); err != nil {

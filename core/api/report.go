@@ -31,7 +31,7 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 		until = now
 	}
 	if !since.Before(until) {
-		return nil, core.Errorf(core.Invalid, "a report needs a span of time that has begun: from %s to %s there is none", since.Format(time.RFC3339), until.Format(time.RFC3339))
+		return nil, core.Errorf(core.Invalid, "invalid report period %s to %s: the start must be in the past and before the end", since.Format(time.RFC3339), until.Format(time.RFC3339))
 	}
 	report := history.NewReport(since, until)
 	filter := report.Filter()

@@ -36,18 +36,18 @@ var rights = map[string]right{
 	wireconnect.JobServiceListProcedure:       {does: "list jobs", takes: core.RoleViewer, scope: shown},
 	wireconnect.JobServiceGetProcedure:        {does: "show a job", takes: core.RoleViewer, scope: shown},
 	wireconnect.JobServiceWaitProcedure:       {does: "wait for a job", takes: core.RoleViewer, scope: shown},
-	wireconnect.JobServiceHistoryProcedure:    {does: "list jobs that are over", takes: core.RoleViewer, scope: shown},
-	wireconnect.JobServiceEndedProcedure:      {does: "copy the history of jobs", takes: core.RoleViewer, scope: shown},
-	wireconnect.JobServiceReportProcedure:     {does: "sum up what jobs took", takes: core.RoleViewer, scope: shown},
-	wireconnect.JobServiceExplainProcedure:    {does: "ask why a job waits", takes: core.RoleViewer, scope: shown},
-	wireconnect.JobServiceExpectedProcedure:   {does: "ask when jobs are expected to start", takes: core.RoleViewer, scope: shown},
-	wireconnect.JobServicePrioritiesProcedure: {does: "ask what priorities are made of", takes: core.RoleViewer, scope: shown},
+	wireconnect.JobServiceHistoryProcedure:    {does: "list finished jobs", takes: core.RoleViewer, scope: shown},
+	wireconnect.JobServiceEndedProcedure:      {does: "copy the job history", takes: core.RoleViewer, scope: shown},
+	wireconnect.JobServiceReportProcedure:     {does: "report usage", takes: core.RoleViewer, scope: shown},
+	wireconnect.JobServiceExplainProcedure:    {does: "explain why a job is pending", takes: core.RoleViewer, scope: shown},
+	wireconnect.JobServiceExpectedProcedure:   {does: "show expected start times", takes: core.RoleViewer, scope: shown},
+	wireconnect.JobServicePrioritiesProcedure: {does: "show priority factors", takes: core.RoleViewer, scope: shown},
 	wireconnect.JobServiceLogsProcedure:       {does: "read the output of jobs", takes: core.RoleUser, scope: owned},
 	wireconnect.JobServiceCancelProcedure:     {does: "cancel jobs", takes: core.RoleUser, scope: owned},
 	wireconnect.JobServiceHoldProcedure:       {does: "hold jobs", takes: core.RoleUser, scope: owned},
 	wireconnect.JobServiceReleaseProcedure:    {does: "release jobs", takes: core.RoleUser, scope: owned},
-	wireconnect.JobServiceRequeueProcedure:    {does: "queue jobs again", takes: core.RoleUser, scope: owned},
-	wireconnect.JobServiceUpdateProcedure:     {does: "change jobs", takes: core.RoleUser, scope: owned},
+	wireconnect.JobServiceRequeueProcedure:    {does: "requeue jobs", takes: core.RoleUser, scope: owned},
+	wireconnect.JobServiceUpdateProcedure:     {does: "update jobs", takes: core.RoleUser, scope: owned},
 	wireconnect.JobServiceSuspendProcedure:    {does: "suspend jobs", takes: core.RoleOperator},
 	wireconnect.JobServiceResumeProcedure:     {does: "resume jobs", takes: core.RoleOperator},
 	wireconnect.JobServiceSignalProcedure:     {does: "send signals to jobs", takes: core.RoleUser, scope: owned},
@@ -72,43 +72,43 @@ var rights = map[string]right{
 
 	wireconnect.AgentServiceConnectProcedure: {does: "run an agent", takes: core.RoleAdmin, agents: true},
 
-	wireconnect.ClusterServiceStatusProcedure: {does: "ask how the cluster is", takes: core.RoleViewer},
-	wireconnect.ClusterServiceEventsProcedure: {does: "follow what happens", takes: core.RoleViewer, scope: shown},
+	wireconnect.ClusterServiceStatusProcedure: {does: "show the cluster status", takes: core.RoleViewer},
+	wireconnect.ClusterServiceEventsProcedure: {does: "watch events", takes: core.RoleViewer, scope: shown},
 	wireconnect.SpecServiceGetProcedure:       {does: "read the specification", takes: core.RoleViewer},
 	wireconnect.SpecServiceLimitsProcedure:    {does: "list limits", takes: core.RoleViewer, scope: shown},
 	wireconnect.SpecServiceSharesProcedure:    {does: "list shares", takes: core.RoleViewer, scope: shown},
 	wireconnect.SpecServiceReplaceProcedure:   {does: "change the specification", takes: core.RoleAdmin},
 
-	wireconnect.AccessServiceCreateTokenProcedure:  {does: "make tokens of their own, or as an admin others", takes: core.RoleViewer, recorded: true},
-	wireconnect.AccessServiceListTokensProcedure:   {does: "list their own tokens, or as an admin all", takes: core.RoleViewer},
-	wireconnect.AccessServiceRevokeTokenProcedure:  {does: "revoke their own tokens, or as an admin any", takes: core.RoleViewer, recorded: true},
-	wireconnect.AccessServiceEnrolProcedure:        {does: "join a machine with a token for it", everybody: true, recorded: true},
-	wireconnect.AccessServiceListEventsProcedure:   {does: "read the audit trail", takes: core.RoleAdmin},
-	wireconnect.AccessServiceRecordEventsProcedure: {does: "tell the leader of events", controllers: true},
+	wireconnect.AccessServiceCreateTokenProcedure:  {does: "create tokens (for other users: admin only)", takes: core.RoleViewer, recorded: true},
+	wireconnect.AccessServiceListTokensProcedure:   {does: "list tokens (of other users: admin only)", takes: core.RoleViewer},
+	wireconnect.AccessServiceRevokeTokenProcedure:  {does: "revoke tokens (of other users: admin only)", takes: core.RoleViewer, recorded: true},
+	wireconnect.AccessServiceEnrolProcedure:        {does: "enrol a machine with a join token", everybody: true, recorded: true},
+	wireconnect.AccessServiceListEventsProcedure:   {does: "read the audit log", takes: core.RoleAdmin},
+	wireconnect.AccessServiceRecordEventsProcedure: {does: "forward audit events to the leader", controllers: true},
 
 	wireconnect.MemberServiceListProcedure:     {does: "list controllers", takes: core.RoleViewer},
 	wireconnect.MemberServiceAddProcedure:      {does: "add controllers", takes: core.RoleAdmin, aside: true},
 	wireconnect.MemberServicePromoteProcedure:  {does: "promote controllers", takes: core.RoleAdmin, aside: true},
 	wireconnect.MemberServiceDemoteProcedure:   {does: "demote controllers", takes: core.RoleAdmin, aside: true},
 	wireconnect.MemberServiceRemoveProcedure:   {does: "remove controllers", takes: core.RoleAdmin, aside: true},
-	wireconnect.MemberServiceTransferProcedure: {does: "hand leadership over", takes: core.RoleAdmin, aside: true},
+	wireconnect.MemberServiceTransferProcedure: {does: "transfer leadership", takes: core.RoleAdmin, aside: true},
 
 	// Everybody's scripts and environments are in a snapshot.
-	wireconnect.SnapshotServiceSaveProcedure:    {does: "save the state", takes: core.RoleAdmin, aside: true},
-	wireconnect.SnapshotServiceRestoreProcedure: {does: "restore the state", takes: core.RoleAdmin},
+	wireconnect.SnapshotServiceSaveProcedure:    {does: "save a snapshot", takes: core.RoleAdmin, aside: true},
+	wireconnect.SnapshotServiceRestoreProcedure: {does: "restore a snapshot", takes: core.RoleAdmin},
 
 	wireconnect.PluginServiceListProcedure:         {does: "list plugins", takes: core.RoleViewer},
 	wireconnect.PluginServiceShowProcedure:         {does: "show a plugin", takes: core.RoleViewer},
-	wireconnect.PluginServiceHistoryProcedure:      {does: "read the history of plugins", takes: core.RoleViewer},
-	wireconnect.PluginServiceReportShadowProcedure: {does: "read how a policy does that is tried", takes: core.RoleViewer},
+	wireconnect.PluginServiceHistoryProcedure:      {does: "read the plugin history", takes: core.RoleViewer},
+	wireconnect.PluginServiceReportShadowProcedure: {does: "read shadow policy reports", takes: core.RoleViewer},
 	wireconnect.PluginServiceInstallProcedure:      {does: "install plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceActivateProcedure:     {does: "activate plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceDeactivateProcedure:   {does: "deactivate plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceRollbackProcedure:     {does: "roll plugins back", takes: core.RoleAdmin},
 	wireconnect.PluginServiceRemoveProcedure:       {does: "remove plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceResetProcedure:        {does: "reset plugins", takes: core.RoleAdmin},
-	wireconnect.PluginServiceFetchProcedure:        {does: "fetch the bytes of plugins", takes: core.RoleAdmin, agents: true},
-	wireconnect.CycleServiceRecordProcedure:        {does: "record what policies are asked", takes: core.RoleAdmin},
+	wireconnect.PluginServiceFetchProcedure:        {does: "download plugin modules", takes: core.RoleAdmin, agents: true},
+	wireconnect.CycleServiceRecordProcedure:        {does: "record scheduling cycles", takes: core.RoleAdmin},
 
 	wireconnect.DataServiceListFeedsProcedure:  {does: "list data feeds", takes: core.RoleViewer, agents: true},
 	wireconnect.DataServiceGetFeedProcedure:    {does: "read a data feed", takes: core.RoleAdmin, feedWriters: true, agents: true},
@@ -135,17 +135,17 @@ func allow(call string, id identity) error {
 	r, known := rights[call]
 	switch {
 	case !known:
-		return core.Errorf(core.Denied, "nothing says who may call %s, so nobody may", call)
+		return core.Errorf(core.Denied, "permission denied: %s has no authorization rule", call)
 	case r.everybody, r.controllers && id.controller, !r.controllers && id.Role >= r.takes, r.agents && id.agent != "":
 		return nil
 	case r.controllers:
-		return core.Errorf(core.Denied, "%s may not %s: controllers do that among themselves", id.User, r.does)
+		return core.Errorf(core.Denied, "permission denied: %s cannot %s; only controllers can", id.User, r.does)
 	case id.agent != "":
-		return core.Errorf(core.Denied, "the agent of node %s may not %s: agents may run jobs, and nothing else", id.agent, r.does)
+		return core.Errorf(core.Denied, "permission denied: the agent of node %s cannot %s; agents can only run jobs", id.agent, r.does)
 	case id.User == stranger.User:
 		return core.Errorf(core.Denied,
 			`not authenticated: cannot %s without the %s role; run "rowel login", or use the Unix socket of a `+
 				"controller or an agent", r.does, r.takes)
 	}
-	return core.Errorf(core.Denied, "user %s may not %s: that takes the role %s, and theirs is %s", id.User, r.does, r.takes, id.Role)
+	return core.Errorf(core.Denied, "permission denied: user %s cannot %s without the %s role (current role: %s)", id.User, r.does, r.takes, id.Role)
 }

@@ -126,7 +126,7 @@ func TestRightsOfEveryRole(t *testing.T) {
 			if denied == may {
 				t.Errorf("%s may %s: the table says %v, the answer %.200q", who.name, r.does, may, answer)
 			}
-			if denied && !r.controllers && who.role < r.takes && !strings.Contains(answer, "takes the role "+r.takes.String()) {
+			if denied && !r.controllers && who.role < r.takes && !strings.Contains(answer, "without the "+r.takes.String()+" role") {
 				t.Errorf("%s is not told which role it takes to %s: %.200q", who.name, r.does, answer)
 			}
 		}
@@ -147,7 +147,7 @@ func TestRightsOfMachines(t *testing.T) {
 			replica.server.config.Credentials = credentials
 			answer := replica.callOn(t, replica.shows(pki.Holder{Cluster: "prod", Role: role, Name: "n1"}), method, job)
 			// Enrol refuses a token that is none in other words.
-			if denied := strings.Contains(answer, " may not ") || strings.Contains(answer, "not authenticated"); denied == may {
+			if denied := strings.Contains(answer, " cannot "+r.does) || strings.Contains(answer, "not authenticated"); denied == may {
 				t.Errorf("a machine with the role %q may %s: the table says %v, the answer %.200q", role, r.does, may, answer)
 			}
 		}
@@ -285,11 +285,11 @@ func TestJobsRunAsWhoSubmitsThem(t *testing.T) {
 		want     string // uid:gid, or a part of the error
 	}{
 		{"a user", bob, 7001, 7001, "7001:7001"},
-		{"a user as root", bob, 0, 7001, "may not submit jobs of uid 0"},
-		{"a user in root's group", bob, 7001, 0, "not in group 0"},
+		{"a user as root", bob, 0, 7001, "cannot submit jobs as uid 0"},
+		{"a user in root's group", bob, 7001, 0, "not a member of the job's group 0"},
 		{"a user from elsewhere, who is another one there", remote, 501, 20, "7001:7001"},
 		{"root for a user", identity{User: "root", Role: core.RoleAdmin, local: true, Anybody: true}, 7001, 7001, "7001:7001"},
-		{"an admin without an account on the controller", identity{User: "eve", UID: noID, GID: noID, Role: core.RoleAdmin}, 0, 0, "not known on controller ctl-1"},
+		{"an admin without an account on the controller", identity{User: "eve", UID: noID, GID: noID, Role: core.RoleAdmin}, 0, 0, "not found on controller ctl-1"},
 	} {
 		spec := core.JobSpec{User: "anna", UID: tc.uid, GID: tc.gid}
 		got := fmt.Sprint(r.server.sign(tc.id, &spec))

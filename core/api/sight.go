@@ -38,7 +38,7 @@ func (v sight) touch(job *core.Job) error {
 	if v.owns(job) {
 		return nil
 	}
-	return core.Errorf(core.Denied, "job %s belongs to somebody else: its output is for them and for operators", job.DisplayID())
+	return core.Errorf(core.Denied, "permission denied: job %s belongs to another user; reading its output requires the operator role", job.DisplayID())
 }
 
 // whole reports whether the caller sees all of a job's record.
@@ -53,7 +53,7 @@ func (v sight) look(jobs []*core.Job) error {
 	}
 	for _, job := range jobs {
 		if !v.owns(job) {
-			return core.Errorf(core.Denied, "job %s is somebody else's: this cluster shows users their own", job.DisplayID())
+			return core.Errorf(core.Denied, "permission denied: job %s belongs to another user, and jobs are private in this cluster", job.DisplayID())
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 	case s.restores <- struct{}{}:
 		defer func() { <-s.restores }()
 	default:
-		return nil, core.Errorf(core.Exhausted, "a state is being restored through controller %s already: wait until it is done", s.config.Name)
+		return nil, core.Errorf(core.Exhausted, "a restore is already in progress on controller %s: wait until it finishes", s.config.Name)
 	}
 	header, snapshot, err := rpc.SnapshotUpload.Receive(stream)
 	if err != nil {
@@ -54,13 +54,13 @@ func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreS
 		return nil, err
 	}
 	if unpacked.Foreign && !header.GetForeign() {
-		return nil, core.Errorf(core.Conflict, "the snapshot is of another cluster, %s: nothing was changed. rowel snapshot restore --foreign takes it all the same", unpacked.ClusterID)
+		return nil, core.Errorf(core.Conflict, "the snapshot belongs to another cluster, %s: nothing was changed; use rowel snapshot restore --foreign to restore it anyway", unpacked.ClusterID)
 	}
 	if err := s.config.Admit(); err != nil {
-		return nil, core.Errorf(core.KindOf(err), "nothing is restored: %w", err)
+		return nil, core.Errorf(core.KindOf(err), "nothing was restored: %w", err)
 	}
 	name := rand.Text()
-	s.log.Warn("the state is about to be restored", "user", id.User, "cluster_id", unpacked.ClusterID, "sha256", unpacked.SHA256, "bytes", len(snapshot))
+	s.log.Warn("restoring state from a snapshot", "user", id.User, "cluster_id", unpacked.ClusterID, "sha256", unpacked.SHA256, "bytes", len(snapshot))
 	if err := s.proposePieces(ctx, core.BeginUpload{Upload: name, SHA256: unpacked.SHA256, Snapshot: true}, unpacked.State); err != nil {
 		return nil, nothingRestored(err)
 	}
@@ -71,7 +71,7 @@ func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreS
 		return nil, err
 	}
 	restored := result.(core.Restored)
-	s.log.Warn("the state was restored", "user", id.User, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)
+	s.log.Warn("state restored from a snapshot", "user", id.User, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)
 	return &wire.RestoreSnapshotResponse{
 		Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
 	}, nil

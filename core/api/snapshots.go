@@ -53,7 +53,7 @@ func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire
 		return err
 	}
 	defer snapshot.Close()
-	s.log.Info("state is being saved", "user", id.User, "bytes", size)
+	s.log.Info("saving a snapshot", "user", id.User, "bytes", size)
 	return sendSnapshot(stream, snapshot, size)
 }
 

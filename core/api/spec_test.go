@@ -45,7 +45,7 @@ func TestSpecWithAPluginThatFailsIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	spec.Partitions = append(spec.Partitions, core.Partition{Name: "next", Plugins: []core.PluginUse{{Name: "bad", Version: "1.0.0"}}})
-	if _, err := client.ReplaceSpec(t.Context(), spec, seen, false); err == nil || !strings.Contains(err.Error(), "failed when it was tried") {
+	if _, err := client.ReplaceSpec(t.Context(), spec, seen, false); err == nil || !strings.Contains(err.Error(), "failed its activation test") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -38,7 +38,7 @@ func (s jobService) FollowSteps(ctx context.Context, request *connect.Request[wi
 	}
 	id := callerOf(ctx)
 	if id.UID == noID {
-		return core.Errorf(core.Denied, "controller %s knows no account of user %s, so no job is theirs", s.config.Name, id.User)
+		return core.Errorf(core.Denied, "permission denied: controller %s has no account for user %s, so it cannot verify who owns the job", s.config.Name, id.User)
 	}
 	return s.config.Agents.FollowSteps(ctx, request.Msg.GetCaller(), id.UID, stream.Send)
 }

@@ -44,7 +44,7 @@ func FuzzStrangersRequest(f *testing.F) {
 		r.server.limiter = ratelimit.Limiter{} // it may ask as often as it likes
 		answer := httptest.NewRecorder()
 		handler.ServeHTTP(answer, request.WithContext(context.WithValue(t.Context(), connectionKey{}, conn)))
-		if said := answer.Body.String() + answer.Header().Get("Grpc-Message"); strings.Contains(said, "the controller failed") {
+		if said := answer.Body.String() + answer.Header().Get("Grpc-Message"); strings.Contains(said, "internal error in") {
 			t.Errorf("%s: %s", call, said)
 		}
 	})

@@ -131,15 +131,15 @@ func TestRemoteCallersAreWhomTheirCertificatesName(t *testing.T) {
 		want string // in the refusal; empty: it may
 	}{
 		{"an operator", s.as(pki.User, "ann", now), ""},
-		{"a user", s.as(pki.User, "bob", now), "user bob may not drain nodes: that takes the role operator, and theirs is user"},
-		{"an agent", s.as(pki.Agent, "n1", now), "agents may run jobs, and nothing else"},
+		{"a user", s.as(pki.User, "bob", now), "permission denied: user bob cannot drain nodes without the operator role (current role: user)"},
+		{"an agent", s.as(pki.Agent, "n1", now), "agents can only run jobs"},
 		{"nobody", WithTLS(s.trust.Client(nil)), "not authenticated"},
-		{"an operator of another cluster", test.as(pki.User, "ann", now), "and this is cluster prod"},
-		{"an operator of yesterday", s.as(pki.User, "ann", now.Add(-24*time.Hour)), "has expired on"},
+		{"an operator of another cluster", test.as(pki.User, "ann", now), "but this is cluster prod"},
+		{"an operator of yesterday", s.as(pki.User, "ann", now.Add(-24*time.Hour)), "expired on"},
 		{"an operator by another authority", func(m *rpc.Options) {
 			stranger.as(pki.User, "ann", now)(m)
 			m.TLS.VerifyConnection = nil // it is the server that judges here
-		}, "signed by no authority that is trusted"},
+		}, "not signed by a trusted CA"},
 	} {
 		err := r.clientAs(tc.as).Drain(t.Context(), []string{"n1"}, "test")
 		if tc.want == "" && err != nil || tc.want != "" && (core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), tc.want)) {
@@ -208,7 +208,7 @@ func TestClientRefusesAControllerThatIsNone(t *testing.T) {
 	s, other := newSite(t), newSite(t)
 	impostor := other.secured("ctl-1", state.New(), &sync.Mutex{})
 	_, err := impostor.clientAs(s.as(pki.User, "ann", time.Now())).Jobs(t.Context(), JobFilter{})
-	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "no authority that is trusted") || strings.Contains(err.Error(), "is one running?") {
+	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "not signed by a trusted CA") || strings.Contains(err.Error(), "check that one is running") {
 		t.Errorf("got %v", err)
 	}
 	plain := alone(t, false)
@@ -235,7 +235,7 @@ func TestIDTokensStandForTheirUsersButNotForRoot(t *testing.T) {
 	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{Operators: []string{"ann"}}}})
 	r.must(core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 8, MemoryMiB: 1024}, Agent: "a"})
 	for token, want := range map[string]string{
-		"good.ann": "", "good.bob": "takes the role operator", "good.root": "who is root here", "good.a b": "names nobody", "bad": "does not count",
+		"good.ann": "", "good.bob": "without the operator role", "good.root": "who is root here", "good.a b": "no valid user name", "bad": "does not count",
 	} {
 		client, err := NewClient([]string{r.address}, 2*time.Second, WithTLS(s.trust.Client(nil)), WithToken(token))
 		if err != nil {

@@ -25,7 +25,7 @@ func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 		return nil, shown, core.Errorf(core.Denied, "invalid token: it was revoked, used, or created by another cluster")
 	}
 	if !token.ExpiresAt.After(time.Now()) {
-		return nil, shown, core.Errorf(core.Denied, "the token has expired on %s", token.ExpiresAt.Format(time.RFC3339))
+		return nil, shown, core.Errorf(core.Denied, "the token expired on %s", token.ExpiresAt.Format(time.RFC3339))
 	}
 	return token, shown, nil
 }

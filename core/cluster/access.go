@@ -29,16 +29,16 @@ func (r *Rules) invalidAccount(key Key) Verdict {
 	}
 	if user := r.users[key.User]; len(r.users) > 0 && r.membership(key.User, key.Account) == nil {
 		if user == nil {
-			return Because(core.ReasonInvalidAccount, "user %.80s has no account in this cluster: ask its operators for one", key.User)
+			return Because(core.ReasonInvalidAccount, "user %.80s has no account in this cluster: ask an operator for one", key.User)
 		}
 		var names []string
 		for i := range user.Accounts {
 			names = append(names, user.Accounts[i].Account)
 		}
-		return Because(core.ReasonInvalidAccount, "user %s is not in account %.80q, but in: %s", key.User, key.Account, list(names))
+		return Because(core.ReasonInvalidAccount, "user %s is not a member of account %.80q; the user's accounts: %s", key.User, key.Account, list(names))
 	}
 	if r.accounts[key.Account] == nil {
-		return Because(core.ReasonInvalidAccount, "account %.80q does not exist: name one with --account, of: %s", key.Account, listed(r.accounts))
+		return Because(core.ReasonInvalidAccount, "account %.80q does not exist; use --account with one of: %s", key.Account, listed(r.accounts))
 	}
 	return Verdict{}
 }
@@ -49,14 +49,14 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 		return Verdict{}
 	}
 	if r.qos[key.QOS] == nil {
-		return Because(core.ReasonInvalidQOS, "QOS %.80q does not exist; there are: %s", key.QOS, listed(r.qos))
+		return Because(core.ReasonInvalidQOS, "QOS %.80q does not exist; this cluster has: %s", key.QOS, listed(r.qos))
 	}
 	for a := r.accounts[key.Account]; a != nil; a = a.parent {
 		if len(a.QOS) == 0 {
 			continue
 		}
 		if !slices.Contains(a.QOS, key.QOS) {
-			return Because(core.ReasonInvalidQOS, "account %s may not ask for QOS %s, but for: %s", key.Account, key.QOS, list(a.QOS))
+			return Because(core.ReasonInvalidQOS, "account %s is not allowed to use QOS %s; allowed: %s", key.Account, key.QOS, list(a.QOS))
 		}
 		break
 	}
@@ -76,10 +76,10 @@ func (r *Rules) keptOut(p *Partition, key Key) Verdict {
 		{p.Allow.Users, p.Deny.Users, func(l []string) bool { return slices.Contains(l, key.User) }, "user " + key.User, core.ReasonPartitionConfig},
 	} {
 		if len(rule.allow) > 0 && !rule.in(rule.allow) {
-			return Because(rule.reason, "partition %s takes no jobs of %s: it is for %s", p.Name, rule.who, list(rule.allow))
+			return Because(rule.reason, "partition %s does not allow %s; allowed: %s", p.Name, rule.who, list(rule.allow))
 		}
 		if rule.in(rule.deny) {
-			return Because(rule.reason, "partition %s takes no jobs of %s", p.Name, rule.who)
+			return Because(rule.reason, "partition %s does not allow %s", p.Name, rule.who)
 		}
 	}
 	return Verdict{}

@@ -71,9 +71,9 @@ func (c *Class) Standing(job *core.JobSpec, nodes uint32) Verdict {
 	}
 	switch c.Partition.State {
 	case core.PartitionDown:
-		return Because(core.ReasonPartitionDown, "partition %s starts no jobs: it is down", c.Partition.Name)
+		return Because(core.ReasonPartitionDown, "partition %s is down", c.Partition.Name)
 	case core.PartitionInactive:
-		return Because(core.ReasonPartitionInactive, "partition %s starts no jobs: it is inactive", c.Partition.Name)
+		return Because(core.ReasonPartitionInactive, "partition %s is inactive", c.Partition.Name)
 	}
 	return c.tooMuch(job, nodes)
 }
@@ -83,11 +83,11 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	p := c.Partition
 	switch limit := time.Duration(p.MaxTime); {
 	case limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit):
-		return Because(core.ReasonPartitionTimeLimit, "partition %s lets jobs run for at most %v: ask for less with --time", p.Name, p.MaxTime)
+		return Because(core.ReasonPartitionTimeLimit, "partition %s has a maximum time limit of %v: request less with --time", p.Name, p.MaxTime)
 	case p.MaxNodes > 0 && nodes > p.MaxNodes:
-		return Because(core.ReasonPartitionNodeLimit, "partition %s gives a job at most %d nodes, not %d", p.Name, p.MaxNodes, nodes)
+		return Because(core.ReasonPartitionNodeLimit, "partition %s allows at most %d nodes per job, not %d", p.Name, p.MaxNodes, nodes)
 	case nodes < p.MinNodes:
-		return Because(core.ReasonPartitionNodeLimit, "partition %s is for jobs of %d nodes or more, not %d", p.Name, p.MinNodes, nodes)
+		return Because(core.ReasonPartitionNodeLimit, "partition %s requires at least %d nodes per job, not %d", p.Name, p.MinNodes, nodes)
 	}
 	if len(c.perJob)+len(c.held) == 0 && job.On().Licenses == "" {
 		return Verdict{}
@@ -110,9 +110,9 @@ func (l *Limit) exceeded(asked uint64) Verdict {
 		of = "account " + l.Name
 	}
 	if l.Measure == Wall {
-		return Because(l.Reason, "%s lets a job run for at most %v: ask for less with --time", of, core.Duration(time.Duration(l.Most)*time.Second))
+		return Because(l.Reason, "%s has a maximum time limit of %v: request less with --time", of, core.Duration(time.Duration(l.Most)*time.Second))
 	}
-	return Because(l.Reason, "%s gives a job at most %d %s, not %d", of, l.Most, l.what(), asked)
+	return Because(l.Reason, "%s allows at most %d %s per job, not %d", of, l.Most, l.what(), asked)
 }
 
 // unlicensed returns why the cluster could never give a job its licenses.
@@ -121,7 +121,7 @@ func (c *Class) unlicensed(d *Demand) Verdict {
 		at := slices.IndexFunc(c.licenses, func(l Limit) bool { return l.Name == gresName(item) })
 		switch {
 		case at < 0:
-			return Because(core.ReasonLicenses, "the cluster has no license %.80q: --licenses names those in its specification", gresName(item))
+			return Because(core.ReasonLicenses, "license %.80q does not exist: --licenses takes names from the cluster's specification", gresName(item))
 		case uint64(item.Count) > c.licenses[at].Most:
 			return Because(core.ReasonLicenses, "the cluster has %d of license %s, not %d", c.licenses[at].Most, gresName(item), item.Count)
 		}

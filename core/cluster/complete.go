@@ -55,7 +55,7 @@ func (c *Class) complete(job *core.JobSpec) {
 func (c *Class) Admit(job *core.JobSpec) error {
 	if c.forbidden == (Verdict{}) {
 		if state := c.Partition.State; state == core.PartitionDrain || state == core.PartitionInactive {
-			return core.Errorf(core.Conflict, "partition %s takes no new jobs: its state is %s", c.Partition.Name, state)
+			return core.Errorf(core.Conflict, "partition %s does not accept new jobs: its state is %s", c.Partition.Name, state)
 		}
 	}
 	return c.Keep(job)

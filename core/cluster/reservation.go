@@ -89,11 +89,11 @@ func over(job *core.JobSpec, start, by time.Time) bool {
 func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
 	switch {
 	case r.Maintenance || !slices.Contains(r.Users, job.User) && !rules.below(job.Account, r.Accounts):
-		return Because(core.ReasonReservation, "reservation %s is not for user %s with account %q", r.Name, job.User, job.Account)
+		return Because(core.ReasonReservation, "reservation %s does not allow user %s with account %q", r.Name, job.User, job.Account)
 	case !at.Before(r.End):
-		return Because(core.ReasonReservationDeleted, "reservation %s is over", r.Name)
+		return Because(core.ReasonReservationDeleted, "reservation %s has ended", r.Name)
 	case !over(job, r.Start, r.End):
-		return Because(core.ReasonReservation, "the job could run for longer than reservation %s lasts: ask for less with --time", r.Name)
+		return Because(core.ReasonReservation, "the job's time limit is longer than reservation %s: request less with --time", r.Name)
 	}
 	return Verdict{}
 }
@@ -107,7 +107,7 @@ func (r *reservation) holds(rules *Rules, job *core.JobSpec, at time.Time) Verdi
 	case at.Before(r.Start):
 		return Because(core.ReasonReservation, "reservation %s begins at %s", r.Name, r.Start.Format(time.RFC3339))
 	case !over(job, at, r.End):
-		return Because(core.ReasonReservation, "reservation %s ends at %s, before the job might: ask for less with --time",
+		return Because(core.ReasonReservation, "reservation %s ends at %s, before the job's time limit: request less with --time",
 			r.Name, r.End.Format(time.RFC3339))
 	}
 	return Verdict{}

@@ -77,9 +77,9 @@ func (k *checker) identity() {
 	case t.Lifetime != 0 && t.Lifetime < 10*time.Second:
 		k.addf("tls.lifetime", "must be at least 10s")
 	case t.Enabled() && (t.JoinTokenFile == "" || t.Cert != "" || t.Key != "") && (t.CA == "" || t.Cert == "" || t.Key == ""):
-		k.addf("tls", "needs ca, cert and key: rowel tls init and rowel tls issue make them")
+		k.addf("tls", "requires ca, cert and key: create them with rowel tls init and rowel tls issue")
 	case t.Enabled() && k.Insecure:
-		k.addf("insecure", "is true beside a tls block: leave one of the two out")
+		k.addf("insecure", "conflicts with the tls block: remove one of them")
 	}
 }
 
@@ -87,7 +87,7 @@ func (k *checker) oidc() {
 	o := k.OIDC
 	if o.Issuer == "" {
 		if o.Audience != "" {
-			k.addf("oidc.audience", "is set, and oidc.issuer is not: nobody's tokens would count")
+			k.addf("oidc.audience", "requires oidc.issuer")
 		}
 		return
 	}
@@ -96,11 +96,11 @@ func (k *checker) oidc() {
 		k.addf("oidc.issuer", "%.200q must be the provider's URL, beginning with https://", o.Issuer)
 	}
 	if o.Audience == "" {
-		k.addf("oidc.audience", "must be the client ID that the provider's tokens for this cluster are for")
+		k.addf("oidc.audience", "must be the client ID that the provider issues this cluster's tokens for")
 	}
 	k.notEmpty("oidc.user_claim", o.UserClaim)
 	if !k.TLS.Enabled() {
-		k.addf("oidc", "needs a tls block: people show tokens to nobody in the clear")
+		k.addf("oidc", "requires a tls block: tokens are never sent unencrypted")
 	}
 }
 
@@ -130,7 +130,7 @@ func (k *checker) listeners() {
 		}
 		_, port, _ := net.SplitHostPort(l.address)
 		if first, taken := ports[l.address]; taken && l.enabled && port != "0" {
-			k.addf(l.key, "%q is the address of %s already: choose another port", l.address, first)
+			k.addf(l.key, "%q is already used by %s: choose another port", l.address, first)
 		} else if l.enabled {
 			ports[l.address] = l.key
 		}
@@ -159,16 +159,16 @@ func (k *checker) raft() {
 	}
 	switch {
 	case r.BootstrapExpect < 0:
-		k.addf("raft.bootstrap_expect", "must be 1 or more, not %d; leave it out for all peers and this controller", r.BootstrapExpect)
+		k.addf("raft.bootstrap_expect", "must be 1 or more, not %d; omit it to expect all peers and this controller", r.BootstrapExpect)
 	case r.JoinOnly && r.BootstrapExpect > 0:
-		k.addf("raft.bootstrap_expect", "%d controllers are to make a cluster, and raft.join_only says that this one makes none: leave one of the two out", r.BootstrapExpect)
+		k.addf("raft.bootstrap_expect", "the value %d conflicts with raft.join_only: remove one of them", r.BootstrapExpect)
 	case k.sound("raft.peers", "raft.advertise", "raft.listen") && r.BootstrapExpect > founders:
-		k.addf("raft.bootstrap_expect", "%d controllers cannot come together: raft.peers and this one are %d; list them all there", r.BootstrapExpect, founders)
+		k.addf("raft.bootstrap_expect", "expects %d controllers, but raft.peers and this controller make %d: list all controllers in raft.peers", r.BootstrapExpect, founders)
 	}
 	k.atLeast("raft.heartbeat_timeout", r.HeartbeatTimeout, minTimeout)
 	k.atLeast("raft.election_timeout", r.ElectionTimeout, minTimeout)
 	if k.sound("raft.heartbeat_timeout", "raft.election_timeout") && r.ElectionTimeout < r.HeartbeatTimeout {
-		k.addf("raft.election_timeout", "%v is shorter than raft.heartbeat_timeout, %v: make it as long or longer", r.ElectionTimeout, r.HeartbeatTimeout)
+		k.addf("raft.election_timeout", "%v is shorter than raft.heartbeat_timeout, %v: make it at least as long", r.ElectionTimeout, r.HeartbeatTimeout)
 	}
 	k.positive("raft.snapshot_threshold", r.SnapshotThreshold)
 	k.atLeast("raft.snapshot_interval", r.SnapshotInterval, time.Second)
@@ -195,7 +195,7 @@ func (k *checker) agent() {
 		}
 	}
 	if k.Agent.CPUs < 0 || k.Agent.CPUs > core.MaxCPUsPerTask {
-		k.addf("agent.cpus", "must be from 1 to %d, or 0 for what the machine has, not %d", core.MaxCPUsPerTask, k.Agent.CPUs)
+		k.addf("agent.cpus", "must be from 1 to %d, or 0 to detect it, not %d", core.MaxCPUsPerTask, k.Agent.CPUs)
 	}
 	if socket := k.Agent.Socket; socket == NoSocket && k.Agent.LoginOnly {
 		k.addf("agent.socket", "cannot be %q with agent.login_only: the agent would have nothing to do", NoSocket)
@@ -206,7 +206,7 @@ func (k *checker) agent() {
 		k.addf("agent.unkillable_timeout", "must be positive, not %v", k.Agent.UnkillableTimeout)
 	}
 	if k.Agent.KillWait < 0 {
-		k.addf("agent.kill_wait", "must not be negative, as %v is", k.Agent.KillWait)
+		k.addf("agent.kill_wait", "must not be negative, got %v", k.Agent.KillWait)
 	}
 	if _, err := core.ParseGres(k.Agent.Gres); err != nil {
 		k.addf("agent.gres", "%v", err)
@@ -222,7 +222,7 @@ func (k *checker) agent() {
 	}
 	k.oneOf("agent.control_groups", k.Agent.Groups, GroupsAuto, GroupsOff, GroupsRequired)
 	if k.Agent.MaxProcs < 0 {
-		k.addf("agent.max_processes", "must be positive, or 0 for any number, not %d", k.Agent.MaxProcs)
+		k.addf("agent.max_processes", "must be positive, or 0 for no limit, not %d", k.Agent.MaxProcs)
 	}
 }
 
@@ -255,7 +255,7 @@ func (k *checker) limits() {
 	k.positive("scheduler.max_jobs_per_cycle", k.Scheduler.MaxJobsPerCycle)
 	k.atLeast("jobs.retention", k.Jobs.Retention, time.Second)
 	if age := k.Accounting.MaxAge; age != 0 && age < k.Jobs.Retention && k.sound("jobs.retention") {
-		k.addf("accounting.max_age", "%v is less than the %v that jobs.retention keeps in the state: \"0s\" keeps jobs for ever", age, k.Jobs.Retention)
+		k.addf("accounting.max_age", `%v is shorter than jobs.retention, %v: raise it, or use "0s" to keep jobs forever`, age, k.Jobs.Retention)
 	}
 	if k.Accounting.MaxSize != 0 {
 		k.between("accounting.max_size", k.Accounting.MaxSize, MiB, 1<<50)
@@ -274,7 +274,7 @@ func (k *checker) seeds() {
 	for i, seed := range k.Seeds {
 		key := "plugin." + seed.Name
 		if !seedName.MatchString(seed.Name) {
-			k.addf(key, "%.80q is no plugin's name: lower-case letters, digits and '-', at most 63", seed.Name)
+			k.addf(key, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", seed.Name)
 		}
 		if slices.ContainsFunc(k.Seeds[:i], func(s Seed) bool { return s.Name == seed.Name }) {
 			continue // decoding has said so
@@ -300,7 +300,7 @@ func (k *checker) addresses(key string, list []string) {
 		if err := checkDial(address); err != nil {
 			k.addf(key, "%v", err)
 		} else if slices.Contains(list[:i], address) {
-			k.addf(key, "names %q twice: name each controller once", address)
+			k.addf(key, "lists %q twice: list each controller once", address)
 		}
 	}
 }
@@ -333,11 +333,11 @@ func (k *checker) oneOf(key, value string, valid ...string) {
 	if slices.Contains(valid, value) {
 		return
 	}
-	remedy := "valid: " + strings.Join(valid, ", ")
+	remedy := "valid values are " + strings.Join(valid, ", ")
 	if near := nearest(value, valid); near != "" {
 		remedy = "did you mean " + near + "?"
 	}
-	k.addf(key, "%.80q is not known: %s", value, remedy)
+	k.addf(key, "invalid value %.80q: %s", value, remedy)
 }
 
 // checkListen checks host:port where the host may be empty and port 0 means any free one.
@@ -355,9 +355,9 @@ func checkDial(address string) error {
 	}
 	switch host, port, _ := net.SplitHostPort(address); {
 	case host == "":
-		return fmt.Errorf("%q has no host: others must be able to connect to it", address)
+		return fmt.Errorf("%q has no host: other machines must be able to connect to it", address)
 	case port == "0":
-		return fmt.Errorf("%q has port 0: others must be able to connect to it", address)
+		return fmt.Errorf("%q has port 0: other machines must be able to connect to it", address)
 	}
 	return nil
 }
@@ -369,7 +369,7 @@ func checkPort(address string) error {
 		return errors.New("is not an address")
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || strconv.FormatUint(n, 10) != port {
-		return errors.New("has no port from 0 to 65535")
+		return errors.New("has no valid port (0 to 65535)")
 	}
 	return nil
 }

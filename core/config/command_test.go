@@ -13,7 +13,7 @@ func TestInvalidCommands(t *testing.T) {
 		argv + `timeout = "0s"`:      "command.a.timeout",
 		argv + `max_output = "1GiB"`: "command.a.max_output",
 		argv + `env = {"A=B" = "c"}`: "invalid variable name",
-		argv + "}\ncommand \"a\" {":  "appears twice",
+		argv + "}\ncommand \"a\" {":  "duplicate block",
 	} {
 		if _, err := Parse("config.hcl", []byte("command \"a\" {\n"+body+"\n}\n")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", body, err, want)

@@ -201,7 +201,7 @@ func (p Plugins) Keys() ([]minisign.PublicKey, error) {
 	for _, text := range p.TrustedKeys {
 		var key minisign.PublicKey
 		if err := key.UnmarshalText([]byte(text)); err != nil {
-			return nil, fmt.Errorf("%.80q is no public key of minisign: copy the second line of its .pub file", text)
+			return nil, fmt.Errorf("invalid minisign public key %.80q: copy the second line of its .pub file", text)
 		}
 		keys = append(keys, key)
 	}

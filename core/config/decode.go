@@ -70,7 +70,7 @@ func (d *decoder) labelled(block *hclsyntax.Block, list reflect.Value, key strin
 
 func (d *decoder) nested(block *hclsyntax.Block, target reflect.Value, key string) {
 	if first, twice := d.source.keys[key]; twice {
-		d.problems.add(block.TypeRange, key, "appears twice: put its keys into the block in line %d", first.Start.Line)
+		d.problems.add(block.TypeRange, key, "duplicate block: merge its keys into the block in line %d", first.Start.Line)
 		return
 	}
 	d.source.keys[key] = block.TypeRange
@@ -250,7 +250,7 @@ func assignJSON(field *JSON, value cty.Value) error {
 func toJSON(value cty.Value) ([]byte, error) {
 	text, err := ctyjson.Marshal(value, value.Type())
 	if err != nil {
-		return nil, fmt.Errorf("must be a value that JSON has: %w", err)
+		return nil, fmt.Errorf("must be representable as JSON: %w", err)
 	}
 	return text, nil
 }

@@ -3,7 +3,7 @@ package config
 import "net"
 
 // withoutTLS ends the refusals of what would put a process on a network in the clear.
-const withoutTLS = "without TLS: give it certificates in the tls block (rowel tls makes them, docs/security.md says how), or set insecure = true on a network where you trust everybody"
+const withoutTLS = "without TLS: configure certificates in the tls block (see rowel tls and docs/security.md), or set insecure = true on a trusted network"
 
 // CheckController reports what is wrong for a process that runs a controller, beyond
 // what Parse has checked. The error is Problems.
@@ -12,9 +12,9 @@ func (c *Config) CheckController() error {
 	if c.TLS.JoinTokenFile != "" && c.TLS.Cert == "" {
 		k.addf("tls.join_token_file", `is for agents only: get a controller's certificate with "rowel join"`)
 	}
-	k.closed("api.listen", "would serve the network", c.ListenAPI())
-	k.closed("raft.listen", "would serve the network", c.ListenRaft())
-	k.closed("raft.peers", "would be spoken to", c.Raft.Peers...)
+	k.closed("api.listen", "would be served on the network", c.ListenAPI())
+	k.closed("raft.listen", "would be served on the network", c.ListenRaft())
+	k.closed("raft.peers", "would be contacted", c.Raft.Peers...)
 	return k.problems.err()
 }
 
@@ -25,7 +25,7 @@ func (c *Config) CheckAgent() error {
 	if len(c.Agent.Controllers) == 0 {
 		k.addf("agent.controllers", `is empty: name the controllers, such as ["ctl-1.example.org:6817"]`)
 	}
-	k.closed("agent.controllers", "would be spoken to", withoutSockets(c.Agent.Controllers)...)
+	k.closed("agent.controllers", "would be contacted", withoutSockets(c.Agent.Controllers)...)
 	return k.problems.err()
 }
 

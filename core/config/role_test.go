@@ -50,11 +50,11 @@ func TestControllerOffLoopbackNeedsTLS(t *testing.T) {
 func TestTLSTakesAllItsFilesAndNoInsecure(t *testing.T) {
 	c := config.Default()
 	c.TLS = config.TLS{CA: "ca.pem"}
-	wants(t, c.Check(), "tls: needs ca, cert and key")
+	wants(t, c.Check(), "tls: requires ca, cert and key")
 	c.TLS = config.TLS{CA: "ca.pem", Cert: "cert.pem", Key: "key.pem"}
 	wants(t, c.Check())
 	c.Insecure = true
-	wants(t, c.Check(), "insecure: is true beside a tls block")
+	wants(t, c.Check(), "insecure: conflicts with the tls block")
 }
 
 // TestListenersOpenUpWithWhatProtectsThem: with no configuration at all, one controller
@@ -90,7 +90,7 @@ raft {
 }`)
 	wants(t, c.CheckController())
 	c.Raft.JoinOnly = true
-	wants(t, c.Check(), "raft.bootstrap_expect: 3 controllers are to make a cluster", "raft.join_only")
+	wants(t, c.Check(), "raft.bootstrap_expect: the value 3 conflicts", "raft.join_only")
 	c.Raft.BootstrapExpect = 0
 	wants(t, c.Check())
 }

@@ -64,7 +64,7 @@ func decodeJSON(src []byte, spec *core.ClusterSpec) error {
 		return err
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("more follows behind the specification")
+		return errors.New("unexpected data after the specification")
 	}
 	return nil
 }

@@ -85,7 +85,7 @@ func toCty(value reflect.Value) cty.Value {
 				return config
 			}
 		}
-		panic(fmt.Sprintf("config: a checked specification has a value that is no JSON: %v", err))
+		panic(fmt.Sprintf("config: a validated specification has a value that is not JSON: %v", err))
 	case encoding.TextMarshaler:
 		if text, err := v.MarshalText(); err == nil {
 			return cty.StringVal(string(text))

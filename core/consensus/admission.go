@@ -124,7 +124,7 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	case transport.PurposeCompare:
 		return m.answerComparison(h)
 	default:
-		return fmt.Errorf("unknown purpose %d: is this rowel older than the one that asks?", p)
+		return fmt.Errorf("unknown connection purpose %d: this controller may be older than its peer", p)
 	}
 }
 
@@ -133,7 +133,7 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 func (m *Member) admitRaft(h transport.Hello) error {
 	self := m.ServerID()
 	if h.Cluster == "" {
-		return fmt.Errorf("server %s belongs to no cluster: it takes no part in Raft", h.SenderID)
+		return fmt.Errorf("controller %s belongs to no cluster and cannot take part in Raft", h.SenderID)
 	}
 	if err := m.refuseReplaced(h); err != nil {
 		return err
@@ -144,10 +144,10 @@ func (m *Member) admitRaft(h transport.Hello) error {
 		}
 	}
 	if cluster := m.identity.get().Cluster; cluster != "" && h.Cluster != cluster {
-		return fmt.Errorf("server %s is of cluster %s, this is server %s of cluster %s", h.SenderID, h.Cluster, self, cluster)
+		return fmt.Errorf("cluster ID mismatch: controller %s belongs to cluster %s, this is controller %s of cluster %s", h.SenderID, h.Cluster, self, cluster)
 	}
 	if h.TargetID != self {
-		return fmt.Errorf("this is server %s, not %s: that one's disk is gone, or the address is another's now", self, h.TargetID)
+		return fmt.Errorf("server ID mismatch: this is controller %s, not %s, which has lost its data directory or changed its address", self, h.TargetID)
 	}
 	m.hear(h.Cluster, h.Members) // raft's leader goes on for a while with who was removed
 	return m.takePart()

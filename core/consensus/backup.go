@@ -43,7 +43,7 @@ func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error)
 func (m *Member) openTaken(future raft.SnapshotFuture) (io.ReadCloser, int64, error) {
 	err := future.Error()
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		return nil, 0, core.Errorf(core.Unavailable, "this server has no state yet")
+		return nil, 0, core.Errorf(core.Unavailable, "this controller has no state yet")
 	}
 	var meta *raft.SnapshotMeta
 	var snapshot io.ReadCloser

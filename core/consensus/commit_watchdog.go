@@ -154,11 +154,11 @@ func (w *commitWatchdog) forceElection(r *raft.Raft) {
 	if err != nil || len(answering) <= len(servers.voters())/2 {
 		return
 	}
-	m.logger.Warn("handing leadership over because commits are stalled", "server", string(target.ID))
+	m.logger.Warn("transferring leadership because commits are stalled", "server", string(target.ID))
 	m.wg.Go(func() {
 		err := m.transport().TimeoutNow(target.ID, target.Address, campaignRequest(), &raft.TimeoutNowResponse{})
 		if err != nil {
-			m.logger.Warn("leadership not handed over", "server", string(target.ID), "error", err)
+			m.logger.Warn("leadership transfer failed", "server", string(target.ID), "error", err)
 		}
 	})
 }

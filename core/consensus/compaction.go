@@ -82,7 +82,7 @@ func (c *compactor) run(ctx context.Context) {
 			c.logged = ""
 		} else if err.Error() != c.logged && ctx.Err() == nil && !m.life.isDead() {
 			c.logged = err.Error()
-			m.logger.Warn("the log was not compacted, it will be tried again", "error", err)
+			m.logger.Warn("log compaction failed, will retry", "error", err)
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (c *compactor) look(r *raft.Raft) error {
 	}
 	c.rest(now)
 	if err := c.trail(r); err != nil {
-		return fmt.Errorf("decide what stays of the log: %w", err)
+		return fmt.Errorf("choose the log entries to keep: %w", err)
 	}
 	c.member.logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.index, "bytes", c.size)
 	return r.Snapshot().Error()

@@ -106,7 +106,7 @@ func (c *comparison) compare(ctx context.Context, index uint64) {
 	m.agreed.Store(index)
 	for _, id := range v.dissenters {
 		if s, found := now.find(id); found && id != m.ServerID() {
-			m.logger.Warn("a server's state differs from that of most: it is told to stop", "server", id, "index", index)
+			m.logger.Warn("state divergence: a controller differs from the majority and is told to stop", "server", id, "index", index)
 			_, _ = m.ask(s, transport.PurposeCompare, c.question(s, v.agreed, v.holders)) // if lost, it is told again
 		}
 	}
@@ -117,7 +117,7 @@ func (c *comparison) compare(ctx context.Context, index uint64) {
 func (c *comparison) complain(v verdict) {
 	if said := v.String(); len(v.dissenters) > 0 && said != c.logged {
 		c.logged = said
-		c.member.logger.Error("the replicas' states differ, and no majority of the voters says which is right", "index", v.agreed.Index, "states", said)
+		c.member.logger.Error("state divergence: the replicas differ and no majority of the voters agrees", "index", v.agreed.Index, "states", said)
 	}
 }
 
@@ -183,7 +183,7 @@ func (m *Member) ask(s raft.Server, p transport.Purpose, h transport.Hello) (tra
 func (m *Member) answerComparison(h transport.Hello) error {
 	id := m.identity.get()
 	if h.Cluster != id.Cluster || h.TargetID != id.ServerID() || h.Checkpoint == nil {
-		return fmt.Errorf("this is server %s of cluster %q", id.ServerID(), id.Cluster)
+		return fmt.Errorf("this is controller %s of cluster %q", id.ServerID(), id.Cluster)
 	}
 	if h.Checkpoint.Sum == "" {
 		return nil
@@ -191,7 +191,7 @@ func (m *Member) answerComparison(h transport.Hello) error {
 	voters := m.muster.get().voters()
 	agreeing := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return !slices.Contains(h.Holders, id) })
 	if len(agreeing) <= len(voters)/2 {
-		return fmt.Errorf("%s are no majority of the voters", strings.Join(h.Holders, ", "))
+		return fmt.Errorf("%s are not a majority of the voters", strings.Join(h.Holders, ", "))
 	}
 	m.heed(*h.Checkpoint, h.Holders)
 	return nil

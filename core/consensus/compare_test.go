@@ -88,7 +88,7 @@ func mustHaveDiverged(t *testing.T, n *virtualNode, holders ...*virtualNode) {
 			t.Errorf("%s is not named in: %v", name, death.Cause)
 		}
 	}
-	if _, err := Open(n.cfg, &journal{}); !errors.Is(err, ErrQuarantined) || !strings.Contains(err.Error(), "move the directory away") {
+	if _, err := Open(n.cfg, &journal{}); !errors.Is(err, ErrQuarantined) || !strings.Contains(err.Error(), "move the data directory away") {
 		t.Errorf("opened again: %v", err)
 	}
 }
@@ -214,7 +214,7 @@ func TestQuarantinedServerComesBackWithAnEmptyStore(t *testing.T) {
 	if err := victim.reopen(); !errors.Is(err, ErrQuarantined) || !strings.Contains(err.Error(), victim.cfg.DataDir) {
 		t.Fatalf("opened again: %v", err)
 	}
-	if v := verify(t, victim.cfg.DataDir); v.Quarantine == "" || !strings.Contains(v.Diagnosis, "test the memory") {
+	if v := verify(t, victim.cfg.DataDir); v.Quarantine == "" || !strings.Contains(v.Diagnosis, "test the machine's memory") {
 		t.Errorf("quarantine %q, diagnosis %q", v.Quarantine, v.Diagnosis)
 	}
 	leaderOf(t, without(nodes, victim)).propose("after")
@@ -235,11 +235,11 @@ func TestDiagnosisTellsWhatToSuspect(t *testing.T) {
 		replayed identity.Checkpoint
 		says     string
 	}{
-		"memory":        {at("theirs"), "test the memory"},
+		"memory":        {at("theirs"), "test the machine's memory"},
 		"disk":          {at("mine"), "an entry or a snapshot"},
-		"state machine": {at("third"), "please report it"},
-		"other version": {identity.Checkpoint{Index: 7, Format: 2, Sum: "mine"}, "this version sums"},
-		"out of reach":  {identity.Checkpoint{Index: 8, Format: 1, Sum: "mine"}, "tells nothing"},
+		"state machine": {at("third"), "please report this bug"},
+		"other version": {identity.Checkpoint{Index: 7, Format: 2, Sum: "mine"}, "computes state digests differently"},
+		"out of reach":  {identity.Checkpoint{Index: 8, Format: 1, Sum: "mine"}, "cause unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var c checkpoints

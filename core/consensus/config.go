@@ -100,13 +100,13 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 // withDefaults returns the configuration completed, or an error of kind Invalid.
 func (c Config) withDefaults() (Config, error) {
 	if !validName.MatchString(c.Name) {
-		return c, core.Errorf(core.Invalid, "server name %q: use 1 to 63 letters, digits, \".\", \"_\" or \"-\"", c.Name)
+		return c, core.Errorf(core.Invalid, `invalid controller name %q: use 1 to 63 letters, digits, ".", "_" or "-"`, c.Name)
 	}
 	if c.Encode == nil {
-		return c, core.Errorf(core.Invalid, "server %q has no command encoder", c.Name)
+		return c, core.Errorf(core.Invalid, "controller %q has no command encoder", c.Name)
 	}
 	if c.Listener == nil && c.inject.transport == nil {
-		return c, core.Errorf(core.Invalid, "server %q has no Raft listener", c.Name)
+		return c, core.Errorf(core.Invalid, "controller %q has no Raft listener", c.Name)
 	}
 	if c.Advertise == "" && c.Listener != nil {
 		c.Advertise = c.Listener.Addr().String()
@@ -118,12 +118,12 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.Peers = slices.Compact(slices.Sorted(slices.Values(c.Peers)))
 	if c.BootstrapExpect < 0 || (c.JoinOnly && c.BootstrapExpect != 0) {
-		return c, core.Errorf(core.Invalid, "bootstrap_expect is %d: it is a number of servers, and 0 for one that only joins", c.BootstrapExpect)
+		return c, core.Errorf(core.Invalid, "invalid bootstrap_expect %d: use the number of controllers, or 0 to join only", c.BootstrapExpect)
 	}
 	setDefault(&c.BootstrapExpect, len(including(c.Peers, c.Advertise)))
 	if founders := len(including(c.Peers, c.Advertise)); c.BootstrapExpect > founders && !c.JoinOnly {
 		return c, core.Errorf(core.Invalid,
-			"bootstrap_expect is %d, but the peers and this server are %d: list each server that forms the cluster once",
+			"bootstrap_expect is %d, but the peers and this controller make %d: list each initial controller once",
 			c.BootstrapExpect, founders)
 	}
 	setDefault(&c.StabilizationTime, 10*time.Second)

@@ -35,14 +35,14 @@ func (m *Member) sendErrand(ctx context.Context, errand string) error {
 		}
 		retry.Sleep(ctx, establishPoll*10)
 	}
-	return core.Errorf(core.Unavailable, "leadership was handed over, but the new leader did not %s %s, ask it: %w (%v)",
+	return core.Errorf(core.Unavailable, "leadership was transferred, but the new leader did not %s %s; retry there: %w (%v)",
 		errand, m.cfg.Name, context.Cause(ctx), last)
 }
 
 // runErrand does to the sender, the leader before this one, what it was asked for.
 func (m *Member) runErrand(h transport.Hello) error {
 	if id := m.identity.get(); h.Cluster != id.Cluster || h.TargetID != id.ServerID() {
-		return fmt.Errorf("this is server %s of cluster %q", id.ServerID(), id.Cluster)
+		return fmt.Errorf("this is controller %s of cluster %q", id.ServerID(), id.Cluster)
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Transport*4/5)
 	defer cancel()
@@ -52,7 +52,7 @@ func (m *Member) runErrand(h transport.Hello) error {
 	case errandDemote:
 		return m.DemoteServer(ctx, h.SenderID)
 	default:
-		return fmt.Errorf("unknown errand %q", h.Operation)
+		return fmt.Errorf("unknown membership request %q", h.Operation)
 	}
 }
 

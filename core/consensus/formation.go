@@ -66,7 +66,7 @@ func (f *formation) attempt() error {
 		return m.requestJoin(found)
 	}
 	if m.cfg.JoinOnly {
-		return fmt.Errorf("this server forms no cluster (raft.join_only), and no server of one answers%s", missing(found))
+		return fmt.Errorf("raft.join_only is set, and no member of an existing cluster is reachable%s", missing(found))
 	}
 	if expected, err := m.rejoin(); expected || m.cfg.single() {
 		return err
@@ -76,7 +76,7 @@ func (f *formation) attempt() error {
 		return err
 	}
 	if lowest := servers[0]; lowest.ID != m.ServerID() {
-		return fmt.Errorf("every server is reachable and empty: %s at %s is to propose the cluster",
+		return fmt.Errorf("all controllers are reachable and empty: waiting for %s at %s to bootstrap the cluster",
 			identity.NameOf(lowest.ID), lowest.Address)
 	}
 	return f.propose(servers)
@@ -104,7 +104,7 @@ func (f *formation) founders(found []sighting) ([]identity.Server, error) {
 		}
 	}
 	if absent := missing(found); absent != "" {
-		return nil, fmt.Errorf("peers do not answer%s", absent)
+		return nil, fmt.Errorf("peers are unreachable%s", absent)
 	}
 	slices.SortFunc(servers, func(a, b identity.Server) int { return strings.Compare(a.Address, b.Address) })
 	return servers, f.checkServers(servers, alias)
@@ -117,7 +117,7 @@ func (f *formation) checkServers(servers []identity.Server, alias string) error 
 	for _, s := range servers {
 		for _, key := range []string{s.Address, identity.NameOf(s.ID)} {
 			if other, dup := seen[key]; dup && other != s.ID {
-				return fmt.Errorf("servers %s and %s share the name or address %s", other, s.ID, key)
+				return fmt.Errorf("controllers %s and %s share the name or address %s", other, s.ID, key)
 			}
 			seen[key] = s.ID
 		}
@@ -128,11 +128,11 @@ func (f *formation) checkServers(servers []identity.Server, alias string) error 
 	case len(servers) == expect:
 		return nil
 	case alias != "" && slices.Contains(cfg.Peers, cfg.Advertise):
-		return fmt.Errorf("raft.peers names this server twice, as %s and as %s: name it once", cfg.Advertise, alias)
+		return fmt.Errorf("raft.peers lists this controller twice, as %s and as %s: list it once", cfg.Advertise, alias)
 	case alias != "":
-		return fmt.Errorf("%s is this server, which advertises %s: set raft.advertise to the peer that is this one", alias, cfg.Advertise)
+		return fmt.Errorf("%s is this controller, which advertises %s: set raft.advertise to its address in raft.peers", alias, cfg.Advertise)
 	default:
-		return fmt.Errorf("the peers are %d servers, bootstrap_expect is %d: list each server once, this one included", len(servers), expect)
+		return fmt.Errorf("the peers are %d controllers, but bootstrap_expect is %d: list each controller once, including this one", len(servers), expect)
 	}
 }
 
@@ -141,13 +141,13 @@ func (m *Member) agrees(address string, peer transport.Reply) error {
 	self := m.ServerID()
 	switch {
 	case peer.ServerID == self:
-		return fmt.Errorf("%s has a copy of this server's store (%s): empty one of the two data directories", address, self)
+		return fmt.Errorf("%s has a copy of this controller's store (%s): empty one of the two data directories", address, self)
 	case peer.Ready == ReadySplitBrain:
 		return fmt.Errorf("%s (%s) has left service after a split brain: add a member of the real cluster to raft.peers", peer.ServerID, address)
 	case peer.ClusterName != m.cfg.Cluster:
-		return fmt.Errorf("%s (%s) is configured for cluster %q, this server for %q", peer.ServerID, address, peer.ClusterName, m.cfg.Cluster)
+		return fmt.Errorf("%s (%s) is configured for cluster %q, this controller for %q", peer.ServerID, address, peer.ClusterName, m.cfg.Cluster)
 	case !slices.Equal(peer.Peers, m.cfg.Peers) && !slices.Equal(including(peer.Peers, peer.Address), including(m.cfg.Peers, m.cfg.Advertise)):
-		return fmt.Errorf("%s (%s) lists the peers %v, this server %v: they must be the same", peer.ServerID, address, peer.Peers, m.cfg.Peers)
+		return fmt.Errorf("%s (%s) lists the peers %v, this controller %v: they must be the same", peer.ServerID, address, peer.Peers, m.cfg.Peers)
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func (f *formation) propose(servers []identity.Server) error {
 	return m.takePart()
 }
 
-var errHasCluster = errors.New("this server belongs to one already")
+var errHasCluster = errors.New("this controller already belongs to a cluster")
 
 // alone is the cluster of this server only.
 func (m *Member) alone() *identity.Proposal {
@@ -201,7 +201,7 @@ func (m *Member) found(p *identity.Proposal) error {
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" {
-		return fmt.Errorf("found cluster %s: %w: %s", p.Cluster, errHasCluster, id.Cluster)
+		return fmt.Errorf("bootstrap cluster %s: %w: %s", p.Cluster, errHasCluster, id.Cluster)
 	}
 	id.Cluster, id.Pending = p.Cluster, nil
 	entries, err := m.firstEntries(p.Configuration())
@@ -225,7 +225,7 @@ func (m *Member) prepare(h transport.Hello) error {
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" {
-		return fmt.Errorf("server %s belongs to cluster %s already", id.ServerID(), id.Cluster)
+		return fmt.Errorf("controller %s already belongs to cluster %s", id.ServerID(), id.Cluster)
 	}
 	id.Pending = p
 	if err := m.identity.save(id); err != nil {
@@ -243,13 +243,13 @@ func (m *Member) checkProposal(h transport.Hello) error {
 	case p == nil || p.Cluster == "" || len(p.Cluster) > identity.MaxClusterIDBytes:
 		return errors.New("no cluster is proposed")
 	case h.ClusterName != m.cfg.Cluster:
-		return fmt.Errorf("proposal is for cluster %q, server %s is configured for %q", h.ClusterName, self, m.cfg.Cluster)
+		return fmt.Errorf("proposal is for cluster %q, controller %s is configured for %q", h.ClusterName, self, m.cfg.Cluster)
 	case h.TargetID != self || !p.Includes(self):
-		return fmt.Errorf("this is server %s, not %s", self, h.TargetID)
+		return fmt.Errorf("this is controller %s, not %s", self, h.TargetID)
 	case p.Proposer != h.SenderID || !p.Includes(h.SenderID):
-		return fmt.Errorf("server %s proposes for %s", h.SenderID, p.Proposer)
+		return fmt.Errorf("controller %s sent a proposal on behalf of %s", h.SenderID, p.Proposer)
 	case len(p.Servers) != m.cfg.BootstrapExpect:
-		return core.Errorf(core.Conflict, "proposal has %d servers, server %s expects %d", len(p.Servers), self, m.cfg.BootstrapExpect)
+		return core.Errorf(core.Conflict, "proposal has %d controllers, controller %s expects %d", len(p.Servers), self, m.cfg.BootstrapExpect)
 	}
 	return nil
 }
@@ -263,7 +263,7 @@ func (m *Member) adopt(h transport.Hello) error {
 		return nil
 	}
 	if id.Pending == nil || id.Pending.Cluster != h.Cluster || !id.Pending.Includes(h.SenderID) {
-		return fmt.Errorf("server %s belongs to no cluster and was not prepared for %s of server %s: it casts no vote and takes no entry",
+		return fmt.Errorf("controller %s belongs to no cluster and was not prepared for %s of controller %s: it does not vote or accept entries",
 			id.ServerID(), h.Cluster, h.SenderID)
 	}
 	id.Cluster, id.Pending = h.Cluster, nil

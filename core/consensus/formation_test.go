@@ -191,8 +191,8 @@ func TestServerUnderAnotherNameInItsPeersIsToldSo(t *testing.T) {
 	t.Parallel()
 	alias := func(own string) string { return "[::ffff:" + strings.Replace(own, ":", "]:", 1) } // IPv4-mapped
 	for says, first := range map[string]func(own string) []string{
-		"set raft.advertise to":              func(own string) []string { return []string{alias(own)} },
-		"raft.peers names this server twice": func(own string) []string { return []string{own, alias(own)} },
+		"set raft.advertise to":                  func(own string) []string { return []string{alias(own)} },
+		"raft.peers lists this controller twice": func(own string) []string { return []string{own, alias(own)} },
 	} {
 		configs := trioConfigs(t)
 		peers := append(first(configs[0].Advertise), configs[1].Advertise, configs[2].Advertise)
@@ -216,7 +216,7 @@ func TestClonedStoreIsNoticed(t *testing.T) {
 	n := open(t, configs[0])
 	peer := n.describe()
 	peer.Nonce = "of another process"
-	if err := n.agrees("elsewhere:1", peer); err == nil || !strings.Contains(err.Error(), "copy of this server's store") {
+	if err := n.agrees("elsewhere:1", peer); err == nil || !strings.Contains(err.Error(), "copy of this controller's store") {
 		t.Fatalf("a clone is answered %v", err)
 	}
 	for _, cfg := range configs[1:] {

@@ -40,7 +40,7 @@ func (m *Member) rejoin() (found bool, err error) {
 	if found = slices.ContainsFunc(answers, sighting.isMember); found {
 		err = m.requestJoin(answers)
 	} else {
-		err = fmt.Errorf("its controllers do not answer%s", missing(answers))
+		err = fmt.Errorf("its controllers are unreachable%s", missing(answers))
 	}
 	if err == nil {
 		return true, nil

@@ -31,11 +31,11 @@ func (m *Member) requestJoin(found []sighting) error {
 		case !s.isMember() || m.isSelf(s.Reply):
 			continue
 		case s.ServerID == m.ServerID():
-			return fmt.Errorf("%s has a copy of this server's store (%s): empty one of the two data directories", s.address, s.ServerID)
+			return fmt.Errorf("%s has a copy of this controller's store (%s): empty one of the two data directories", s.address, s.ServerID)
 		case s.ClusterName != m.cfg.Cluster:
-			return fmt.Errorf("%s (%s) is configured for cluster %q, this server for %q", s.ServerID, s.address, s.ClusterName, m.cfg.Cluster)
+			return fmt.Errorf("%s (%s) is configured for cluster %q, this controller for %q", s.ServerID, s.address, s.ClusterName, m.cfg.Cluster)
 		case cluster != "" && s.Cluster != cluster:
-			return fmt.Errorf("the peers belong to two clusters, %s and %s: list the servers of one", cluster, s.Cluster)
+			return fmt.Errorf("the peers belong to two clusters, %s and %s: list the controllers of only one", cluster, s.Cluster)
 		}
 		cluster = s.Cluster
 		seen = append(seen, identity.NameOf(s.ServerID))
@@ -46,7 +46,7 @@ func (m *Member) requestJoin(found []sighting) error {
 		}
 	}
 	if leader == "" {
-		return fmt.Errorf("cluster %s has no leader (%s of it answers): a majority of its voters must run before this server can join",
+		return fmt.Errorf("no quorum: cluster %s has no leader (its member %s is reachable); a majority of its voters must run before this controller can join",
 			cluster, seen)
 	}
 	h := m.greet(leader)
@@ -67,16 +67,16 @@ func (m *Member) enrol(h transport.Hello) error {
 	id := m.identity.get()
 	switch {
 	case h.ClusterName != m.cfg.Cluster:
-		return fmt.Errorf("server %s is configured for cluster %q, this one is %q", h.SenderID, h.ClusterName, m.cfg.Cluster)
+		return fmt.Errorf("controller %s is configured for cluster %q, this one is %q", h.SenderID, h.ClusterName, m.cfg.Cluster)
 	case h.Cluster != "" && h.Cluster != id.Cluster:
-		return fmt.Errorf("server %s is of cluster %s, this is %s", h.SenderID, h.Cluster, id.Cluster)
+		return fmt.Errorf("controller %s belongs to cluster %s, this is %s", h.SenderID, h.Cluster, id.Cluster)
 	}
 	a, err := m.stream.Call(h.SenderAddress, transport.PurposeIdentity, m.greet(h.SenderAddress))
 	if err != nil {
-		return fmt.Errorf("server %s is not reached at the address it advertises: %w", h.SenderID, err)
+		return fmt.Errorf("controller %s is unreachable at its advertised address: %w", h.SenderID, err)
 	}
 	if a.ServerID != h.SenderID || a.Nonce != h.Nonce {
-		return fmt.Errorf("at %s, which server %s advertises, is another process (%s)", h.SenderAddress, h.SenderID, a.ServerID)
+		return fmt.Errorf("%s, the advertised address of controller %s, belongs to another process (%s)", h.SenderAddress, h.SenderID, a.ServerID)
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Transport*4/5)
 	defer cancel()
@@ -98,18 +98,18 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 	a, err := m.stream.Call(address, transport.PurposeIdentity, m.greet(address))
 	switch id := m.identity.get(); {
 	case err != nil:
-		return Server{}, core.Errorf(core.Conflict, "no controller answers at %s (%w): is that its Raft port, raft.listen there?", address, err)
+		return Server{}, core.Errorf(core.Conflict, "cannot connect to a controller at %s (%w): check that this is its Raft port (raft.listen)", address, err)
 	case a.ServerID == id.ServerID():
-		return Server{}, core.Errorf(core.Conflict, "%s is this server, %s", address, identity.NameOf(a.ServerID))
+		return Server{}, core.Errorf(core.Conflict, "%s is this controller, %s", address, identity.NameOf(a.ServerID))
 	case a.ClusterName != m.cfg.Cluster:
 		return Server{}, core.Errorf(core.Conflict, "%s at %s is configured for cluster %q, this one is %q",
 			identity.NameOf(a.ServerID), address, a.ClusterName, m.cfg.Cluster)
 	case a.Cluster != "" && a.Cluster != id.Cluster:
-		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory if it is to move",
+		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory to move it here",
 			identity.NameOf(a.ServerID), address, a.Cluster, id.Cluster)
 	}
 	if s, found := m.muster.get().find(a.ServerID); found && a.Cluster != "" {
-		return Server{}, core.Errorf(core.Conflict, "%s at %s is a member already",
+		return Server{}, core.Errorf(core.Conflict, "%s at %s is already a member",
 			identity.NameOf(a.ServerID), addressOf(s))
 	}
 	a.Address = address // as the operator says it is reached
@@ -123,7 +123,7 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 // takeIn makes a server a non-voter and invites it.
 func (m *Member) takeIn(ctx context.Context, a transport.Reply) (raft.Server, error) {
 	if reached := m.level.cluster.Load(); max(a.Level, 1) < reached {
-		return raft.Server{}, core.Errorf(core.Conflict, "%s runs version %s, which does not know all that this cluster's log may have (feature level %d of %d): upgrade it first",
+		return raft.Server{}, core.Errorf(core.Conflict, "%s runs version %s, which is too old for this cluster (feature level %d of %d): upgrade it first",
 			identity.NameOf(a.ServerID), a.Version, max(a.Level, 1), reached)
 	}
 	s, known := m.muster.get().find(a.ServerID)
@@ -139,7 +139,7 @@ func (m *Member) takeIn(ctx context.Context, a transport.Reply) (raft.Server, er
 		if err := m.addNonvoter(ctx, a); err != nil {
 			return s, err
 		}
-		m.logger.Info("added server", "server", a.ServerID, "addr", a.Address)
+		m.logger.Info("added controller", "server", a.ServerID, "addr", a.Address)
 	}
 	s, _ = m.muster.get().find(a.ServerID)
 	return s, m.invite(a.ServerID, a.Address)
@@ -160,7 +160,7 @@ func (m *Member) addNonvoter(ctx context.Context, a transport.Reply) error {
 	}
 	for _, s := range now.Servers {
 		if addressOf(s) == a.Address {
-			return core.Errorf(core.Conflict, "%s is the address of %s in the cluster: remove that server first, or give %s another address",
+			return core.Errorf(core.Conflict, "%s is the address of member %s: remove that controller first, or give %s another address",
 				a.Address, identity.NameOf(string(s.ID)), identity.NameOf(a.ServerID))
 		}
 	}
@@ -185,10 +185,10 @@ func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
 		alive = err == nil && there.ServerID == id
 	}
 	if alive {
-		return core.Errorf(core.Conflict, "two servers are called %s: %s at %s is a member and runs, %s at %s is new: give one of them another name",
+		return core.Errorf(core.Conflict, "duplicate controller name %s: %s at %s is a running member, and %s at %s is new; rename one of them",
 			identity.NameOf(id), id, addressOf(old), a.ServerID, a.Address)
 	}
-	m.logger.Warn("replacing a server whose store is gone", "server", id, "by", a.ServerID)
+	m.logger.Warn("replacing a controller that lost its store", "server", id, "by", a.ServerID)
 	err := m.reconfigure(ctx, id, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage == raft.Voter {
 			if err := m.spare(ctx, now, id); err != nil {
@@ -198,7 +198,7 @@ func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
 		return r.RemoveServer(s.ID, now.Index, m.cfg.Timing.Enqueue), nil
 	})
 	if err != nil {
-		return fmt.Errorf("%s comes back with an empty store, and its old one cannot be removed: %w",
+		return fmt.Errorf("%s rejoined with an empty store, but its old membership cannot be removed: %w",
 			identity.NameOf(id), err)
 	}
 	return nil
@@ -212,10 +212,10 @@ func (m *Member) relocate(ctx context.Context, a transport.Reply) error {
 		}
 		there, err := m.stream.Call(addressOf(s), transport.PurposeIdentity, m.greet(addressOf(s)))
 		if err == nil && there.ServerID == a.ServerID && there.Nonce != a.Nonce {
-			return nil, core.Errorf(core.Conflict, "server %s runs at %s and at %s: one of the two has a copy of the other's store, empty its data directory",
+			return nil, core.Errorf(core.Conflict, "controller %s runs at both %s and %s: one has a copy of the other's store; empty its data directory",
 				a.ServerID, addressOf(s), a.Address)
 		}
-		m.logger.Info("server moved", "server", a.ServerID, "from", addressOf(s), "to", a.Address)
+		m.logger.Info("controller address changed", "server", a.ServerID, "from", addressOf(s), "to", a.Address)
 		return m.setAddress(r, now, s, a.Address), nil
 	})
 }
@@ -243,7 +243,7 @@ func (m *Member) invite(id, address string) error {
 	h := m.greet(address)
 	h.TargetID = id
 	if _, err := m.stream.Call(address, transport.PurposeInvite, h); err != nil {
-		return core.Errorf(core.Unavailable, "%s is a member now but did not take the invitation, it gets another: %w",
+		return core.Errorf(core.Unavailable, "%s was added but did not accept the invitation, which will be sent again: %w",
 			identity.NameOf(id), err)
 	}
 	return nil
@@ -253,14 +253,14 @@ func (m *Member) invite(id, address string) error {
 func (m *Member) acceptInvitation(h transport.Hello) error {
 	self := m.ServerID()
 	if h.TargetID != self {
-		return fmt.Errorf("this is server %s, not %s", self, h.TargetID)
+		return fmt.Errorf("this is controller %s, not %s", self, h.TargetID)
 	}
 	if h.ClusterName != m.cfg.Cluster {
-		return fmt.Errorf("this server is configured for cluster %q, not %q", m.cfg.Cluster, h.ClusterName)
+		return fmt.Errorf("this controller is configured for cluster %q, not %q", m.cfg.Cluster, h.ClusterName)
 	}
 	if h.Cluster == "" || len(h.Cluster) > identity.MaxClusterIDBytes ||
 		h.Members == nil || !slices.Contains(h.Members.Servers, self) {
-		return fmt.Errorf("the invitation of %s does not have server %s among the members", h.SenderID, self)
+		return fmt.Errorf("the invitation from %s does not list controller %s as a member", h.SenderID, self)
 	}
 	if err := m.accept(h); err != nil {
 		return err
@@ -273,7 +273,7 @@ func (m *Member) accept(h transport.Hello) error {
 	defer m.startMu.Unlock()
 	id := m.identity.get()
 	if id.Cluster != "" && id.Cluster != h.Cluster {
-		return fmt.Errorf("server %s is of cluster %s, this is server %s of cluster %s",
+		return fmt.Errorf("cluster ID mismatch: controller %s belongs to cluster %s, this is controller %s of cluster %s",
 			h.SenderID, h.Cluster, id.ServerID(), id.Cluster)
 	}
 	if id.Cluster != "" && id.InvitedAt >= h.Members.Index {

@@ -69,7 +69,7 @@ func TestServerThatOnlyJoinsNeverFormsACluster(t *testing.T) {
 	cfg.JoinOnly = true
 	n := open(t, cfg)
 	eventually(t, "the server to say that it only joins", func() bool {
-		return strings.Contains(n.Status().WaitsFor, "forms no cluster")
+		return strings.Contains(n.Status().WaitsFor, "raft.join_only is set")
 	})
 	if word, _ := n.Ready(); word != ReadyJoining || n.ClusterID() != "" {
 		t.Errorf("%s, cluster %q", word, n.ClusterID())
@@ -91,7 +91,7 @@ func TestAddServerInvitesTheReplicaThatWaitsAtAnAddress(t *testing.T) {
 		t.Errorf("added %+v", s)
 	}
 	awaitVoters(t, []*node{leader, waiting}, 2)
-	if _, err := leader.AddServer(t.Context(), waiting.cfg.Advertise); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "a member already") {
+	if _, err := leader.AddServer(t.Context(), waiting.cfg.Advertise); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "already a member") {
 		t.Errorf("added twice: %v", err)
 	}
 	if _, err := leader.AddServer(t.Context(), "127.0.0.1:1"); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "raft.listen") {
@@ -175,7 +175,7 @@ func TestSecondLivingServerOfANameIsRefused(t *testing.T) {
 	twin := open(t, newcomer(t, without(nodes, leader)[0].cfg.Name, leader))
 	eventually(t, "the refusal to name both", func() bool {
 		waits := twin.Status().WaitsFor
-		return strings.Contains(waits, "two servers are called") && strings.Contains(waits, twin.ServerID()) &&
+		return strings.Contains(waits, "duplicate controller name") && strings.Contains(waits, twin.ServerID()) &&
 			strings.Contains(waits, without(nodes, leader)[0].ServerID())
 	})
 	if got := len(leader.Status().Servers); got != 3 {

@@ -43,7 +43,7 @@ func (l *level) reach(at uint32, machine Machine) error {
 
 func (l *level) follows(at uint32) error {
 	if at > l.known {
-		return fmt.Errorf("the cluster has reached feature level %d, this version knows %d: start the version that ran here before, or a newer one", at, l.known)
+		return fmt.Errorf("downgrade not possible: the cluster is at feature level %d and this version supports %d; start the previous version or a newer one", at, l.known)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (m *Member) raiseLevel(now roster) error {
 	if err != nil {
 		return fmt.Errorf("raise the feature level to %d: %w", common, err)
 	}
-	m.logger.Info("every member knows a higher feature level now", "feature_level", common)
+	m.logger.Info("feature level raised", "feature_level", common)
 	return nil
 }
 

@@ -48,7 +48,7 @@ func TestNewClusterBeginsWithWhatAllItsFoundersKnow(t *testing.T) {
 		t.Error(err)
 	}
 	for _, n := range nodes {
-		if n.log.contains("knows a higher feature level now") {
+		if n.log.contains("feature level raised") {
 			t.Errorf("%s had to raise the level", n.cfg.Name)
 		}
 	}
@@ -65,7 +65,7 @@ func TestVersionThatDoesNotKnowTheLogStartsNothing(t *testing.T) {
 	}
 	n.close()
 	n.cfg.Level = 1
-	if err := n.reopen(); err == nil || !strings.Contains(err.Error(), "reached feature level 2, this version knows 1") {
+	if err := n.reopen(); err == nil || !strings.Contains(err.Error(), "at feature level 2 and this version supports 1") {
 		t.Fatalf("an old version opened the log: %v", err)
 	}
 	if applied := n.journal.entries(); applied != 0 {

@@ -194,7 +194,7 @@ func restoreMachine(machine Machine, r io.Reader, cluster string, reached *level
 		}
 		header = snapshot.Header
 		if cluster != "" && header.ClusterID != cluster {
-			return fmt.Errorf("snapshot is of cluster %s, this is %s", header.ClusterID, cluster)
+			return fmt.Errorf("the snapshot belongs to cluster %s, this is %s", header.ClusterID, cluster)
 		}
 		if err := reached.reach(header.Level, machine); err != nil {
 			return err

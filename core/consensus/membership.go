@@ -24,13 +24,13 @@ func (m *Member) PromoteServer(ctx context.Context, ref string) error {
 	return m.reconfigure(ctx, ref, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		switch {
 		case s.Suffrage == raft.Voter:
-			return nil, core.Errorf(core.Conflict, "%s is a voter already", identity.NameOf(string(s.ID)))
+			return nil, core.Errorf(core.Conflict, "%s is already a voter", identity.NameOf(string(s.ID)))
 		case !m.contacts.isAnswering(string(s.ID)):
-			return nil, core.Errorf(core.Conflict, "%s at %s does not answer: a vote of it would only count as missing",
+			return nil, core.Errorf(core.Conflict, "%s at %s is unreachable: promoting it would weaken the quorum",
 				identity.NameOf(string(s.ID)), addressOf(s))
 		}
 		if lag := m.lag(r, string(s.ID)); lag > maxLag {
-			return nil, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log, at most %d are allowed",
+			return nil, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind, the limit is %d",
 				identity.NameOf(string(s.ID)), lag, maxLag)
 		}
 		return r.AddVoter(s.ID, plain(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
@@ -48,7 +48,7 @@ func (m *Member) DemoteServer(ctx context.Context, ref string) error {
 	// a voter, but a demoted server without one would be promoted again.
 	mark := func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage != raft.Voter && isOnStandby(s) {
-			return nil, core.Errorf(core.Conflict, "%s has no vote already", identity.NameOf(string(s.ID)))
+			return nil, core.Errorf(core.Conflict, "%s is already a non-voter", identity.NameOf(string(s.ID)))
 		}
 		if s.Suffrage != raft.Voter {
 			return r.AddNonvoter(s.ID, onStandby(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
@@ -86,7 +86,7 @@ func (m *Member) RemoveServer(ctx context.Context, ref string) error {
 		return r.RemoveServer(s.ID, now.Index, m.cfg.Timing.Enqueue), nil
 	})
 	if err == nil {
-		m.logger.Info("removed server", "server", string(s.ID), "addr", addressOf(s))
+		m.logger.Info("removed controller", "server", string(s.ID), "addr", addressOf(s))
 		m.dismiss(s)
 	}
 	return err
@@ -139,9 +139,9 @@ func (r roster) resolve(ref string) (raft.Server, error) {
 	case 1:
 		return named[0], nil
 	case 0:
-		return raft.Server{}, core.Errorf(core.NotFound, "no server %q in the cluster: there are %s", ref, r.names())
+		return raft.Server{}, core.Errorf(core.NotFound, "controller %q not found: the members are %s", ref, r.names())
 	default:
-		return raft.Server{}, core.Errorf(core.Conflict, "%d servers have the name %q: give the ID, %s or %s", len(named), ref, named[0].ID, named[1].ID)
+		return raft.Server{}, core.Errorf(core.Conflict, "%d controllers have the name %q: use the ID, %s or %s", len(named), ref, named[0].ID, named[1].ID)
 	}
 }
 
@@ -177,7 +177,7 @@ func (m *Member) takeTurn(ctx context.Context) error {
 	case m.changing <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return core.Errorf(core.Unavailable, "another change of the membership is under way: %w", ctx.Err())
+		return core.Errorf(core.Unavailable, "another membership change is in progress: %w", ctx.Err())
 	}
 }
 
@@ -191,7 +191,7 @@ func (m *Member) awaitChange(ctx context.Context, future raft.IndexFuture) error
 	select {
 	case err = <-done:
 	case <-ctx.Done():
-		return core.Errorf(core.Unknown, "the change of the membership may yet be made, look at the members: %w", ctx.Err())
+		return core.Errorf(core.Unknown, "membership change interrupted, outcome unknown; check rowel member list: %w", ctx.Err())
 	}
 	switch {
 	case err == nil:
@@ -201,7 +201,7 @@ func (m *Member) awaitChange(ctx context.Context, future raft.IndexFuture) error
 	case errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrRaftShutdown):
 		return core.Errorf(core.Unavailable, "change the membership: %w", err)
 	case errors.Is(err, raft.ErrLeadershipLost):
-		return core.Errorf(core.Unknown, "leadership was lost and the change of the membership may yet be made, look at the members: %w", err)
+		return core.Errorf(core.Unknown, "leadership lost during the membership change, outcome unknown; check rowel member list: %w", err)
 	default: // refused by raft: it changed meanwhile, or an address is taken
 		return core.Errorf(core.Conflict, "change the membership: %w", err)
 	}

@@ -73,7 +73,7 @@ func TestRemovalIsRefusedWhereTheQuorumWouldBeLost(t *testing.T) {
 	dead, alive := rest[0], rest[1]
 	dead.close() // and at once, before its silence can be noticed:
 	err := leader.RemoveServer(t.Context(), alive.cfg.Name)
-	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), dead.cfg.Name+" does not answer") {
+	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), dead.cfg.Name+" is unreachable") {
 		t.Fatalf("removing the only follower that answers: %v", err)
 	}
 	if err := leader.DemoteServer(t.Context(), alive.cfg.Name); core.KindOf(err) != core.Conflict {
@@ -202,7 +202,7 @@ func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
 	late.close()
 	late.Member = nil
 	err := leader.PromoteServer(t.Context(), "b")
-	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "does not answer") {
+	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is unreachable") {
 		t.Errorf("promoted a server that is silent: %v", err)
 	}
 	for i := range maxLag + 10 {
@@ -210,7 +210,7 @@ func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
 	}
 	leader.contacts.answered(id, time.Now(), leader.Status().Term, 3)
 	err = leader.PromoteServer(t.Context(), "b")
-	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "lacks") {
+	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "log entries behind") {
 		t.Errorf("promoted a server that lags: %v", err)
 	}
 }

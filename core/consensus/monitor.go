@@ -108,7 +108,7 @@ func (mon *monitor) checkDeath(r *raft.Raft) {
 	now, limit := time.Now(), m.cfg.Timing.Stall
 	mon.noticePause(now)
 	if r != nil && r.State() == raft.Shutdown && !m.stopping.Load() {
-		m.life.die(DeathRaftStopped, fmt.Errorf("raft shut down by itself"), now)
+		m.life.die(DeathRaftStopped, fmt.Errorf("raft shut down unexpectedly"), now)
 		return
 	}
 	if op, running := m.watch.oldest(); running && mon.age(now, op.since) > limit {
@@ -116,7 +116,7 @@ func (mon *monitor) checkDeath(r *raft.Raft) {
 		return
 	}
 	if sent := mon.pinged.Load(); sent != nil && mon.age(now, *sent) > limit && !mon.isCatchingUp(limit) {
-		m.life.die(DeathStalledMainLoop, fmt.Errorf("raft's main loop has not answered for %s", now.Sub(*sent).Round(time.Millisecond)), *sent)
+		m.life.die(DeathStalledMainLoop, fmt.Errorf("raft's main loop has not responded for %s", now.Sub(*sent).Round(time.Millisecond)), *sent)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 // ErrNoStore is in the chain of OpenOffline's error when the directory is none of a
 // server.
-var ErrNoStore = errors.New("holds no server's data")
+var ErrNoStore = errors.New("contains no controller data")
 
 // Offline is the data directory of a server that does not run. It is locked, so that the
 // server cannot start meanwhile, and no file in it is opened for writing.
@@ -63,7 +63,7 @@ func locateStore(dir string) (string, error) {
 		return "", fmt.Errorf("%w: %w", ErrNoStore, err)
 	}
 	if !info.IsDir() {
-		return "", fmt.Errorf("%s is a file and %w: name the data_dir of a controller", dir, ErrNoStore)
+		return "", fmt.Errorf("%s is a file and %w: specify the data_dir of a controller", dir, ErrNoStore)
 	}
 	for _, candidate := range []string{dir, filepath.Join(dir, "raft")} {
 		for _, name := range []string{datadir.StoreFile, datadir.SnapshotsDir} {
@@ -76,5 +76,5 @@ func locateStore(dir string) (string, error) {
 		}
 	}
 	return "",
-		fmt.Errorf("%s %w, neither %s nor raft/%[3]s is there: name the data_dir of a controller", dir, ErrNoStore, datadir.StoreFile)
+		fmt.Errorf("%s %w (neither %s nor raft/%[3]s exists): specify the data_dir of a controller", dir, ErrNoStore, datadir.StoreFile)
 }

@@ -89,7 +89,7 @@ func (m *Member) replicate(p *proposal) ([]core.Result, error) {
 		if err := m.usable(); err != nil {
 			return nil, err
 		}
-		return nil, core.Errorf(core.Exhausted, "%d proposals wait already: slow down and try again", maxQueued)
+		return nil, core.Errorf(core.Exhausted, "too many pending proposals (%d): slow down and try again", maxQueued)
 	}
 	return m.await(p)
 }
@@ -119,10 +119,10 @@ func (m *Member) await(p *proposal) ([]core.Result, error) {
 // usable returns the reason why this member serves nobody, if there is one.
 func (m *Member) usable() error {
 	if death, dead := m.Death(); dead {
-		return core.Errorf(core.Unavailable, "this server's raft core is dead (%s): %w", death.Kind, death.Cause)
+		return core.Errorf(core.Unavailable, "this controller's Raft core has failed (%s): %w", death.Kind, death.Cause)
 	}
 	if m.stopping.Load() {
-		return core.Errorf(core.Unavailable, "this server is stopping")
+		return core.Errorf(core.Unavailable, "this controller is stopping")
 	}
 	return m.Fenced()
 }
@@ -132,20 +132,20 @@ func (m *Member) gone() error {
 	if err := m.usable(); err != nil {
 		return err
 	}
-	return core.Errorf(core.Unavailable, "this server is stopping")
+	return core.Errorf(core.Unavailable, "this controller is stopping")
 }
 
 // notLeader says whom to ask instead.
 func (m *Member) notLeader() error {
 	r := m.raft.Load()
 	if r == nil {
-		return core.Errorf(core.Unavailable, "this server has not joined a cluster yet: %s", m.monitor.waitsFor())
+		return core.Errorf(core.Unavailable, "this controller has not joined a cluster yet: %s", m.monitor.waitsFor())
 	}
 	address, id := r.LeaderWithID()
 	if id == "" || string(id) == m.ServerID() {
-		return core.Errorf(core.NotLeader, "this server is not the leader, and none is known yet")
+		return core.Errorf(core.NotLeader, "this controller is not the leader, and no leader is known yet")
 	}
-	return core.Errorf(core.NotLeader, "this server is not the leader: ask %s at %s", identity.NameOf(string(id)), address)
+	return core.Errorf(core.NotLeader, "this controller is not the leader: the leader is %s at %s", identity.NameOf(string(id)), address)
 }
 
 // raftState returns raft's state, Follower before there is one.
@@ -170,7 +170,7 @@ func (m *Member) explain(err error) error {
 }
 
 func unknown(cause error) error {
-	return core.Errorf(core.Unknown, "command may have been applied, retry with the same request key: %w", cause)
+	return core.Errorf(core.Unknown, "outcome unknown, retry with the same idempotency key: %w", cause)
 }
 
 // establishPoll is how often the proposer of a new leader looks whether it may stamp.

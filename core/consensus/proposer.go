@@ -205,7 +205,7 @@ func (p *proposer) finish(batch []*proposal, future raft.ApplyFuture) {
 	case error:
 		settle(batch, unknown(response))
 	default:
-		settle(batch, unknown(fmt.Errorf("state machine answered %T", response)))
+		settle(batch, unknown(fmt.Errorf("state machine returned %T", response)))
 	}
 }
 

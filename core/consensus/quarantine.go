@@ -22,7 +22,7 @@ func refuseQuarantined(cfg Config, p *parts) error {
 }
 
 // advice is what an operator can do.
-const advice = "nothing in it was deleted; to get this server back, move the directory away and start again: it joins with an empty store"
+const advice = "nothing was deleted; move the data directory away and restart this controller, which rejoins with an empty store"
 
 // quarantineError is why the store in dir does not start.
 func quarantineError(q identity.Quarantine, dir string) error {
@@ -34,15 +34,15 @@ func diagnose(q identity.Quarantine, replayed *checkpoints) string {
 	now, found := replayed.at(q.Local.Index)
 	switch {
 	case !found:
-		return "the log cannot be replayed to where the states differed, or goes on from a snapshot after it: it tells nothing of the cause"
+		return "cause unknown: the log cannot be replayed to the point of divergence, or starts from a later snapshot"
 	case now.Format != q.Local.Format:
-		return "this version sums states differently: the version that wrote the store can tell more"
+		return "this version computes state digests differently: inspect the store with the version that wrote it"
 	case now.Sum == q.Majority.Sum:
-		return "replayed now, its log gives what the others had: the disk is whole, and the process went wrong; test the memory of its machine"
+		return "replaying the log now gives the majority's state: the disk is intact and the fault was in the process; test the machine's memory"
 	case now.Sum == q.Local.Sum:
-		return "replayed now, its log gives the same as then: an entry or a snapshot in it is not what the others have, though its checksum fits"
+		return "replaying the log gives the same divergent state: an entry or a snapshot differs from the other controllers' despite a valid checksum"
 	}
-	return "replayed now, its log gives neither what it gave then nor what the others had, " + now.ShortSum() + ": the state machine does not do the same twice; please report it"
+	return "replaying the log gives neither the earlier state nor the majority's, " + now.ShortSum() + ": the state machine is not deterministic; please report this bug"
 }
 
 // quarantineTime is what writing the mark may take before the death is announced without it.
@@ -57,9 +57,9 @@ func (m *Member) heed(agreed identity.Checkpoint, holders []string) {
 		return
 	}
 	q := identity.Quarantine{Local: mine, Majority: agreed, Holders: holders, At: m.cfg.Now()}
-	cause := fmt.Errorf("%s; the store in %s is kept and does not start again: %s", q, m.cfg.DataDir, advice)
+	cause := fmt.Errorf("%s; the store in %s is quarantined and will not start again: %s", q, m.cfg.DataDir, advice)
 	if err := m.setAside(q); err != nil {
-		cause = fmt.Errorf("%s; the store in %s could not be marked, do not start it again: %w", q, m.cfg.DataDir, err)
+		cause = fmt.Errorf("%s; the store in %s could not be quarantined, do not start it again: %w", q, m.cfg.DataDir, err)
 	}
 	m.life.die(DeathDiverged, cause, m.watch.now())
 }
@@ -78,6 +78,6 @@ func (m *Member) setAside(q identity.Quarantine) error {
 	case err := <-done:
 		return err
 	case <-time.After(quarantineTime):
-		return fmt.Errorf("the disk has not taken the mark within %s", quarantineTime)
+		return fmt.Errorf("writing the quarantine marker timed out after %s", quarantineTime)
 	}
 }

@@ -17,7 +17,7 @@ import (
 func (m *Member) spare(ctx context.Context, now roster, id string) error {
 	rest := slices.DeleteFunc(now.voters(), func(voter string) bool { return voter == id })
 	if len(rest) == 0 {
-		return core.Errorf(core.Conflict, "%s is the last voter: without it there is no cluster", identity.NameOf(id))
+		return core.Errorf(core.Conflict, "%s is the last voter: a cluster needs at least one", identity.NameOf(id))
 	}
 	var silent []string
 	need, asked := len(rest)/2+1, m.contacts.now()
@@ -34,7 +34,7 @@ func (m *Member) spare(ctx context.Context, now roster, id string) error {
 	if _, err := m.leading(); err != nil { // it lost its voice, not they: ask who leads now
 		return err
 	}
-	return core.Errorf(core.Conflict, "without %s there would be %d voters, of which %d must answer, and %s: the cluster would lose its quorum",
+	return core.Errorf(core.Conflict, "without %s there would be %d voters with a quorum of %d, and %s: the cluster would lose its quorum",
 		identity.NameOf(id), len(rest), need, doesNotAnswer(silent))
 }
 
@@ -52,7 +52,7 @@ func (m *Member) silent(voters []string, since time.Time) []string {
 
 func doesNotAnswer(names []string) string {
 	if len(names) == 1 {
-		return names[0] + " does not answer"
+		return names[0] + " is unreachable"
 	}
-	return strings.Join(names, " and ") + " do not answer"
+	return strings.Join(names, " and ") + " are unreachable"
 }

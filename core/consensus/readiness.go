@@ -77,7 +77,7 @@ func (mon *monitor) judgeStall(r *raft.Raft) bool {
 			ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Stall)
 			defer cancel()
 			if err := m.TransferLeadership(ctx, ""); err != nil {
-				m.logger.Warn("cannot give leadership away while stalled", "error", err)
+				m.logger.Warn("cannot transfer leadership while stalled", "error", err)
 			}
 		})
 	}

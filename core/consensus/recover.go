@@ -91,13 +91,13 @@ func (o *Offline) PlanRecovery(ctx context.Context) (Recovery, error) {
 func (r *Recovery) members(i Inspection) error {
 	switch {
 	case i.ServerID == "":
-		return fmt.Errorf("%s: %w: it cannot be read whose store this is, so nobody can go on with it: put a backup in its place", r.Dir, ErrCorrupt)
+		return fmt.Errorf("%s: %w: the store's identity is unreadable, so it cannot be recovered; restore a backup", r.Dir, ErrCorrupt)
 	case i.ClusterID == "":
 		return core.Errorf(core.Conflict, "%s: this store belongs to no cluster: there is nothing to recover, start the controller", r.Dir)
 	case i.Quarantine != "":
-		return core.Errorf(core.Conflict, "%s: this store is quarantined, most of the others held something else: recover one of theirs. %s", r.Dir, i.Quarantine)
+		return core.Errorf(core.Conflict, "%s: this store is quarantined because it diverged from the majority: recover another controller's store. %s", r.Dir, i.Quarantine)
 	case i.Configuration == nil || r.StateIndex == 0:
-		return fmt.Errorf("%s: %w: no state and no members can be read: put a backup in its place", r.Dir, ErrCorrupt)
+		return fmt.Errorf("%s: %w: the state and the Raft configuration are unreadable; restore a backup", r.Dir, ErrCorrupt)
 	}
 	known := slices.Clone(i.Configuration.Servers)
 	for _, s := range i.Snapshots { // the log's may not be committed
@@ -112,11 +112,11 @@ func (r *Recovery) members(i Inspection) error {
 		}
 	}
 	if !slices.ContainsFunc(i.Configuration.Servers, func(s Server) bool { return s.ID == i.ServerID }) {
-		return core.Errorf(core.Conflict, "%s: %s was removed from its cluster as of entry %d: recover a server that is a member",
+		return core.Errorf(core.Conflict, "%s: %s was removed from its cluster at entry %d: recover a controller that is still a member",
 			r.Dir, i.ServerID, i.Configuration.Index)
 	}
 	if len(i.Configuration.Servers) == 1 && len(r.Damage) == 0 {
-		return core.Errorf(core.Conflict, "%s: %s is alone in its cluster and its store is whole: it needs nobody else, start it", r.Dir, i.Name)
+		return core.Errorf(core.Conflict, "%s: %s is the only member of its cluster and its store is intact: no recovery is needed, start it", r.Dir, i.Name)
 	}
 	return nil
 }
@@ -152,16 +152,16 @@ func (r *Recovery) ask(ctx context.Context, s Server) error {
 	isNew := a.Cluster != r.OldID && a.ServerID != s.ID
 	switch {
 	case err != nil:
-		return core.Errorf(core.Conflict, "something listens at %s, where %s should be, and does not say who it is: stop it, or make sure that it is no controller (%w)",
+		return core.Errorf(core.Conflict, "an unidentified process listens at %s, the address of %s: stop it, or make sure that it is not a controller (%w)",
 			s.Address, s.Name, err)
 	case isNew && a.Cluster == "": // it was emptied, and waits to join
 		return nil
 	case isNew:
-		return core.Errorf(core.Conflict, "%s at %s is of cluster %s: if that is the one that went on, let this controller join it with an empty directory",
+		return core.Errorf(core.Conflict, "%s at %s belongs to cluster %s: if that is the recovered cluster, let this controller join it with an empty data directory",
 			a.ServerID, s.Address, a.Cluster)
 	}
-	return core.Errorf(core.Conflict, "%s at %s answers (last entry %d of term %d): start this controller instead, two of one cluster may be enough. "+
-		"If it is not, stop the one that answers and recover whichever has the newest entries",
+	return core.Errorf(core.Conflict, "%s at %s is running (last entry %d of term %d): start this controller instead, two members may form a quorum. "+
+		"If they do not, stop the running one and recover the controller with the newest entries",
 		identity.NameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
 }
 
@@ -175,7 +175,7 @@ func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
 	r.Backup = o.dir + ".before-recovery-" + at.UTC().Format("20060102T150405Z")
 	fresh := o.dir + ".recovering"
 	if _, err := os.Lstat(r.Backup); err == nil {
-		return r, core.Errorf(core.Conflict, "%s is there already: move it away", r.Backup)
+		return r, core.Errorf(core.Conflict, "%s already exists: move it away", r.Backup)
 	}
 	if err := os.RemoveAll(fresh); err != nil { // of a recovery that was interrupted
 		return r, err

@@ -126,7 +126,7 @@ func TestServersOfTheOldClusterTakeThemselvesOutWhenTheyComeBack(t *testing.T) {
 			t.Fatalf("%s goes on with the old cluster", n.cfg.Name)
 		}
 		n.awaitReady(ReadyRemoved)
-		if !n.log.contains("cluster was recovered without it") {
+		if !n.log.contains("cluster was recovered without this controller") {
 			t.Errorf("%s does not say why", n.cfg.Name)
 		}
 	}
@@ -179,7 +179,7 @@ func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer hung.Close() //nolint:errcheck
-	if _, err := plan(t, one.cfg.DataDir); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "does not say who it is") {
+	if _, err := plan(t, one.cfg.DataDir); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "an unidentified process listens") {
 		t.Errorf("plan beside a process that hangs: %v", err)
 	}
 	if diff := cmp.Diff(before, storetest.Checksums(t, one.cfg.DataDir)); diff != "" {
@@ -207,7 +207,7 @@ func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 		change func(*testing.T, string)
 		want   string
 	}{
-		{"alone and whole", func(*testing.T, string) {}, "it needs nobody else"},
+		{"alone and whole", func(*testing.T, string) {}, "no recovery is needed"},
 		{"of no cluster", changed(func(s logstore.Store) error { return saveChanged(s, func(id *identity.Record) { id.Cluster = "" }) }), "belongs to no cluster"},
 		{"quarantined", changed(func(s logstore.Store) error {
 			return saveChanged(s, func(id *identity.Record) { id.Quarantine = &identity.Quarantine{} })
@@ -215,8 +215,8 @@ func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
 		{"removed", changed(func(s logstore.Store) error {
 			return saveChanged(s, func(id *identity.Record) { id.Incarnation = "other" })
 		}), "was removed from its cluster"},
-		{"identity damaged", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "cannot be read whose store"},
-		{"store gone", storetest.Remove(datadir.StoreFile), "cannot be read whose store"},
+		{"identity damaged", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "identity is unreadable"},
+		{"store gone", storetest.Remove(datadir.StoreFile), "identity is unreadable"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := storetest.CopyDir(t, whole)
@@ -289,7 +289,7 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	o := offline(t, one.cfg.DataDir)
-	if _, err := o.PlanRecovery(ctx); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is alone in its cluster") {
+	if _, err := o.PlanRecovery(ctx); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is the only member of its cluster") {
 		t.Errorf("once more: %v", err)
 	}
 }

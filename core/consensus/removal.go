@@ -77,7 +77,7 @@ func (m *Member) lookForRemoval(r *raft.Raft) {
 
 func (m *Member) wasRemoved(index uint64) {
 	if m.removal.learn(index) {
-		m.logger.Warn("this server was removed from its cluster: its store is kept, and takes no part any more",
+		m.logger.Warn("this controller was removed from its cluster: its store is kept but no longer used",
 			"server", m.ServerID(), "cluster_id", m.ClusterID(), "index", index)
 	}
 }

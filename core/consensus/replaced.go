@@ -23,7 +23,7 @@ func (m *Member) refuseReplaced(h transport.Hello) error {
 	if h.Cluster == "" || !slices.Contains(id.RecoveredFrom, h.Cluster) {
 		return nil
 	}
-	return fmt.Errorf("server %s is of cluster %s, from which cluster %s was recovered without it: move its data directory away and start it again, it joins with an empty one",
+	return fmt.Errorf("controller %s belongs to cluster %s, from which cluster %s was recovered without it: move its data directory away and restart it to rejoin with an empty store",
 		h.SenderID, h.Cluster, id.Cluster)
 }
 
@@ -43,7 +43,7 @@ func (m *Member) met(address string, a transport.Reply) {
 		return
 	}
 	if m.removal.learn(math.MaxUint64) {
-		m.logger.Error("this server's cluster was recovered without it, and takes no part any more: move its data directory away and start it again, it joins with an empty one",
+		m.logger.Error("the cluster was recovered without this controller: move its data directory away and restart it to rejoin with an empty store",
 			"server", m.ServerID(), "cluster_id", id.Cluster, "recovered_as", a.Cluster, "by", a.ServerID, "addr", address)
 	}
 }

@@ -88,7 +88,7 @@ func (s *scout) learn(known roster, found []sighting) {
 		}
 		if sighting.ServerID == m.ServerID() {
 			if !m.isSelf(sighting.Reply) {
-				s.warn(fmt.Sprintf("a copy of this server's store runs at %s: empty one of the two data directories", sighting.address))
+				s.warn(fmt.Sprintf("a copy of this controller's store runs at %s: empty one of the two data directories", sighting.address))
 			}
 			continue
 		}
@@ -104,7 +104,7 @@ func (s *scout) announce(found []sighting) {
 			continue
 		}
 		if _, err := m.stream.Call(sighting.address, transport.PurposeJoin, m.greet(sighting.address)); err != nil {
-			s.warn(fmt.Sprintf("the leader does not take this server's new address %s: %v", m.cfg.Advertise, err))
+			s.warn(fmt.Sprintf("the leader rejected this controller's new address %s: %v", m.cfg.Advertise, err))
 		}
 		return
 	}
@@ -114,6 +114,6 @@ func (s *scout) announce(found []sighting) {
 func (s *scout) warn(message string) {
 	if message != s.logged {
 		s.logged = message
-		s.member.logger.Warn("cannot take up the place in the cluster", "reason", message)
+		s.member.logger.Warn("cannot rejoin the cluster", "reason", message)
 	}
 }

@@ -82,7 +82,7 @@ func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 		n.close()
 		before := storetest.Checksums(t, cfg.DataDir)
 		n.cfg.LogStore = as
-		if err := n.reopen(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "keeps its log by "+kept) {
+		if err := n.reopen(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "uses the log store "+kept) {
 			t.Errorf("a log of %s opened as %s: %v", kept, as, err)
 		}
 		if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
@@ -133,10 +133,10 @@ func TestDamagedSegmentsAreRefused(t *testing.T) {
 		"end gone": {func(t *testing.T, dir string) {
 			paths, err := filepath.Glob(filepath.Join(dir, "log", "*.wal"))
 			storetest.Must(t, err, os.Remove(paths[0]))
-		}, "it ends at entry 0, it had come to entry 20"},
+		}, "it ends at entry 0, but had reached entry 20"},
 		"index gone": {func(t *testing.T, dir string) { storetest.Must(t, os.Remove(filepath.Join(dir, "log", "wal-meta.db"))) }, "wal-meta.db: no such file"},
 		"log gone":   {func(t *testing.T, dir string) { storetest.Must(t, os.RemoveAll(filepath.Join(dir, "log"))) }, "log: no such file"},
-		"store gone": {storetest.Remove(datadir.StoreFile), "a write-ahead log is there but raft.db is gone"},
+		"store gone": {storetest.Remove(datadir.StoreFile), "a write-ahead log is present, but raft.db is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := config(t, "a")

@@ -158,7 +158,7 @@ func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
 	}
 	cfg.Listener = nil
 	n := open(t, cfg)
-	if !n.log.contains("an old snapshot is damaged") || !n.log.contains("1-2-3/meta.json: no such file") {
+	if !n.log.contains("an old snapshot is corrupt") || !n.log.contains("1-2-3/meta.json: no such file") {
 		t.Errorf("log:\n%s", n.log)
 	}
 	n.awaitReady(ReadyOK)

@@ -43,7 +43,7 @@ func (s *succession) run(ctx context.Context) {
 		}
 		retry.Sleep(ctx, rand.N(campaignSpread))
 		if still, silent := s.silentLeader(); silent && still == leader {
-			s.member.logger.Info("the leader's port refuses connections: campaigning at once", "leader", leader.name, "addr", leader.address)
+			s.member.logger.Info("the leader's port refuses connections: starting an election", "leader", leader.name, "addr", leader.address)
 			s.member.campaign(ctx)
 		}
 	}

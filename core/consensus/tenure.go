@@ -40,7 +40,7 @@ func (t *tenure) run(ctx context.Context) {
 		}
 		if err := t.look(ctx, r); err != nil && ctx.Err() == nil && err.Error() != t.logged {
 			t.logged = err.Error()
-			m.logger.Warn("the membership needs attention", "error", err)
+			m.logger.Warn("cluster membership needs attention", "error", err)
 		}
 	}
 }
@@ -66,11 +66,11 @@ func (t *tenure) look(ctx context.Context, r *raft.Raft) error {
 		if err := m.PromoteServer(ctx, string(s.ID)); err != nil {
 			return err
 		}
-		m.logger.Info("promoted server to voter", "server", string(s.ID))
+		m.logger.Info("promoted controller to voter", "server", string(s.ID))
 		return nil
 	}
 	if s, found := t.dead(now); found {
-		m.logger.Warn("removing a server that has been silent for too long", "server", string(s.ID), "limit", m.cfg.CleanupDeadAfter)
+		m.logger.Warn("removing a controller that has been unreachable for too long", "server", string(s.ID), "limit", m.cfg.CleanupDeadAfter)
 		return m.RemoveServer(ctx, string(s.ID))
 	}
 	return nil
@@ -93,7 +93,7 @@ func (t *tenure) callSilent(now roster) {
 			a, err := m.stream.Call(address, transport.PurposeIdentity, m.greet(address))
 			if err == nil && a.ServerID == id && a.Cluster == "" {
 				if err := m.invite(id, address); err != nil {
-					m.logger.Debug("invitation not taken", "server", id, "error", err)
+					m.logger.Debug("invitation not accepted", "server", id, "error", err)
 				}
 			}
 		})

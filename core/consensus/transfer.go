@@ -75,14 +75,14 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 	case err != nil:
 		return s, err
 	case id == m.ServerID():
-		return s, core.Errorf(core.Conflict, "%s leads already", identity.NameOf(id))
+		return s, core.Errorf(core.Conflict, "%s is already the leader", identity.NameOf(id))
 	case s.Suffrage != raft.Voter:
-		return s, core.Errorf(core.Conflict, "%s has no vote and cannot lead: promote it first", identity.NameOf(id))
+		return s, core.Errorf(core.Conflict, "%s is a non-voter and cannot become leader: promote it first", identity.NameOf(id))
 	case !m.contacts.isAnswering(id):
-		return s, core.Errorf(core.Conflict, "%s at %s does not answer", identity.NameOf(id), addressOf(s))
+		return s, core.Errorf(core.Conflict, "%s at %s is unreachable", identity.NameOf(id), addressOf(s))
 	}
 	if lag := m.lag(r, string(s.ID)); lag > maxLag {
-		return s, core.Errorf(core.Conflict, "%s is not caught up: it lacks %d entries of the log",
+		return s, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind",
 			identity.NameOf(string(s.ID)), lag)
 	}
 	return s, nil
@@ -95,7 +95,7 @@ func (m *Member) mostAdvanced(now roster) (raft.Server, error) {
 		return s.Suffrage != raft.Voter || string(s.ID) == m.ServerID()
 	})
 	if len(others) == 0 {
-		return raft.Server{}, core.Errorf(core.Conflict, "transfer leadership: this server is the only voter")
+		return raft.Server{}, core.Errorf(core.Conflict, "transfer leadership: this controller is the only voter")
 	}
 	return slices.MaxFunc(others, func(a, b raft.Server) int {
 		x, y := m.contacts.get(string(a.ID)), m.contacts.get(string(b.ID))
@@ -114,7 +114,7 @@ func (m *Member) MakeRoom(ctx context.Context) error {
 	for _, server := range configured(r).Servers {
 		addresses = append(addresses, addressOf(server))
 	}
-	reason := core.Errorf(core.Conflict, "no other controller has room")
+	reason := core.Errorf(core.Conflict, "no other controller has enough free disk space")
 	for _, other := range m.survey(addresses) {
 		if other.err != nil || other.Short || other.Cluster != m.ClusterID() {
 			continue

@@ -106,7 +106,7 @@ func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		if id := c.Identity; id != nil && id.Cluster != clusters[name] {
 			found.Add(snapfile.StatePath(name),
-				fmt.Errorf("%w: it is of cluster %s, the store of %q", ErrCorrupt, clusters[name], id.Cluster))
+				fmt.Errorf("%w: it belongs to cluster %s, the store to %q", ErrCorrupt, clusters[name], id.Cluster))
 		}
 	}
 	if len(*found) == before { // what bbolt says of pages that can be read at all
@@ -153,7 +153,7 @@ func (l *logCheck) checkContinues(r logstore.Record) {
 	l.replay.stopped = true
 	missing := fmt.Errorf("%w: entries %d to %d are missing", ErrCorrupt, next, r.Index-1)
 	if l.last.index == 0 {
-		missing = fmt.Errorf("%w: entries %d to %d are missing, in the log and in every snapshot that is whole",
+		missing = fmt.Errorf("%w: entries %d to %d are missing from the log and from every intact snapshot",
 			ErrCorrupt, next, r.Index-1)
 	}
 	l.found.Add(datadir.StoreFile, missing)
@@ -161,11 +161,11 @@ func (l *logCheck) checkContinues(r logstore.Record) {
 
 func (l *logCheck) checkEntry(entry *raft.Log) error {
 	if entry.Term < l.last.term {
-		return fmt.Errorf("%w: it is of term %d, an entry before it of term %d", ErrCorrupt, entry.Term, l.last.term)
+		return fmt.Errorf("%w: it has term %d, but an earlier entry has term %d", ErrCorrupt, entry.Term, l.last.term)
 	}
 	l.last.term = entry.Term
 	if entry.Index == l.base.index && entry.Term != l.base.term {
-		return fmt.Errorf("%w: it is of term %d, the snapshot up to it of term %d", ErrCorrupt, entry.Term, l.base.term)
+		return fmt.Errorf("%w: it has term %d, but the snapshot that ends with it has term %d", ErrCorrupt, entry.Term, l.base.term)
 	}
 	switch entry.Type {
 	case raft.LogNoop, raft.LogBarrier:
@@ -175,7 +175,7 @@ func (l *logCheck) checkEntry(entry *raft.Log) error {
 		}
 	case raft.LogCommand:
 	default:
-		return fmt.Errorf("%w: it is of %s", ErrCorrupt, entryType(entry.Type))
+		return fmt.Errorf("%w: unexpected entry of %s", ErrCorrupt, entryType(entry.Type))
 	}
 	return l.replay.take(entry)
 }
@@ -188,7 +188,7 @@ func (l *logCheck) finish(c logstore.Contents) {
 	current, voted := c.Terms(l.found)
 	if newest := max(l.base.term, l.last.term); newest > current {
 		l.found.Add(datadir.StoreFile,
-			fmt.Errorf("%w: its term is %d, but an entry or a snapshot is of term %d", ErrCorrupt, current, newest))
+			fmt.Errorf("%w: its term is %d, but an entry or a snapshot has term %d", ErrCorrupt, current, newest))
 	}
 	if voted > current {
 		l.found.Add(datadir.StoreFile,

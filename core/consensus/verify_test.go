@@ -52,28 +52,28 @@ func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 		damage func(*testing.T, string)
 		want   string // in the one line that says it
 	}{
-		{"first meta page", storetest.FlipAt(datadir.StoreFile, 16+48), "raft.db at byte 0: corrupt: first meta page: checksum does not match"},
+		{"first meta page", storetest.FlipAt(datadir.StoreFile, 16+48), "raft.db at byte 0: corrupt: first meta page: checksum mismatch"},
 		{"second meta page", storetest.FlipAt(datadir.StoreFile, 4096+16+48), "raft.db at byte 4096: corrupt: second meta page"},
-		{"store cut short", storetest.Rewrite(datadir.StoreFile, func(b []byte) []byte { return b[:3*4096] }), "the file was cut short: 12288 bytes of"},
+		{"store cut short", storetest.Rewrite(datadir.StoreFile, func(b []byte) []byte { return b[:3*4096] }), "the file is truncated to 12288 of"},
 		{"store emptied", storetest.Truncate(datadir.StoreFile), "raft.db: corrupt: the file is empty"},
-		{"store is another file", storetest.Rewrite(datadir.StoreFile, func([]byte) []byte { return bytes.Repeat([]byte("text"), 9999) }), "this is no store"},
-		{"store gone", storetest.Remove(datadir.StoreFile), "raft.db: corrupt: the file is gone"},
-		{"identity", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "identity: corrupt: checksum does not match"},
+		{"store is another file", storetest.Rewrite(datadir.StoreFile, func([]byte) []byte { return bytes.Repeat([]byte("text"), 9999) }), "not a Raft store"},
+		{"store gone", storetest.Remove(datadir.StoreFile), "raft.db: corrupt: the file is missing"},
+		{"identity", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "identity: corrupt: checksum mismatch"},
 		{"term", put("stable", "CurrentTerm", []byte("notsealed")), "CurrentTerm: corrupt"},
 		{"term of three bytes", changed(func(s logstore.Store) error { return s.Set([]byte("CurrentTerm"), []byte("abc")) }), "CurrentTerm: corrupt: a number of 3 bytes"},
-		{"term behind the log's", changed(func(s logstore.Store) error { return s.SetUint64([]byte("CurrentTerm"), 1) }), "its term is 1, but an entry or a snapshot is of term"},
+		{"term behind the log's", changed(func(s logstore.Store) error { return s.SetUint64([]byte("CurrentTerm"), 1) }), "its term is 1, but an entry or a snapshot has term"},
 		{"vote ahead of the term", changed(func(s logstore.Store) error { return s.SetUint64([]byte("LastVoteTerm"), 99) }), "but it voted in term 99"},
-		{"entry", storetest.Flip(datadir.StoreFile, "late 1"), "entry 7: corrupt: checksum does not match"},
-		{"entry of another index", moveEntry(6, 7), "entry 7: corrupt: checksum does not match"},
-		{"entry cut short", put("log", string(entryKey(7)), []byte("short")), "entry 7: corrupt: record of 5 bytes is cut short"},
+		{"entry", storetest.Flip(datadir.StoreFile, "late 1"), "entry 7: corrupt: checksum mismatch"},
+		{"entry of another index", moveEntry(6, 7), "entry 7: corrupt: checksum mismatch"},
+		{"entry cut short", put("log", string(entryKey(7)), []byte("short")), "entry 7: corrupt: truncated record of 5 bytes"},
 		{"gap in the log", drop(6), "entries 6 to 6 are missing"},
-		{"gap before the log", drop(1, 2, 3, 4, 5, 6), "entries 6 to 6 are missing, in the log and in every snapshot"},
-		{"term going back", appendEntry(&raft.Log{Index: 8, Term: 1, Type: raft.LogNoop}), "entry 8: corrupt: it is of term 1, an entry before it of term 2"},
-		{"entry of no known type", appendEntry(&raft.Log{Index: 8, Term: 2, Type: 77}), "entry 8: corrupt: it is of type 77"},
+		{"gap before the log", drop(1, 2, 3, 4, 5, 6), "entries 6 to 6 are missing from the log and from every intact snapshot"},
+		{"term going back", appendEntry(&raft.Log{Index: 8, Term: 1, Type: raft.LogNoop}), "entry 8: corrupt: it has term 1, but an earlier entry has term 2"},
+		{"entry of no known type", appendEntry(&raft.Log{Index: 8, Term: 2, Type: 77}), "entry 8: corrupt: unexpected entry of type 77"},
 		{"configuration", appendEntry(&raft.Log{Index: 8, Term: 2, Type: raft.LogConfiguration, Data: []byte{1}}), "entry 8: corrupt"},
 		{"command", appendEntry(&raft.Log{Index: 8, Term: 2, Type: raft.LogCommand, Data: []byte{0xff}}), "entry 8: decode"},
 		{"bucket gone", editBolt(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("stable")) }), `bucket "stable" is missing`},
-		{"key of nobody", put("log", "k", []byte("v")), `key 6b in bucket "log" is none of a store's`},
+		{"key of nobody", put("log", "k", []byte("v")), `unknown key 6b in bucket "log"`},
 		{"snapshot's description", storetest.Flip("meta.json", `"Version"`), "meta.json: corrupt"},
 		{"snapshot's description gone", storetest.Remove("meta.json"), "meta.json: no such file"},
 		{"snapshot's state", storetest.Flip("state.bin", "early"), "state.bin: corrupt: checksum does not match that in meta.json"},
@@ -83,7 +83,7 @@ func TestVerifyFindsDamageWhereverItIs(t *testing.T) {
 			id, _ := s.Identity()
 			id.Cluster = "other"
 			return s.SaveIdentity(id)
-		}), `the store of "other"`},
+		}), `the store to "other"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := storetest.CopyDir(t, whole)

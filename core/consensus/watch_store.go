@@ -140,7 +140,7 @@ func (s *watchedStable) check(doing string, err error) error {
 }
 
 // errDead is what a dead member's stores answer: nothing is written after a death.
-var errDead = errors.New("this member is dead")
+var errDead = errors.New("this member has failed")
 
 // fatal ends the calling goroutine of raft, deferred clean-up included, where raft would
 // answer the store's error with a panic that takes the process down with exit code 2.

@@ -293,7 +293,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	watch, stopWatching := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopWatching()
 	go c.watchDeath(watch)
-	c.log.Info("controller serves", "api", c.listeners.API.Addr().String(), "raft", c.listeners.Raft.Addr().String(), "version", c.version)
+	c.log.Info("controller started", "api", c.listeners.API.Addr().String(), "raft", c.listeners.Raft.Addr().String(), "version", c.version)
 	return parts.Run(ctx)
 }
 

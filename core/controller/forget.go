@@ -65,7 +65,7 @@ func (f *forgetter) run(ctx context.Context) error {
 		case <-ticker.C:
 		}
 		if err := f.once(ctx); err != nil && ctx.Err() == nil {
-			f.log.Warn("old jobs not forgotten, trying again", "error", err)
+			f.log.Warn("purging finished jobs failed, retrying", "error", err)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func (f *forgetter) once(ctx context.Context) error {
 		return err
 	}
 	if gone := result.(core.Forgotten); gone.Jobs > 0 {
-		f.log.Debug("jobs left to the history", "jobs", gone.Jobs)
+		f.log.Debug("finished jobs purged from the state", "jobs", gone.Jobs)
 	}
 	return nil
 }

@@ -113,9 +113,9 @@ func (c *Controller) makeRoom(ctx context.Context) error {
 		}
 		transfer, cancel := context.WithTimeout(ctx, handoverLimit)
 		if err := c.member.MakeRoom(transfer); err == nil {
-			c.log.Info("leadership handed to a controller whose disk has room")
+			c.log.Info("leadership transferred to a controller with free disk space")
 		} else if core.KindOf(err) != core.Conflict {
-			c.log.Warn("leadership not handed to a controller whose disk has room", "error", err)
+			c.log.Warn("cannot transfer leadership to a controller with free disk space", "error", err)
 		}
 		cancel()
 	}
@@ -140,7 +140,7 @@ func (h handover) Stop(ctx context.Context) error {
 	defer cancel()
 	if err := h.member.TransferLeadership(ctx, ""); err != nil {
 		if kind := core.KindOf(err); kind != core.Conflict && kind != core.NotLeader { // there is nobody to hand it to, or nothing to hand
-			h.log.Warn("leadership not handed over", "error", err)
+			h.log.Warn("leadership transfer failed", "error", err)
 		}
 		return nil
 	}

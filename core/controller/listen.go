@@ -56,7 +56,7 @@ func listen(ctx context.Context, c *config.Config) (*Listeners, error) {
 
 func bindError(key, address string, err error) error {
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return core.Errorf(core.Unavailable, "%s.listen: port %s is taken by another process: stop that one, or set another address in the %s block (rowel dev: --port)", key, address, key)
+		return core.Errorf(core.Unavailable, "%s.listen: port %s is already in use: stop the other process, or set another address in the %s block (rowel dev: --port)", key, address, key)
 	}
 	return core.Errorf(core.Unavailable, "%s.listen: cannot listen on %s: %w", key, address, err)
 }

@@ -85,7 +85,7 @@ func (m members) Transfer(ctx context.Context, server string) (string, error) {
 	}
 	successor, err := m.awaitSuccessor(ctx)
 	if err != nil {
-		return "", core.Errorf(core.Unknown, "leadership was handed over, and who leads now is not known yet: %w", err)
+		return "", core.Errorf(core.Unknown, "leadership was transferred, but the new leader is not known yet: %w", err)
 	}
 	return successor, nil
 }

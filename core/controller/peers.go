@@ -101,7 +101,7 @@ func (p *peers) judge(trust *pki.Trust) {
 	p.mu.Unlock()
 	for _, conn := range open {
 		if shown := conn.ConnectionState().PeerCertificates; len(shown) > 0 && !trust.Signed(shown) {
-			p.log.Warn("closing connection: no authority that counts has signed the other controller's certificate", "addr", conn.RemoteAddr().String())
+			p.log.Warn("closing connection: the other controller's certificate is not signed by a trusted CA", "addr", conn.RemoteAddr().String())
 			_ = conn.Close()
 		}
 	}

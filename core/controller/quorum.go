@@ -42,10 +42,10 @@ func (q quorum) warnings(now time.Time) []string {
 		if !s.LastContact.IsZero() {
 			since = "for " + now.Sub(s.LastContact).Round(time.Second).String()
 		}
-		warnings = append(warnings, fmt.Sprintf("controller %s at %s has not answered %s", s.Name, s.Address, since))
+		warnings = append(warnings, fmt.Sprintf("controller %s at %s has been unreachable %s", s.Name, s.Address, since))
 	}
 	if q.answering < q.voters && q.tolerance() == 0 {
-		warnings = append(warnings, fmt.Sprintf("%d of %d voters answer, and %d must: one more failure stops the cluster", q.answering, q.voters, q.needed))
+		warnings = append(warnings, fmt.Sprintf("%d of %d voters are reachable and the quorum is %d: one more failure stops the cluster", q.answering, q.voters, q.needed))
 	}
 	return warnings
 }

@@ -32,12 +32,12 @@ func TestQuorumSaysWhoIsSilentAndWhatThatLeaves(t *testing.T) {
 		"three less one": {
 			[]consensus.Server{server("a", true, 0), server("b", true, 0), server("c", true, 75*time.Second)},
 			0,
-			[]string{"controller c at c:6821 has not answered for 1m15s", "2 of 3 voters answer, and 2 must: one more failure stops the cluster"},
+			[]string{"controller c at c:6821 has been unreachable for 1m15s", "2 of 3 voters are reachable and the quorum is 2: one more failure stops the cluster"},
 		},
 		"a silent non-voter": {
 			[]consensus.Server{server("a", true, 0), server("b", true, 0), server("c", true, 0), never},
 			1,
-			[]string{"controller e at e:6821 has not answered since this leader was elected"},
+			[]string{"controller e at e:6821 has been unreachable since this leader was elected"},
 		},
 	} {
 		q := quorumOf(tc.servers)

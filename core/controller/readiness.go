@@ -110,7 +110,7 @@ const answersTime = 50 * time.Millisecond
 
 // refuseBecause makes the API answer nothing but why.
 func (c *Controller) refuseBecause(death supervisor.Death) {
-	err := core.Errorf(core.Unavailable, "controller %s is dead (%s: %w): ask another one", c.config.Name, death.Kind, death.Cause)
+	err := core.Errorf(core.Unavailable, "controller %s has failed (%s: %w): use another controller", c.config.Name, death.Kind, death.Cause)
 	c.refusal.Store(&err)
 	time.Sleep(answersTime)
 }
@@ -125,7 +125,7 @@ func (c *Controller) refuse(call string) error {
 		return nil
 	}
 	if c.isRemoved() {
-		return core.Errorf(core.Unavailable, "controller %s was removed from the cluster: ask another one", c.config.Name)
+		return core.Errorf(core.Unavailable, "controller %s was removed from the cluster: use another controller", c.config.Name)
 	}
 	return c.member.Fenced()
 }

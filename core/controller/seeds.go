@@ -42,9 +42,9 @@ func (s *seeder) run(ctx context.Context) error {
 		if ctx.Err() != nil || err == nil {
 			break
 		}
-		text := "the plugins of the configuration are not all installed, trying again: " + err.Error()
+		text := "cannot install all configured plugins, retrying: " + err.Error()
 		if said := s.trouble.Swap(&text); said == nil || *said != text {
-			s.log.Error("plugins of the configuration are not installed, retrying", "error", err)
+			s.log.Error("cannot install the configured plugins, retrying", "error", err)
 		}
 		select {
 		case <-ctx.Done():

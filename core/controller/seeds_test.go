@@ -55,7 +55,7 @@ func TestStatusSaysWhatKeepsSeedsOut(t *testing.T) {
 		says string
 	}{
 		"no file":           {config.Seed{Name: "backfill", File: "none.wasm"}, "none.wasm"},
-		"another name":      {config.Seed{Name: "mine", File: shipped}, "is called backfill@"},
+		"another name":      {config.Seed{Name: "mine", File: shipped}, "contains plugin backfill@"},
 		"bad configuration": {config.Seed{Name: "backfill", File: shipped, Config: `{"placement":7}`}, "schema"},
 	} {
 		t.Run(name, func(t *testing.T) {

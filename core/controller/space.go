@@ -43,9 +43,9 @@ func (s *space) run(ctx context.Context) error {
 		if now := s.low(); now != low {
 			low = now
 			if low {
-				s.log.Warn("disk is nearly full, no job is taken in", "path", s.directory, "free", s.size().String(), "disk_reserve", s.reserve.String())
+				s.log.Warn("disk is nearly full, rejecting submissions", "path", s.directory, "free", s.size().String(), "disk_reserve", s.reserve.String())
 			} else {
-				s.log.Info("disk has room again, jobs are taken in", "path", s.directory, "free", s.size().String())
+				s.log.Info("disk space recovered, accepting submissions", "path", s.directory, "free", s.size().String())
 			}
 		}
 		select {
@@ -82,6 +82,6 @@ func (s *space) admit() error {
 
 // warning says what is wrong in a sentence, for people.
 func (s *space) warning() string {
-	return fmt.Sprintf("the disk of this controller is nearly full (%d MiB free, %s reserved): no job is taken in until there is room under %s",
+	return fmt.Sprintf("the disk of this controller is nearly full (%d MiB free, %s reserved): submissions are rejected until space is freed under %s",
 		s.size()/config.MiB, s.reserve, s.directory)
 }

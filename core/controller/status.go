@@ -68,7 +68,7 @@ func (c *Controller) status() *wire.StatusResponse {
 	if leadership.Leading {
 		status.Policy = c.policyStatus()
 		if c.archive != nil && c.archive.Trouble() != "" {
-			status.Warnings = append(status.Warnings, "job history does not reach the PostgreSQL database, which gets all of it later: "+c.archive.Trouble())
+			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}
 		status.Warnings = append(status.Warnings, quorumOf(raft.Servers).warnings(time.Now())...)
 	}
@@ -88,18 +88,18 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 		rule := s.Kind == core.PluginAdmission
 		switch {
 		case s.State == activation.StandingFailed && rule:
-			warnings = append(warnings, fmt.Sprintf("admission rule %s does not start, what was active before it or its on_failure decides: %s; roll it back or activate another version", s.PluginRef, s.Fault))
+			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so its previous version or its on_failure applies: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:
-			warnings = append(warnings, fmt.Sprintf("plugin %s does not start, %s decides: %s; roll it back or activate another version", s.PluginRef, decides, s.Fault))
+			warnings = append(warnings, fmt.Sprintf("plugin %s failed to start, so %s decides instead: %s; roll it back or activate another version", s.PluginRef, decides, s.Fault))
 		case s.State != activation.StandingOpen || !leading:
 		case s.Slot == core.ShadowSlot:
-			warnings = append(warnings, fmt.Sprintf("policy %s, which is only tried, has failed too often and is not asked any more: rowel plugin shadow report", s.PluginRef))
+			warnings = append(warnings, fmt.Sprintf("shadow policy %s has failed too often and its circuit breaker is open: see rowel plugin shadow report", s.PluginRef))
 		case s.Index == 0 && s.SHA256 == c.fallback.current.Load().SHA256():
 			warnings = append(warnings, "the embedded policy has failed too often: report this with the log of this controller")
 		case rule:
-			warnings = append(warnings, fmt.Sprintf("admission rule %s has failed too often and is not asked any more: its on_failure decides; mend it, then rowel plugin reset %s", s.PluginRef, s.Name))
+			warnings = append(warnings, fmt.Sprintf("admission rule %s has failed too often and its circuit breaker is open: its on_failure applies; fix it, then run rowel plugin reset %s", s.PluginRef, s.Name))
 		default:
-			warnings = append(warnings, fmt.Sprintf("policy %s has failed too often and is not called any more: the embedded policy decides; mend it, then rowel plugin reset %s", s.PluginRef, s.Name))
+			warnings = append(warnings, fmt.Sprintf("policy %s has failed too often and its circuit breaker is open: the embedded policy is used; fix it, then run rowel plugin reset %s", s.PluginRef, s.Name))
 		}
 	}
 	return warnings

@@ -38,7 +38,7 @@ func newTimings() *timings {
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "rowel_" + name, Help: help}, labels)
 	}
-	appended := histogram("raft_append_seconds", "Time to have log entries on this controller's disk.", diskBuckets)
+	appended := histogram("raft_append_seconds", "Time to write and sync log entries to this controller's disk.", diskBuckets)
 	applied := histogram("raft_apply_seconds", "Time to apply a log entry to the state.", diskBuckets)
 	snapshot := histogram("raft_snapshot_seconds", "Time to write a snapshot.", []float64{.01, .1, .5, 1, 5, 30, 120})
 	return &timings{
@@ -46,11 +46,11 @@ func newTimings() *timings {
 			consensus.OperationAppend: appended, consensus.OperationApply: applied, consensus.OperationSnapshot: snapshot,
 		},
 		raft:      []prometheus.Collector{appended, applied, snapshot},
-		proposals: counter("proposals_total", "Commands that this controller proposed, by what became of them.", "command", "outcome"),
+		proposals: counter("proposals_total", "Commands that this controller proposed, by outcome.", "command", "outcome"),
 		proposal:  histogram("proposal_seconds", "Time from a proposal to its outcome.", diskBuckets),
-		requests:  counter("api_requests_total", "Calls of the API, by how they ended.", "method", "code"),
+		requests:  counter("api_requests_total", "API calls by result.", "method", "code"),
 		request: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "rowel_api_request_seconds", Help: "Time that calls of the API took, streams aside.", Buckets: callBuckets,
+			Name: "rowel_api_request_seconds", Help: "Latency of API calls, excluding streams.", Buckets: callBuckets,
 		}, []string{"method"}),
 	}
 }

@@ -100,7 +100,7 @@ func (d *Dispatch) Run(ctx context.Context) error {
 	d.mu.Lock()
 	if d.tenure != nil {
 		d.mu.Unlock()
-		return core.Errorf(core.Conflict, "dispatch runs already")
+		return core.Errorf(core.Conflict, "dispatch is already running")
 	}
 	d.tenure = t
 	d.mu.Unlock()
@@ -162,5 +162,5 @@ func (d *Dispatch) current() *tenure {
 }
 
 func errNotLeading() error {
-	return core.Errorf(core.NotLeader, "this controller does not lead: agents belong to the leader")
+	return core.Errorf(core.NotLeader, "this controller is not the leader: agents must connect to the leader")
 }

@@ -26,7 +26,7 @@ func (s *session) awaitHello(ctx context.Context, incoming <-chan received, tick
 		return nil, err
 	}
 	if hello.GetNode().GetAgent() == "" {
-		return nil, core.Errorf(core.Invalid, "the agent of node %s does not say which incarnation it is", hello.GetNode().GetName())
+		return nil, core.Errorf(core.Invalid, "the agent of node %s sent no incarnation ID", hello.GetNode().GetName())
 	}
 	return hello, nil
 }

@@ -134,7 +134,7 @@ func (o *outputs) open() (*reader, error) {
 		return nil, o.lost
 	}
 	if len(o.readers) >= maxReaders {
-		return nil, core.Errorf(core.Exhausted, "%d readers follow the output of jobs on this node: try again later", maxReaders)
+		return nil, core.Errorf(core.Exhausted, "too many output readers (%d) on this node: try again later", maxReaders)
 	}
 	o.last++
 	r := &reader{request: o.last, chunks: make(chan *wire.OutputChunk, bufferedChunks)}

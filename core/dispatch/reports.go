@@ -156,7 +156,7 @@ func (r *reports) settle(ctx context.Context, batch []filed) {
 			return
 		}
 		delay := backoff.Next()
-		r.logger.Warn("reports of jobs are not replicated yet", "error", err, "jobs", len(batch), "duration", delay)
+		r.logger.Warn("job reports not replicated yet", "error", err, "jobs", len(batch), "duration", delay)
 		if !retry.Sleep(ctx, delay) {
 			return
 		}
@@ -199,7 +199,7 @@ func (r *reports) divide(ctx context.Context, batch []filed, cause error) {
 		r.settle(ctx, batch[half:])
 		return
 	}
-	r.logger.Error("report of a job refused", "job", batch[0].report.Job, "attempt", batch[0].report.Attempt, "error", cause)
+	r.logger.Error("job report refused", "job", batch[0].report.Job, "attempt", batch[0].report.Attempt, "error", cause)
 	if s := batch[0].from; s != nil {
 		s.end(core.Errorf(core.Invalid, "report of job %d refused: %w", batch[0].report.Job, cause))
 	}
@@ -231,7 +231,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 	for _, message := range messages {
 		report, err := wire.ToReport(message)
 		if err == nil && !report.State.Terminal() {
-			err = core.Errorf(core.Invalid, "%s is no end", report.State)
+			err = core.Errorf(core.Invalid, "%s is not a final state", report.State)
 		}
 		if err != nil {
 			return core.Errorf(core.Invalid, "node %s reports on job %d: %w", s.node, message.GetJob(), err)
@@ -308,5 +308,5 @@ func (s *session) subjectsOf(view *state.View, report core.JobReport) (subjects 
 }
 
 func errTooManyReports() error {
-	return core.Errorf(core.Exhausted, "%d reports of jobs wait to be replicated: connect again later", maxWaitingReports)
+	return core.Errorf(core.Exhausted, "too many job reports (%d) are waiting for replication: reconnect later", maxWaitingReports)
 }

@@ -46,7 +46,7 @@ func (r *router) run(ctx context.Context) {
 // follow looks at what changed since the last view.
 func (r *router) follow(view *state.View) {
 	if view.Index() < r.index || view.Restored() != r.restored { // what agents know may be untrue
-		r.tenure.endAll(core.Errorf(core.Unavailable, "the cluster's state was restored from a backup: connect again"))
+		r.tenure.endAll(core.Errorf(core.Unavailable, "the cluster's state was restored from a backup: reconnect"))
 		clear(r.joined)
 		clear(r.holders)
 		r.tenure.steps.jobs.clear()
@@ -79,7 +79,7 @@ func (r *router) reconcile(join joining) {
 			continue
 		}
 		if job == nil || !job.State.Allocated() || job.Attempt != run.number || firstNode(job) != s.node {
-			s.push(withCause(job, terminate(run, "the cluster does not hold this attempt as running here")))
+			s.push(withCause(job, terminate(run, "the controller has no record of this attempt running on this node")))
 			continue
 		}
 		r.note(s, job, launched)
@@ -106,7 +106,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	switch {
 	case job.State != core.JobCompleting && standing == 0 && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
-		r.giveUp(s, job, core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "ran when the restored state was saved, and its node does not know it"})
+		r.giveUp(s, job, core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "running in the restored snapshot, but unknown to its node"})
 	case job.State != core.JobCompleting && standing == 0:
 		r.launch(s, view, job)
 		if job.State == core.JobSuspended {
@@ -171,7 +171,7 @@ func suspension(job *core.Job) *wire.ControllerMessage {
 func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	payload := view.Payload(job.ID)
 	if payload == nil {
-		r.giveUp(s, job, core.JobReport{State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Message: "what it runs is not in the state"})
+		r.giveUp(s, job, core.JobReport{State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Message: "the job's script or command is missing from the state"})
 		return
 	}
 	r.note(s, job, launched)
@@ -223,10 +223,10 @@ func why(job *core.Job) string {
 		return "cancelled by " + job.CancelledBy
 	}
 	if other := job.Paused().PreemptedBy; other != 0 {
-		return fmt.Sprintf("made way for job %d", other)
+		return fmt.Sprintf("preempted by job %d", other)
 	}
 	if job.RequeuedBy != "" && job.Reason != core.ReasonJobLaunchFailure {
-		return "queued again by " + job.RequeuedBy
+		return "requeued by " + job.RequeuedBy
 	}
 	if job.Message != "" {
 		return job.Message

@@ -102,7 +102,7 @@ func TestRequeuedJobIsTerminatedAndLaunchedAgain(t *testing.T) {
 		id := r.start("n1")
 		a.launched()
 		r.apply(core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, By: "ada"})
-		if terminate := a.next().GetTerminate(); terminate.GetJob() != uint64(id) || terminate.GetWhy() != "queued again by ada" {
+		if terminate := a.next().GetTerminate(); terminate.GetJob() != uint64(id) || terminate.GetWhy() != "requeued by ada" {
 			t.Errorf("terminate is %v", terminate)
 		}
 		a.report(core.JobCancelled, id)

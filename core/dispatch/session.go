@@ -88,7 +88,7 @@ func (s *session) silence() time.Duration {
 // come back and be told what is still true.
 func (s *session) push(message *wire.ControllerMessage) {
 	if !s.over() && !s.outbox.push(message) {
-		s.end(core.Errorf(core.Exhausted, "the agent of node %s reads too slowly: %d messages wait", s.node, maxOutbox))
+		s.end(core.Errorf(core.Exhausted, "the agent of node %s reads too slowly: %d messages are queued", s.node, maxOutbox))
 	}
 }
 
@@ -189,11 +189,11 @@ func (s *session) next(ctx context.Context, incoming <-chan received, tick <-cha
 func (s *session) checkLife() error {
 	limit := silentHeartbeats * s.tenure.config.Heartbeat
 	if silence := s.silence(); silence >= limit {
-		return core.Errorf(core.Unavailable, "node %q at %s said nothing for %v", s.node, s.address, silence.Round(time.Millisecond))
+		return core.Errorf(core.Unavailable, "timed out: node %q at %s sent nothing for %v", s.node, s.address, silence.Round(time.Millisecond))
 	}
 	since := time.Duration(s.sendingSince.Load())
 	if since != 0 && time.Since(s.began)-since >= limit {
-		return core.Errorf(core.Unavailable, "node %q at %s read nothing for %v", s.node, s.address, limit)
+		return core.Errorf(core.Unavailable, "timed out: node %q at %s read nothing for %v", s.node, s.address, limit)
 	}
 	return nil
 }
@@ -233,9 +233,9 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		s.tenure.steps.pass(kind.Step.GetMessage(), kind.Step.GetUid(), s.node)
 		return nil
 	case *wire.AgentMessage_Hello:
-		return core.Errorf(core.Invalid, "node %s said hello twice", s.node)
+		return core.Errorf(core.Invalid, "node %s sent a second hello", s.node)
 	}
-	return core.Errorf(core.Invalid, "node %s sent a message of a kind that this controller does not know", s.node)
+	return core.Errorf(core.Invalid, "node %s sent a message of an unknown kind", s.node)
 }
 
 func vitals(beat *wire.Heartbeat) core.Vitals {

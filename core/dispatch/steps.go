@@ -136,11 +136,11 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	job := view.Job(core.JobID(m.GetJob()))
 	switch {
 	case job == nil || !job.State.Allocated() || job.Attempt != m.GetAttempt():
-		return "job " + core.JobID(m.GetJob()).String() + " does not run any more"
+		return "job " + core.JobID(m.GetJob()).String() + " is no longer running"
 	case job.Spec.UID != uid:
-		return "job " + job.DisplayID() + " belongs to somebody else: its tasks are for its owner to start"
+		return "permission denied: job " + job.DisplayID() + " belongs to another user; only its owner can start tasks in it"
 	case from != "" && !holdsNode(job, from):
-		return "node " + from + " is none of job " + job.DisplayID() + "'s"
+		return "node " + from + " is not allocated to job " + job.DisplayID()
 	case m.GetToCaller() && m.GetCallerNode() == "":
 		return s.tell(m, uid)
 	case m.GetToCaller():
@@ -152,7 +152,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		s.offer(firstNode(job), transit(m, uid, nil))
 		return ""
 	case !holdsNode(job, m.GetNode()):
-		return "node " + m.GetNode() + " is none of job " + job.DisplayID() + "'s"
+		return "node " + m.GetNode() + " is not allocated to job " + job.DisplayID()
 	case m.GetBody().GetStart() == nil:
 		s.offer(m.GetNode(), transit(m, uid, nil))
 		return ""
@@ -169,7 +169,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		payload := view.Payload(job.ID)
 		holds := payload != nil && slices.Equal(payload.Argv, []string{core.HoldCommand})
 		if !holds && !s.nodes.supportsManaged(m.GetNode()) {
-			return "job " + job.DisplayID() + " runs its script on node " + m.GetNode() + ": tasks are started there by the script"
+			return "job " + job.DisplayID() + " runs its script on node " + m.GetNode() + ": only the script can start tasks there"
 		}
 	} else if host := s.tenure.session(m.GetNode()); host != nil {
 		s.note(host, job)
@@ -204,7 +204,7 @@ func (s *steps) tell(m *wire.StepMessage, uid uint32) (why string) {
 	defer s.mu.Unlock()
 	to := s.callers[m.GetCaller()]
 	if to == nil || to.uid != uid {
-		return "nobody follows"
+		return "the caller has disconnected"
 	}
 	if len(to.messages) < cap(to.messages) && to.bytes.Load() < maxOfferedBytes { // mu excludes other senders
 		to.bytes.Add(int64(proto.Size(m)))

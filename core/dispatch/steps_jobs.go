@@ -133,7 +133,7 @@ func (s *stepJobs) join(view *state.View, to *session, listed []*wire.StepJob) {
 		}
 		to.push(finished(run))
 		// A host may have started since the hello.
-		to.push(terminate(run, "the cluster does not hold this attempt as running here"))
+		to.push(terminate(run, "the controller has no record of this attempt running on this node"))
 	}
 	for job := range view.JobsOn(to.node) {
 		digest, informed := digests[job.ID]

@@ -27,7 +27,7 @@ func (d *Dispatch) OpenStepLinks(
 	job := view.Job(core.JobID(q.GetJob()))
 	switch {
 	case job == nil || !job.State.Allocated() || job.Attempt != q.GetAttempt():
-		return nil, core.Errorf(core.Conflict, "job %d does not run any more", q.GetJob())
+		return nil, core.Errorf(core.Conflict, "job %d is no longer running", q.GetJob())
 	case job.Spec.UID != uid:
 		return nil, core.Errorf(core.Denied, "permission denied: only the owner of job %s can start steps in it",
 			job.DisplayID())

@@ -65,9 +65,9 @@ func TestStepsAreForTheJobsOwner(t *testing.T) {
 			uid  uint32
 			want string
 		}{
-			{"another user", n1, "n2", 1000, "belongs to somebody else"},
-			{"a node of no part of the job", n3, "n2", 0, "node n3 is none of job 1's"},
-			{"towards such a node", n1, "n3", 0, "node n3 is none of job 1's"},
+			{"another user", n1, "n2", 1000, "belongs to another user"},
+			{"a node of no part of the job", n3, "n2", 0, "node n3 is not allocated to job 1"},
+			{"towards such a node", n1, "n3", 0, "node n3 is not allocated to job 1"},
 			{"where the script runs", n2, "n1", 0, "runs its script on node n1"},
 		} {
 			c.from.post(begin(id, c.to), c.uid)
@@ -101,7 +101,7 @@ func TestCallerMayFollowAController(t *testing.T) {
 		cancel()
 		<-ended
 		n2.post(&wire.StepMessage{Job: uint64(id), Attempt: 1, Caller: "c", ToCaller: true, Number: 2}, 0)
-		if got := n2.passed().GetMessage(); got.GetUndelivered() != "nobody follows" {
+		if got := n2.passed().GetMessage(); got.GetUndelivered() != "the caller has disconnected" {
 			t.Errorf("the host was answered %v, want that its caller is gone", got)
 		}
 	})

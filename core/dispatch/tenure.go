@@ -82,7 +82,7 @@ func (t *tenure) admit(s *session) error {
 	if old != nil && old.agent != s.agent && !old.over() && old.silence() <= supplantsHeartbeats*t.config.Heartbeat {
 		t.duplicates[s.node] = s.agent
 		return core.Errorf(core.Conflict,
-			"duplicate node name: node %s has an agent already, at %s, heard %v ago: stop that one, or give this one another name",
+			"duplicate node name: node %s already has an agent at %s, last seen %v ago: stop that one, or give this one another name",
 			s.node, old.address, old.silence().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s

@@ -78,7 +78,7 @@ func (m *Monitor) propose(ctx context.Context, command core.Command) bool {
 	defer cancel()
 	_, err := m.proposer.Propose(bounded, command)
 	if err != nil && ctx.Err() == nil {
-		m.log.Warn("nodes not judged, looking at them again", "error", err)
+		m.log.Warn("cannot record health check verdicts, retrying", "error", err)
 	}
 	return err == nil
 }
@@ -221,13 +221,13 @@ func (m *Monitor) tellJudgements(judgements []core.Judgement) {
 			continue
 		}
 		if told++; told > namedNodes {
-			m.log.Warn("checks changed more nodes at once", "nodes", len(judgements)-namedNodes)
+			m.log.Warn("health checks changed further nodes", "nodes", len(judgements)-namedNodes)
 			return
 		}
 		if j.Verdict == core.VerdictUnfit {
-			m.log.Warn("node is unfit for jobs", "node", j.Node, "plugin", j.Check, "reason", j.Reason)
+			m.log.Warn("node is unhealthy", "node", j.Node, "plugin", j.Check, "reason", j.Reason)
 		} else {
-			m.log.Info("node is fit again", "node", j.Node, "plugin", j.Check)
+			m.log.Info("node is healthy again", "node", j.Node, "plugin", j.Check)
 		}
 	}
 }

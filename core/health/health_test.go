@@ -142,7 +142,7 @@ func TestSilentNodeGoesDownWithAReason(t *testing.T) {
 			t.Fatal("down after 50 s of silence")
 		}
 		time.Sleep(20 * time.Second)
-		if node := w.store.View().Node("n1"); !node.Down || node.DownReason != "not heard from for 60s" {
+		if node := w.store.View().Node("n1"); !node.Down || node.DownReason != "no heartbeat for 60s" {
 			t.Fatalf("down: %v, reason %q", node.Down, node.DownReason)
 		}
 	}, "n1")

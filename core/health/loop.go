@@ -38,7 +38,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 		// A controller that was itself stopped for a while, by a debugger or a paused
 		// virtual machine, could not hear anybody: that says nothing about the nodes.
 		if late := m.clock().Sub(rested); late > missedBeats*m.config.HeartbeatEvery {
-			m.log.Warn("this controller stood still, every node gets a new grace period", "duration", late)
+			m.log.Warn("this controller was stalled, restarting the grace period of all nodes", "duration", late)
 			m.forgive()
 		}
 		m.check(ctx)
@@ -78,7 +78,7 @@ func (m *Monitor) check(ctx context.Context) {
 	defer cancel()
 	if _, err := m.proposer.Propose(bounded, core.MarkNodes{Marks: marks}); err != nil {
 		if ctx.Err() == nil {
-			m.log.Warn("nodes not marked, looking at them again", "nodes", len(marks), "error", err)
+			m.log.Warn("cannot record node states, retrying", "nodes", len(marks), "error", err)
 		}
 		return
 	}
@@ -104,7 +104,7 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 				heard = m.outage
 			}
 			marks = append(marks, core.NodeMark{
-				Name: node.Name, Down: true, Reason: fmt.Sprintf("not heard from for %gs", m.config.DownAfter.Seconds()),
+				Name: node.Name, Down: true, Reason: fmt.Sprintf("no heartbeat for %gs", m.config.DownAfter.Seconds()),
 				HeardAt: heard,
 			})
 		}
@@ -116,12 +116,12 @@ func (m *Monitor) tell(marks []core.NodeMark) {
 	for i, mark := range marks {
 		switch {
 		case i == namedNodes:
-			m.log.Warn("more nodes changed at once", "nodes", len(marks)-namedNodes)
+			m.log.Warn("further nodes changed state", "nodes", len(marks)-namedNodes)
 			return
 		case mark.Down:
 			m.log.Warn("node is down", "node", mark.Name, "reason", mark.Reason)
 		default:
-			m.log.Info("node is back", "node", mark.Name)
+			m.log.Info("node is up again", "node", mark.Name)
 		}
 	}
 }

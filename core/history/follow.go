@@ -144,7 +144,7 @@ func (f *follower) commit(jobs []*core.Job, steps []core.StepBatch, index uint64
 		return meta.Put(keyIndex, binary.BigEndian.AppendUint64(nil, index))
 	})
 	if err != nil {
-		return fmt.Errorf("write %d ended jobs up to index %d: %w", len(jobs), index, err)
+		return fmt.Errorf("write %d finished jobs up to index %d: %w", len(jobs), index, err)
 	}
 	f.committed = time.Now()
 	f.history.ended.add(added)

@@ -110,7 +110,7 @@ func (h *History) prepare(tx *bolt.Tx) error {
 	}
 	switch found := number(version); {
 	case found > formatVersion:
-		return core.Errorf(core.Invalid, "it has format %d and this version of Rowel knows %d: run the version that wrote it", found, formatVersion)
+		return core.Errorf(core.Invalid, "it has format %d and this version of Rowel supports %d: run the version that wrote it", found, formatVersion)
 	case found < formatVersion:
 		if err := addOrder(tx); err != nil {
 			return err

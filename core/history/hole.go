@@ -59,7 +59,7 @@ func (h *History) tear(after uint64) error {
 		return tx.Bucket(bucketMeta).Put(keyHole, binary.BigEndian.AppendUint64(nil, after))
 	})
 	if err != nil {
-		return fmt.Errorf("note a hole in the job history: %w", err)
+		return fmt.Errorf("record a gap in the job history: %w", err)
 	}
 	h.hole.open, h.hole.after = true, after
 	h.hole.torn++
@@ -108,7 +108,7 @@ func (h *History) Mend(ctx context.Context, others func() []Other) error {
 	for {
 		if _, open, _ := h.hole.get(); open {
 			if err := h.mendOnce(ctx, others()); err != nil && ctx.Err() == nil {
-				h.logger.Warn("job history may lack what ended while this controller was away, asking again", "error", err)
+				h.logger.Warn("job history may lack jobs that finished while this controller was down, retrying", "error", err)
 			}
 		}
 		select {
@@ -137,7 +137,7 @@ func (h *History) mendOnce(ctx context.Context, others []Other) error {
 		return trouble
 	}
 	if filled > 0 {
-		h.logger.Info("job history was completed by other controllers", "records", filled)
+		h.logger.Info("job history gap filled from other controllers", "records", filled)
 	}
 	return h.closeHole(torn)
 }
@@ -167,7 +167,7 @@ func (h *History) fill(ctx context.Context, other Other, after uint64) (records 
 			return nil
 		})
 		if err != nil {
-			return records, fmt.Errorf("write %d ended jobs of another history: %w", len(jobs), err)
+			return records, fmt.Errorf("write %d finished jobs from another controller's history: %w", len(jobs), err)
 		}
 		records, mark = records+len(jobs), next
 	}

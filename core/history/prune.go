@@ -34,10 +34,10 @@ func (h *History) Prune(ctx context.Context, keep Retention) error {
 	for {
 		dropped, err := h.PruneOnce(ctx, keep, time.Now())
 		if err != nil && ctx.Err() == nil {
-			h.logger.Warn("old job history not dropped, trying again", "error", err)
+			h.logger.Warn("pruning job history failed, retrying", "error", err)
 		}
 		if dropped > 0 {
-			h.logger.Info("old job history dropped", "records", dropped)
+			h.logger.Info("job history pruned", "records", dropped)
 		}
 		select {
 		case <-ctx.Done():
@@ -52,7 +52,7 @@ func (h *History) PruneOnce(ctx context.Context, keep Retention, now time.Time) 
 	var kept Mark
 	if keep.Kept != nil {
 		if kept, err = keep.Kept(ctx); err != nil {
-			return 0, fmt.Errorf("ask what is kept elsewhere: %w", err)
+			return 0, fmt.Errorf("read the position of the archive: %w", err)
 		}
 	}
 	for ctx.Err() == nil {
@@ -66,7 +66,7 @@ func (h *History) PruneOnce(ctx context.Context, keep Retention, now time.Time) 
 			return err
 		})
 		if err != nil {
-			return dropped, fmt.Errorf("drop old job history: %w", err)
+			return dropped, fmt.Errorf("prune job history: %w", err)
 		}
 		if dropped += n; n < maxPrune {
 			break

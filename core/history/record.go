@@ -86,7 +86,7 @@ func decodeRecord(key, value []byte) (*core.Job, error) {
 		return nil, fmt.Errorf("record has %d bytes under a key of %d", len(value), len(key))
 	}
 	if binary.BigEndian.Uint32(value) != checksum(key, value[checksumBytes:]) {
-		return nil, fmt.Errorf("checksum does not match")
+		return nil, fmt.Errorf("checksum mismatch")
 	}
 	var message wire.Job
 	if err := proto.Unmarshal(value[checksumBytes:], &message); err != nil {

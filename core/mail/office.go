@@ -76,7 +76,7 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 		for _, n := range append(between(seen, view), milestonesPassed(view, last, now)...) {
 			l, err := write(n, o.config.Cluster, now)
 			if err != nil {
-				o.log.Debug("nobody to write to", "job", n.job.DisplayID(), "error", err)
+				o.log.Debug("mail has no recipient", "job", n.job.DisplayID(), "error", err)
 				continue
 			}
 			select {
@@ -86,7 +86,7 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 			}
 		}
 		if dropped > 0 {
-			o.log.Warn("mail dropped: the mail program is too slow for it", "letters", dropped)
+			o.log.Warn("mail dropped: the mail program is too slow", "letters", dropped)
 		}
 		seen, last = view, now
 	}
@@ -122,7 +122,7 @@ func (o *Office) send(ctx context.Context, l letter) error {
 		return nil
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("it took longer than %v", o.config.Timeout)
+		return fmt.Errorf("timed out after %v", o.config.Timeout)
 	}
 	return fmt.Errorf("%w: %s", err, strings.TrimSpace(said.String()))
 }

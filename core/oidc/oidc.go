@@ -50,11 +50,11 @@ func New(c Config) *Provider {
 func (p *Provider) User(ctx context.Context, token string) (string, error) {
 	verifier, err := p.discover(ctx)
 	if err != nil {
-		return "", core.Errorf(core.Unavailable, "ask %s for its keys: %w", p.config.Issuer, err)
+		return "", core.Errorf(core.Unavailable, "fetch the signing keys of %s: %w", p.config.Issuer, err)
 	}
 	verified, err := verifier.Verify(ctx, token)
 	if err != nil {
-		return "", core.Errorf(core.Denied, "the ID token does not count: %w", err)
+		return "", core.Errorf(core.Denied, "invalid ID token: %w", err)
 	}
 	claims := map[string]any{}
 	if err := verified.Claims(&claims); err != nil {
@@ -62,7 +62,7 @@ func (p *Provider) User(ctx context.Context, token string) (string, error) {
 	}
 	name, _ := claims[p.config.UserClaim].(string)
 	if name == "" {
-		return "", core.Errorf(core.Denied, "the ID token has no claim %s, which is to name the user", p.config.UserClaim)
+		return "", core.Errorf(core.Denied, "the ID token lacks the user name claim %s", p.config.UserClaim)
 	}
 	if confirmed, _ := claims["email_verified"].(bool); p.config.UserClaim == "email" && !confirmed {
 		return "", core.Errorf(core.Denied, "%s has not verified that %.80q is the user's address", p.config.Issuer, name)
@@ -94,7 +94,7 @@ type limited struct {
 // RoundTrip implements http.RoundTripper.
 func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !l.pace.Allow() {
-		return nil, core.Errorf(core.Exhausted, "it was asked too often just now: try again in some seconds")
+		return nil, core.Errorf(core.Exhausted, "rate limit exceeded for requests to the provider: try again in a few seconds")
 	}
 	return l.RoundTripper.RoundTrip(r)
 }

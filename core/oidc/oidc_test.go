@@ -28,7 +28,7 @@ func TestIDTokenNamesItsUserIfItIsForThisCluster(t *testing.T) {
 		{"by another key", "preferred_username", i.Forge(other.Key, jose.RS256, nil), "signature"},
 		{"by the public key as a password", "preferred_username", i.Forge(i.Key.N.Bytes(), jose.HS256, nil), "malformed"},
 		{"by nobody", "preferred_username", "eyJhbGciOiJub25lIn0." + body + ".", "malformed"},
-		{"without the claim", "nickname", good, "no claim nickname"},
+		{"without the claim", "nickname", good, "lacks the user name claim nickname"},
 		{"with an address that anybody may claim", "email", i.Token(map[string]any{"email": "ann@example.org"}), "not verified"},
 		{"with an address", "email", i.Token(map[string]any{"email": "ann@example.org", "email_verified": true}), "ann@example.org"},
 		{"nonsense", "preferred_username", "a.b.c", "malformed"},

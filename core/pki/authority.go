@@ -29,7 +29,7 @@ type Authority struct {
 // NewAuthority makes an authority for a cluster and returns its certificate and key as PEM.
 func NewAuthority(cluster string, now time.Time, life time.Duration) (cert, key []byte, err error) {
 	if core.ValidateNodeName(cluster) != nil {
-		return nil, nil, core.Errorf(core.Invalid, "%.80q is no name of a cluster", cluster)
+		return nil, nil, core.Errorf(core.Invalid, "invalid cluster name %.80q", cluster)
 	}
 	signer, key, err := NewKey()
 	if err != nil {
@@ -47,7 +47,7 @@ func NewAuthority(cluster string, now time.Time, life time.Duration) (cert, key 
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
 	if err != nil {
-		return nil, nil, core.Errorf(core.Internal, "sign the authority's certificate: %w", err)
+		return nil, nil, core.Errorf(core.Internal, "sign the CA certificate: %w", err)
 	}
 	return encodeCertificate(der), key, nil
 }
@@ -67,18 +67,18 @@ func ReadAuthority(cert, key []byte) (*Authority, error) {
 			return &Authority{cert: c, key: signer}, nil
 		}
 	}
-	return nil, core.Errorf(core.Invalid, "the key belongs to no authority's certificate that is there: %w", err)
+	return nil, core.Errorf(core.Invalid, "the key matches none of the CA certificates: %w", err)
 }
 
 // OpenAuthority reads an authority from its files.
 func OpenAuthority(certFile, keyFile string) (*Authority, error) {
 	cert, err := inputfile.ReadSmall(certFile)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the authority: %w", err)
+		return nil, core.Errorf(core.Invalid, "read the CA certificate: %w", err)
 	}
 	key, err := inputfile.ReadSmall(keyFile)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the authority's key: %w", err)
+		return nil, core.Errorf(core.Invalid, "read the CA key: %w", err)
 	}
 	authority, err := ReadAuthority(cert, key)
 	if err != nil {
@@ -110,7 +110,7 @@ func (a *Authority) Issue(t Terms, public crypto.PublicKey, now time.Time) ([]by
 		return nil, err
 	}
 	if now.After(a.cert.NotAfter) {
-		return nil, core.Errorf(core.Conflict, "the authority's own certificate has expired on %s: make another authority", day(a.cert.NotAfter))
+		return nil, core.Errorf(core.Conflict, "the CA certificate expired on %s: create a new CA", day(a.cert.NotAfter))
 	}
 	serial, err := newSerial(public)
 	if err != nil {
@@ -166,7 +166,7 @@ func (a *Authority) Renew(cert *x509.Certificate, life time.Duration, now time.T
 func NewKey() (crypto.Signer, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, core.Errorf(core.Internal, "make a key: %w", err)
+		return nil, nil, core.Errorf(core.Internal, "generate a key: %w", err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {

@@ -53,7 +53,7 @@ func Open(files Files, cluster, name string, roles ...Role) (*Credentials, error
 		return nil, err
 	}
 	if !slices.Contains(roles, holder.Role) || holder.Name != name {
-		return nil, core.Errorf(core.Invalid, "%s is the certificate of %s, and this is %s %s", files.Cert, holder, roles[0], name)
+		return nil, core.Errorf(core.Invalid, "%s is the certificate of %s, but this is %s %s", files.Cert, holder, roles[0], name)
 	}
 	c.holder = holder
 	c.current.Store(m)
@@ -182,7 +182,7 @@ func (c *Credentials) Reread() error {
 	defer c.reading.Unlock()
 	m, holder, err := c.read()
 	if err == nil && holder != c.holder {
-		err = core.Errorf(core.Invalid, "%s is the certificate of %s now, and this is %s", c.files.Cert, holder, c.holder)
+		err = core.Errorf(core.Invalid, "%s is now the certificate of %s, but this is %s", c.files.Cert, holder, c.holder)
 	}
 	if err != nil {
 		return err
@@ -217,7 +217,7 @@ func (c *Credentials) readOwn(path string, trust *Trust) (m *material, _ Holder,
 	}
 	holder, err := m.complete()
 	if c.cluster != "" && holder.Cluster != "" && holder.Cluster != c.cluster {
-		return nil, Holder{}, core.Errorf(core.Invalid, "%s is the certificate of %s, and this is of cluster %s: configure cluster %s, or issue another certificate",
+		return nil, Holder{}, core.Errorf(core.Invalid, "%s is the certificate of %s, but the configured cluster is %s: configure cluster %s, or issue another certificate",
 			path, holder, c.cluster, holder.Cluster)
 	}
 	if err != nil {

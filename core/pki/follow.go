@@ -36,10 +36,10 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 		switch {
 		case err != nil && (asked || err.Error() != told):
 			told = err.Error()
-			log.Error("certificates were not read again, those from before still count", "error", err)
+			log.Error("certificate reload failed, keeping the previous certificates", "error", err)
 		case err == nil && (changed || asked):
 			told = ""
-			log.Info("certificates were read", "changed", changed, "expires", c.Expiry())
+			log.Info("certificates reloaded", "changed", changed, "expires", c.Expiry())
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 // get theirs on one day, and would all be refused on another.
 func (c *Credentials) remind(log hclog.Logger, now time.Time, last string) string {
 	if today := day(now); today != last && c.Expiring(now) != "" {
-		log.Warn("certificate expires soon: rowel tls renew makes the next one", "expires", c.Expiry())
+		log.Warn("certificate expires soon: renew it with rowel tls renew", "expires", c.Expiry())
 		return today
 	}
 	return last
@@ -61,5 +61,5 @@ func (c *Credentials) Expiring(now time.Time) string {
 	if !Expiring(Describe(leaf), now, c.automatic.Load()) {
 		return ""
 	}
-	return "the certificate of " + c.holder.String() + " expires on " + leaf.NotAfter.UTC().Format(time.RFC3339) + ": rowel tls renew makes the next one"
+	return "the certificate of " + c.holder.String() + " expires on " + leaf.NotAfter.UTC().Format(time.RFC3339) + ": renew it with rowel tls renew"
 }

@@ -44,11 +44,11 @@ func (h Holder) uri() *url.URL {
 func (h Holder) Validate() error {
 	switch {
 	case !slices.Contains(Roles(), h.Role):
-		return core.Errorf(core.Invalid, "%.80q is no role of a certificate: valid are %s, %s, %s", h.Role, Controller, Agent, User)
+		return core.Errorf(core.Invalid, "invalid certificate role %.80q: valid roles are %s, %s, %s", h.Role, Controller, Agent, User)
 	case core.ValidateNodeName(h.Cluster) != nil:
-		return core.Errorf(core.Invalid, "%.80q is no name of a cluster", h.Cluster)
+		return core.Errorf(core.Invalid, "invalid cluster name %.80q", h.Cluster)
 	case h.Role != User && core.ValidateNodeName(h.Name) != nil, !isUserName(h.Name):
-		return core.Errorf(core.Invalid, "%.80q is no name of a %s", h.Name, h.Role)
+		return core.Errorf(core.Invalid, "%.80q is not a valid %s name", h.Name, h.Role)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func isUserName(name string) bool {
 // not judge who signed it.
 func HolderOf(cert *x509.Certificate) (Holder, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != scheme {
-		return Holder{}, core.Errorf(core.Denied, "the certificate of %q has no single URI spiffe://CLUSTER/ROLE/NAME: make one with rowel tls issue", cert.Subject.CommonName)
+		return Holder{}, core.Errorf(core.Denied, "the certificate of %q must have exactly one URI spiffe://CLUSTER/ROLE/NAME: issue one with rowel tls issue", cert.Subject.CommonName)
 	}
 	uri := cert.URIs[0]
 	role, name, _ := strings.Cut(strings.TrimPrefix(uri.Path, "/"), "/")

@@ -30,7 +30,7 @@ func ReadCertificates(text []byte) ([]*x509.Certificate, error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 {
-		return nil, core.Errorf(core.Invalid, "there is no certificate: PEM is expected, beginning with -----BEGIN CERTIFICATE-----")
+		return nil, core.Errorf(core.Invalid, "no certificate found: expected PEM, beginning with -----BEGIN CERTIFICATE-----")
 	}
 	return certs, nil
 }

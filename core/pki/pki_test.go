@@ -108,10 +108,10 @@ func TestOnlyControllersOfTheClusterSpeakRaft(t *testing.T) {
 		want   string // in what the listener is told; empty: it is let in
 	}{
 		{"a controller", prod.credentials(Holder{"prod", Controller, "ctl-2"}).Client(), ""},
-		{"an agent", prod.credentials(Holder{"prod", Agent, "n1"}).Client(), "agent n1 of cluster prod, which is no controller"},
-		{"a user", prod.credentials(Holder{"prod", User, "ann"}).Client(), "which is no controller"},
+		{"an agent", prod.credentials(Holder{"prod", Agent, "n1"}).Client(), "agent n1 of cluster prod, but the role controller is required"},
+		{"a user", prod.credentials(Holder{"prod", User, "ann"}).Client(), "but the role controller is required"},
 		{"a controller of another cluster by the same authority", prod.credentials(Holder{"test", Controller, "ctl-3"}).Client(), "this is cluster prod"},
-		{"a controller by another authority", other.credentials(Holder{"prod", Controller, "ctl-2"}).Client(), "no authority that is trusted"},
+		{"a controller by another authority", other.credentials(Holder{"prod", Controller, "ctl-2"}).Client(), "not signed by a trusted CA"},
 		{"nobody", ctl.current.Load().trust.Client(nil), ""},
 	} {
 		told = ""
@@ -132,9 +132,9 @@ func TestNobodyButAControllerPassesForOne(t *testing.T) {
 		want   string
 	}{
 		{"a controller", prod.credentials(Holder{"prod", Controller, "ctl-1"}), ""},
-		{"an agent", prod.credentials(Holder{"prod", Agent, "n2"}), "does not count here"}, // it may not serve at all
+		{"an agent", prod.credentials(Holder{"prod", Agent, "n2"}), "is invalid"}, // it may not serve at all
 		{"another cluster's controller", prod.credentials(Holder{"test", Controller, "ctl-1"}), "this is cluster prod"},
-		{"another authority's controller", other.credentials(Holder{"prod", Controller, "ctl-1"}), "no authority that is trusted"},
+		{"another authority's controller", other.credentials(Holder{"prod", Controller, "ctl-1"}), "not signed by a trusted CA"},
 	} {
 		_, err := shake(t, tc.server.Server(), client)
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
@@ -171,11 +171,11 @@ func TestRootIsKnownByItsFingerprint(t *testing.T) {
 func TestExpiredCertificatesSaySo(t *testing.T) {
 	s := newSite(t, "prod")
 	files := s.issue(Holder{"prod", Agent, "n1"}, time.Now().Add(-2*time.Hour), time.Hour)
-	if _, err := Open(files, "prod", "n1", Agent); err == nil || !strings.Contains(err.Error(), "has expired on") || !strings.Contains(err.Error(), "rowel tls renew") {
+	if _, err := Open(files, "prod", "n1", Agent); err == nil || !strings.Contains(err.Error(), "expired on") || !strings.Contains(err.Error(), "rowel tls renew") {
 		t.Errorf("got %v", err)
 	}
 	files = s.issue(Holder{"prod", Agent, "n1"}, time.Now().Add(time.Hour), time.Hour)
-	if _, err := Open(files, "prod", "n1", Agent); err == nil || !strings.Contains(err.Error(), "compare the clocks") {
+	if _, err := Open(files, "prod", "n1", Agent); err == nil || !strings.Contains(err.Error(), "clock skew") {
 		t.Errorf("one of the future: %v", err)
 	}
 }

@@ -67,7 +67,7 @@ func (f Files) writeState(name string, text []byte) error {
 func (f Files) configuredCAs() (text, header []byte, err error) {
 	if f.CA != "" || f.State == "" {
 		if text, err = inputfile.ReadSmall(f.CA); err != nil {
-			return nil, nil, core.Errorf(core.Invalid, "read the authorities: %w", err)
+			return nil, nil, core.Errorf(core.Invalid, "read the CA certificates: %w", err)
 		}
 	}
 	return text, fmt.Appendf(nil, "# Learned from the controllers while tls.ca had the SHA-256 %x\n", sha256.Sum256(text)), nil

@@ -33,14 +33,14 @@ func ReadTrust(cluster string, authorities []byte) (*Trust, error) {
 // that says what is wrong with it. That they have the key, TLS has made sure.
 func (t *Trust) Verify(chain []*x509.Certificate, use x509.ExtKeyUsage) (Holder, error) {
 	if len(chain) == 0 {
-		return Holder{}, core.Errorf(core.Denied, "no certificate was shown")
+		return Holder{}, core.Errorf(core.Denied, "no certificate was presented")
 	}
 	if _, err := t.path(chain, use); err != nil {
 		return Holder{}, err
 	}
 	holder, err := HolderOf(chain[0])
 	if err == nil && t.Cluster != "" && holder.Cluster != t.Cluster {
-		err = core.Errorf(core.Denied, "the certificate is of %s, and this is cluster %s", holder, t.Cluster)
+		err = core.Errorf(core.Denied, "the certificate belongs to %s, but this is cluster %s", holder, t.Cluster)
 	}
 	return holder, err
 }
@@ -70,14 +70,14 @@ func (t *Trust) path(chain []*x509.Certificate, use x509.ExtKeyUsage) ([]*x509.C
 	subject := chain[0].Subject.CommonName
 	if invalid := (x509.CertificateInvalidError{}); errors.As(err, &invalid) && invalid.Reason == x509.Expired {
 		if time.Now().Before(invalid.Cert.NotBefore) {
-			return nil, core.Errorf(core.Denied, "the certificate of %q is not valid before %s: compare the clocks", subject, invalid.Cert.NotBefore.UTC().Format(time.RFC3339))
+			return nil, core.Errorf(core.Denied, "the certificate of %q is not valid before %s: check for clock skew", subject, invalid.Cert.NotBefore.UTC().Format(time.RFC3339))
 		}
-		return nil, core.Errorf(core.Denied, "the certificate of %q has expired on %s: rowel tls renew makes the next one", subject, day(invalid.Cert.NotAfter))
+		return nil, core.Errorf(core.Denied, "the certificate of %q expired on %s: renew it with rowel tls renew", subject, day(invalid.Cert.NotAfter))
 	}
 	if unknown := (x509.UnknownAuthorityError{}); errors.As(err, &unknown) {
-		return nil, core.Errorf(core.Denied, "the certificate of %q is signed by no authority that is trusted here", subject)
+		return nil, core.Errorf(core.Denied, "the certificate of %q is not signed by a trusted CA", subject)
 	}
-	return nil, core.Errorf(core.Denied, "the certificate of %q does not count here: %w", subject, err)
+	return nil, core.Errorf(core.Denied, "the certificate of %q is invalid: %w", subject, err)
 }
 
 // pool returns the roots, or what the chain has of the pinned one.
@@ -119,7 +119,7 @@ func client(trust func() *Trust, own func() *tls.Certificate) *tls.Config {
 // only refuses holders of any other role.
 func only(role Role, holder Holder, err error) error {
 	if err == nil && holder.Role != role {
-		return core.Errorf(core.Denied, "the certificate is of %s, which is no %s", holder, role)
+		return core.Errorf(core.Denied, "the certificate belongs to %s, but the role %s is required", holder, role)
 	}
 	return err
 }

@@ -45,21 +45,21 @@ func judgeAdmission(a *abi.AdmissionAnswer) error {
 	switch a.Verdict {
 	case abi.VerdictAccept, abi.VerdictReject:
 		if a.Set != nil {
-			return fmt.Errorf("it says %s and changes the submission: to change is to say %q", a.Verdict, abi.VerdictAmend)
+			return fmt.Errorf("verdict %s cannot change the submission: use %q", a.Verdict, abi.VerdictAmend)
 		}
 	case abi.VerdictAmend:
 		if a.Set == nil || *a.Set == (abi.Amendment{}) {
-			return fmt.Errorf("it says %s and changes nothing", a.Verdict)
+			return fmt.Errorf("verdict %s has no amendment", a.Verdict)
 		}
 	default:
-		return fmt.Errorf("its verdict is %q; an admission rule says %q, %q or %q", shorten(a.Verdict),
+		return fmt.Errorf("invalid verdict %q: an admission rule returns %q, %q or %q", shorten(a.Verdict),
 			abi.VerdictAccept, abi.VerdictReject, abi.VerdictAmend)
 	}
 	if a.Verdict == abi.VerdictReject && a.Message == "" {
-		return fmt.Errorf("it says %s and not why", a.Verdict)
+		return fmt.Errorf("verdict %s requires a message", a.Verdict)
 	}
 	if len(a.Message) > abi.MaxMessage {
-		return fmt.Errorf("its message has %d bytes, the most is %d", len(a.Message), abi.MaxMessage)
+		return fmt.Errorf("message too long: %d bytes, the limit is %d", len(a.Message), abi.MaxMessage)
 	}
 	lines := strings.Split(a.Message, "\n")
 	for i, line := range lines {

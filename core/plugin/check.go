@@ -67,7 +67,7 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 
 func judgeCheck(a *abi.CheckAnswer) error {
 	if a.Verdict != abi.VerdictFit && a.Verdict != abi.VerdictUnfit {
-		return fmt.Errorf("its verdict is %q; a check says %q or %q", shorten(a.Verdict), abi.VerdictFit, abi.VerdictUnfit)
+		return fmt.Errorf("invalid verdict %q: a health check returns %q or %q", shorten(a.Verdict), abi.VerdictFit, abi.VerdictUnfit)
 	}
 	return sentence(&a.Reason, a.Verdict == abi.VerdictUnfit, a.Verdict)
 }

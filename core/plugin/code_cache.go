@@ -99,14 +99,14 @@ func (c codeCache) files() []string {
 func (c codeCache) check() error {
 	want, err := os.ReadFile(filepath.Join(c.dir, sealFile))
 	if err != nil {
-		return fmt.Errorf("read the code cache's seal: %w", err)
+		return fmt.Errorf("read the code cache's checksum: %w", err)
 	}
 	got, err := c.sum()
 	if err != nil {
 		return err
 	}
 	if got != string(want) {
-		return fmt.Errorf("the code cache %s is not what was sealed", c.dir)
+		return fmt.Errorf("checksum mismatch in the code cache %s", c.dir)
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (c codeCache) seal() error {
 		return err
 	}
 	if err := os.WriteFile(filepath.Join(c.dir, sealFile), []byte(sum), 0o600); err != nil {
-		return fmt.Errorf("seal the code cache: %w", err)
+		return fmt.Errorf("write the code cache's checksum: %w", err)
 	}
 	return nil
 }

@@ -13,14 +13,14 @@ import (
 )
 
 // errOpen is the fault of a call that is not made.
-var errOpen = &Fault{FaultOpen, errors.New("its circuit is open: it has failed too often")}
+var errOpen = &Fault{FaultOpen, errors.New("circuit breaker open: the plugin has failed too often")}
 
 // consult makes one call in JSON. The error is the caller's when ctx is done or the plugin
 // is closed or of another kind; anything else, an open circuit included, is fault.
 // A call without a fault commits its state changes to the request's Data.
 func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, check func() error) (fault, err error) {
 	if p.manifest.Kind != kind {
-		return nil, fmt.Errorf("plugin %s %s is no %s but of kind %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
+		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
 	}
 	if p.Open() {
 		return errOpen, nil
@@ -60,15 +60,15 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 // something: a misspelt field must not become an answer without it.
 func decodeStrictly(src []byte, to any) error {
 	if !utf8.Valid(src) {
-		return errors.New("the answer is not UTF-8")
+		return errors.New("the response is not valid UTF-8")
 	}
 	decoder := json.NewDecoder(bytes.NewReader(src))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(to); err != nil {
-		return fmt.Errorf("the answer is not the JSON of an answer: %s", shorten(err.Error()))
+		return fmt.Errorf("invalid JSON in the response: %s", shorten(err.Error()))
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("the answer goes on after its JSON")
+		return errors.New("trailing data after the response's JSON")
 	}
 	return nil
 }
@@ -76,10 +76,10 @@ func decodeStrictly(src []byte, to any) error {
 // sentence checks what a guest says to people, and makes it fit for a terminal.
 func sentence(text *string, needed bool, verdict string) error {
 	if needed && *text == "" {
-		return fmt.Errorf("it says %s and not why", verdict)
+		return fmt.Errorf("verdict %s requires a reason", verdict)
 	}
 	if len(*text) > abi.MaxSentence {
-		return fmt.Errorf("its sentence has %d bytes, the most is %d", len(*text), abi.MaxSentence)
+		return fmt.Errorf("reason too long: %d bytes, the limit is %d", len(*text), abi.MaxSentence)
 	}
 	*text = printable(*text)
 	return nil

@@ -57,20 +57,20 @@ func TestOperatorBoundsVerdicts(t *testing.T) {
 
 func TestAnswerThatIsNoneIsAFaultAndOnFailureDecides(t *testing.T) {
 	tests := []struct{ kind, answer, cause string }{
-		{abi.KindCheck, ``, "not the JSON of an answer"},
-		{abi.KindCheck, `{"verdict":"fit"} {}`, "goes on after its JSON"},
+		{abi.KindCheck, ``, "invalid JSON in the response"},
+		{abi.KindCheck, `{"verdict":"fit"} {}`, "trailing data"},
 		{abi.KindCheck, `{"verdict":"fit","reson":"x"}`, `unknown field "reson"`},
-		{abi.KindCheck, `{"verdict":"maybe"}`, `verdict is "maybe"`},
-		{abi.KindCheck, `{"verdict":"unfit"}`, "says unfit and not why"},
-		{abi.KindCheck, "{\"verdict\":\"\xff\"}", "not UTF-8"},
-		{abi.KindCheck, `{"verdict":"unfit","reason":"` + strings.Repeat("x", 2000) + `"}`, "2000 bytes, the most is 1024"},
-		{abi.KindAdmission, `{"verdict":"fit"}`, `verdict is "fit"`},
-		{abi.KindAdmission, `{"verdict":"reject"}`, "says reject and not why"},
-		{abi.KindAdmission, `{"verdict":"amend"}`, "changes nothing"},
-		{abi.KindAdmission, `{"verdict":"amend","set":{}}`, "changes nothing"},
+		{abi.KindCheck, `{"verdict":"maybe"}`, `invalid verdict "maybe"`},
+		{abi.KindCheck, `{"verdict":"unfit"}`, "verdict unfit requires a reason"},
+		{abi.KindCheck, "{\"verdict\":\"\xff\"}", "not valid UTF-8"},
+		{abi.KindCheck, `{"verdict":"unfit","reason":"` + strings.Repeat("x", 2000) + `"}`, "2000 bytes, the limit is 1024"},
+		{abi.KindAdmission, `{"verdict":"fit"}`, `invalid verdict "fit"`},
+		{abi.KindAdmission, `{"verdict":"reject"}`, "verdict reject requires a message"},
+		{abi.KindAdmission, `{"verdict":"amend"}`, "has no amendment"},
+		{abi.KindAdmission, `{"verdict":"amend","set":{}}`, "has no amendment"},
 		{abi.KindAdmission, `{"verdict":"amend","set":{"uid":0}}`, `unknown field "uid"`},
-		{abi.KindAdmission, `{"verdict":"amend","set":{"nodes":-1}}`, "not the JSON of an answer"},
-		{abi.KindAdmission, `{"verdict":"accept","set":{"nodes":1}}`, "says accept and changes the submission"},
+		{abi.KindAdmission, `{"verdict":"amend","set":{"nodes":-1}}`, "invalid JSON in the response"},
+		{abi.KindAdmission, `{"verdict":"accept","set":{"nodes":1}}`, "verdict accept cannot change the submission"},
 	}
 	for _, test := range tests {
 		t.Run(test.kind+" "+test.answer[:min(len(test.answer), 40)], func(t *testing.T) {
@@ -156,7 +156,7 @@ func TestCallerThatGivesUpGetsNoRuling(t *testing.T) {
 
 func TestPluginIsNotAskedForTheWorkOfAnotherKind(t *testing.T) {
 	check := load(t, cold(abi.KindCheck, abi.OnFailureKeep, "", "").bytes(), Limits{})
-	if _, err := check.Admit(t.Context(), &abi.AdmissionRequest{}); err == nil || !strings.Contains(err.Error(), "is no admission but of kind check") {
+	if _, err := check.Admit(t.Context(), &abi.AdmissionRequest{}); err == nil || !strings.Contains(err.Error(), "expected admission, got check") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := check.Cycle(t.Context(), picture(seedGood)); err == nil || !strings.Contains(err.Error(), "is not a policy") {

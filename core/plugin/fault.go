@@ -62,13 +62,13 @@ func classify(err error, denied bool, limits Limits, words string) *Fault {
 	var exit *sys.ExitError
 	switch {
 	case errors.Is(err, errDeadline):
-		return &Fault{FaultDeadline, fmt.Errorf("no answer within %v", limits.Deadline.Round(time.Millisecond))}
+		return &Fault{FaultDeadline, fmt.Errorf("timed out after %v", limits.Deadline.Round(time.Millisecond))}
 	case errors.Is(err, errOutOfFuel):
-		return &Fault{FaultFuel, fmt.Errorf("no answer within %d units of fuel", limits.Fuel)}
+		return &Fault{FaultFuel, fmt.Errorf("fuel limit of %d units exceeded", limits.Fuel)}
 	case denied:
-		return &Fault{FaultMemory, fmt.Errorf("it needs more than its %d MiB of memory", limits.Memory>>20)}
+		return &Fault{FaultMemory, fmt.Errorf("memory limit of %d MiB exceeded", limits.Memory>>20)}
 	case errors.As(err, &exit):
-		return &Fault{FaultExit, withWords(fmt.Errorf("it ended itself with exit code %d", exit.ExitCode()), words)}
+		return &Fault{FaultExit, withWords(fmt.Errorf("exited with code %d", exit.ExitCode()), words)}
 	}
 	first, _, _ := strings.Cut(err.Error(), "\n") // the rest is a stack of wasm functions
 	return &Fault{FaultTrap, withWords(errors.New(first), words)}

@@ -48,7 +48,7 @@ func TestGuestThatIsOutOfFuelIsStopped(t *testing.T) {
 		}
 		_, err := p.Cycle(t.Context(), picture(seedLoop))
 		var fault *Fault
-		if !errors.As(err, &fault) || fault.Kind != FaultFuel || !strings.Contains(err.Error(), "no answer within 5000000 units of fuel") {
+		if !errors.As(err, &fault) || fault.Kind != FaultFuel || !strings.Contains(err.Error(), "fuel limit of 5000000 units exceeded") {
 			t.Fatalf("got %v", err)
 		}
 		if used := p.Stats().LastFuel; used < limits.Fuel || used > limits.Fuel+1000 {
@@ -81,7 +81,7 @@ func TestLimitOfFuelIsExact(t *testing.T) {
 func TestGuestThatIsOutOfFuelAsItStartsIsRefused(t *testing.T) {
 	err := refuse(t, minimal().set(abi.ExportInitialize, forever).bytes(), Limits{Fuel: 1000})
 	var fault *Fault
-	if !errors.As(err, &fault) || fault.Kind != FaultStart || !strings.Contains(err.Error(), "it does not start: no answer within 1000 units of fuel") {
+	if !errors.As(err, &fault) || fault.Kind != FaultStart || !strings.Contains(err.Error(), "it failed to start: fuel limit of 1000 units exceeded") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -33,7 +33,7 @@ func validateGrant(m abi.Manifest, grant string) error {
 	case !isRead && !isCommand:
 		return errors.New("which is neither read:PATH nor command:NAME")
 	case m.Kind != abi.KindCheck:
-		return errors.New("which only a check is given")
+		return errors.New("which only a health check can have")
 	case isRead && (!path.IsAbs(name) || path.Clean(name) != name || len(name) > maxGrantPath || strings.ContainsFunc(name, unicode.IsControl)):
 		return errors.New(`which names no absolute, clean path (without ".." or a trailing slash)`)
 	case isCommand && core.ValidateNodeName(command) != nil:
@@ -51,10 +51,10 @@ func (p *Plugin) validateExtraGrants(given []string) error {
 			continue
 		}
 		if err := validateGrant(p.manifest, grant); err != nil {
-			return fmt.Errorf("it is given the grant %q, %w", shorten(grant), err)
+			return fmt.Errorf("it was given the grant %q, %w", shorten(grant), err)
 		}
 		if p.minor < minorOfExtraGrants {
-			return fmt.Errorf("it is given the grant %q and does not ask for it: rebuild it with the current SDK to allow extra grants", grant)
+			return fmt.Errorf("it does not request the grant %q: rebuild it with the current SDK to allow extra grants", grant)
 		}
 		if len(given) > maxGrants {
 			return fmt.Errorf("too many grants: %d, the limit is %d", len(given), maxGrants)
@@ -89,7 +89,7 @@ func (g *grants) open(p *Plugin, t *tank) (wazero.FSConfig, error) {
 		}
 		opened, err := openGrant(name, p.minor >= minorOfExtraGrants)
 		if err != nil {
-			return nil, fmt.Errorf("open what the grant %q names: %w", grant, err)
+			return nil, fmt.Errorf("open the path of grant %q: %w", grant, err)
 		}
 		g.paths = append(g.paths, opened)
 		config = config.WithFSMount(publicFiles{dir: opened.mount, grants: g, tank: t, deny: deny}, opened.mount)

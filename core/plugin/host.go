@@ -70,7 +70,7 @@ func (l Limits) withDefaults() (Limits, error) {
 	}
 	least := min(l.Fuel, int64(l.Deadline), l.Answer, l.Verdict, int64(l.LogLines), int64(l.LogBurst), int64(l.Strikes), int64(l.Window))
 	if l.Memory < pageSize || l.Memory > maxMemory || least < 0 {
-		return l, fmt.Errorf("limits %+v: memory is from 64 KiB to 4 GiB, the others are positive", l)
+		return l, fmt.Errorf("invalid limits %+v: memory must be from 64 KiB to 4 GiB, and the others positive", l)
 	}
 	return l, nil
 }
@@ -86,7 +86,7 @@ type Host struct {
 func Open(_ context.Context, cfg Config) (*Host, error) {
 	if cfg.CacheDir != "" {
 		if err := os.MkdirAll(cfg.CacheDir, 0o700); err != nil {
-			return nil, fmt.Errorf("make the plugin cache: %w", err)
+			return nil, fmt.Errorf("create the plugin cache: %w", err)
 		}
 	}
 	log := cfg.Logger
@@ -115,7 +115,7 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 		return nil, err
 	}
 	if len(module) > MaxModuleSize {
-		return nil, fmt.Errorf("the module has %d bytes, the most is %d", len(module), MaxModuleSize)
+		return nil, fmt.Errorf("module too large: %d bytes, the limit is %d", len(module), MaxModuleSize)
 	}
 	sum := sha256.Sum256(module)
 	p := newPlugin(hex.EncodeToString(sum[:]), limits, h.log)

@@ -14,7 +14,7 @@ import (
 // offer puts the host's functions into the engine.
 func (e *engine) offer(ctx context.Context, out *output, data *dataImports) error {
 	if err := linkWASI(ctx, e.runtime); err != nil {
-		return fmt.Errorf("offer WASI: %w", err)
+		return fmt.Errorf("instantiate WASI: %w", err)
 	}
 	log := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {
 		level, pointer, size := api.DecodeI32(stack[0]), uint32(stack[1]), uint32(stack[2])
@@ -30,13 +30,13 @@ func (e *engine) offer(ctx context.Context, out *output, data *dataImports) erro
 		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).
 		Export(abi.ImportLog).Instantiate(ctx)
 	if err != nil {
-		return fmt.Errorf("offer %s.%s: %w", abi.ImportModule, abi.ImportLog, err)
+		return fmt.Errorf("export host function %s.%s: %w", abi.ImportModule, abi.ImportLog, err)
 	}
 	i64 := []api.ValueType{api.ValueTypeI64}
 	_, err = e.runtime.NewHostModuleBuilder(meter.ImportModule).NewFunctionBuilder().
 		WithGoFunction(api.GoFunc(out.tank.tick), i64, i64).Export(meter.ImportTick).Instantiate(ctx)
 	if err != nil {
-		return fmt.Errorf("offer %s.%s: %w", meter.ImportModule, meter.ImportTick, err)
+		return fmt.Errorf("export host function %s.%s: %w", meter.ImportModule, meter.ImportTick, err)
 	}
 	return nil
 }

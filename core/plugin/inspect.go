@@ -49,7 +49,7 @@ func inspect(module wazero.CompiledModule, memoryLimit int64) error {
 		return err
 	}
 	if len(module.ImportedMemories()) > 0 {
-		return fmt.Errorf("the module imports its memory; a plugin exports its own")
+		return fmt.Errorf("the module imports its memory; a plugin must export its own")
 	}
 	memory := module.ExportedMemories()[abi.ExportMemory]
 	if memory == nil {
@@ -87,7 +87,7 @@ func inspectVersion(exports map[string]api.FunctionDefinition) error {
 	prefix := strings.TrimSuffix(abi.ExportVersion, strconv.Itoa(abi.Major))
 	for name := range exports {
 		if major, err := strconv.ParseUint(strings.TrimPrefix(name, prefix), 10, 16); err == nil && strings.HasPrefix(name, prefix) {
-			return fmt.Errorf("the module is built for ABI %d, this controller speaks ABI %d", major, abi.Major)
+			return fmt.Errorf("the module is built for ABI %d, this controller supports ABI %d", major, abi.Major)
 		}
 	}
 	return fmt.Errorf("the module is not a Rowel plugin: it exports no function %s", abi.ExportVersion)

@@ -48,7 +48,7 @@ func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, 
 		return i, err
 	}
 	if got := api.DecodeI32(minor[0]); got < 0 || got > abi.Minor {
-		return i, fmt.Errorf("it is built for ABI %d.%d, this controller speaks up to %d.%d", abi.Major, got, abi.Major, abi.Minor)
+		return i, fmt.Errorf("it is built for ABI %d.%d, this controller supports up to %d.%d", abi.Major, got, abi.Major, abi.Minor)
 	}
 	i.alloc = i.module.ExportedFunction(abi.ExportAlloc)
 	i.describe = i.module.ExportedFunction(abi.ExportDescribe)
@@ -90,7 +90,7 @@ func (i *instance) plan(ctx context.Context, picture *abi.Picture, most int64) (
 // write asks the guest for a buffer and fills it.
 func (i *instance) write(ctx context.Context, size int, fill func(dst []byte)) error {
 	if int64(size) >= maxMemory {
-		return &Fault{FaultMemory, fmt.Errorf("%d bytes fit into no guest", size)}
+		return &Fault{FaultMemory, fmt.Errorf("an input of %d bytes is too large for a guest", size)}
 	}
 	results, err := i.alloc.Call(ctx, uint64(size))
 	if err != nil {
@@ -99,7 +99,7 @@ func (i *instance) write(ctx context.Context, size int, fill func(dst []byte)) e
 	pointer := uint32(results[0])
 	dst, ok := i.module.Memory().Read(pointer, uint32(size))
 	if !ok || pointer%8 != 0 {
-		return &Fault{FaultMalformed, fmt.Errorf("%s gave a buffer of %d bytes at %#x, which is outside its memory or not 8-aligned",
+		return &Fault{FaultMalformed, fmt.Errorf("%s returned a buffer of %d bytes at %#x, which is outside its memory or not 8-byte aligned",
 			abi.ExportAlloc, size, pointer)}
 	}
 	fill(dst)
@@ -120,11 +120,11 @@ func (i *instance) ask(ctx context.Context, f api.Function, most uint32, params 
 	}
 	result := abi.Result(results[0])
 	if result.Size() > most {
-		return nil, &Fault{FaultOutput, fmt.Errorf("%s answers with %d bytes, the most is %d", f.Definition().ExportNames()[0], result.Size(), most)}
+		return nil, &Fault{FaultOutput, fmt.Errorf("%s returned %d bytes, the limit is %d", f.Definition().ExportNames()[0], result.Size(), most)}
 	}
 	answer, ok := i.module.Memory().Read(result.Pointer(), result.Size())
 	if !ok {
-		return nil, &Fault{FaultMalformed, fmt.Errorf("%s answers with %d bytes at %#x, outside its memory",
+		return nil, &Fault{FaultMalformed, fmt.Errorf("%s returned %d bytes at %#x, outside its memory",
 			f.Definition().ExportNames()[0], result.Size(), result.Pointer())}
 	}
 	return answer, nil

@@ -46,9 +46,9 @@ func TestModuleIsRefusedInASentenceBeforeItRuns(t *testing.T) {
 		"empty":          {nil, "not a valid WebAssembly module"},
 		"not wasm":       {[]byte("#!/bin/sh\n"), "not a valid WebAssembly module"},
 		"truncated":      {minimal().bytes()[:90], "not a valid WebAssembly module"},
-		"too large":      {make([]byte, MaxModuleSize+1), "the most is 33554432"},
+		"too large":      {make([]byte, MaxModuleSize+1), "the limit is 33554432"},
 		"no plugin":      {(&asm{pages: 1, exports: []asmFunction{{name: "run"}}}).bytes(), "not a Rowel plugin: it exports no function rowel_abi_v1"},
-		"future ABI":     {minimal().rename(abi.ExportVersion, "rowel_abi_v2").bytes(), "built for ABI 2, this controller speaks ABI 1"},
+		"future ABI":     {minimal().rename(abi.ExportVersion, "rowel_abi_v2").bytes(), "built for ABI 2, this controller supports ABI 1"},
 		"no cycle":       {minimal().rename(abi.ExportPolicyCycle, "").bytes(), "exports none of the functions rowel_policy_cycle (a policy), rowel_check (a check) and rowel_admit"},
 		"wrong type":     {wrongType.bytes(), "rowel_alloc has type () -> (), it must have (i32) -> (i32)"},
 		"foreign import": {withImport(asmImport{"env", "abort", 4}), `imports "abort" from "env"`},
@@ -82,14 +82,14 @@ func TestModuleThatDoesNotStartIsRefused(t *testing.T) {
 		kind   FaultKind
 		want   string
 	}{
-		"traps":              {minimal().set(abi.ExportInitialize, unreachable).bytes(), FaultStart, "it does not start: wasm error: unreachable"},
-		"loops":              {minimal().set(abi.ExportInitialize, forever).bytes(), FaultStart, "it does not start: no answer within 100ms"},
+		"traps":              {minimal().set(abi.ExportInitialize, unreachable).bytes(), FaultStart, "it failed to start: wasm error: unreachable"},
+		"loops":              {minimal().set(abi.ExportInitialize, forever).bytes(), FaultStart, "it failed to start: timed out after 100ms"},
 		"minor version":      {minimal().set(abi.ExportVersion, constI32(abi.Minor+1)).bytes(), FaultStart, fmt.Sprintf("built for ABI 1.%d", abi.Minor+1)},
 		"describe traps":     {minimal().set(abi.ExportDescribe, unreachable).bytes(), FaultTrap, "unreachable"},
 		"describe outside":   {minimal().set(abi.ExportDescribe, constI64(int64(abi.NewResult(65530, 100)))).bytes(), FaultMalformed, "outside its memory"},
-		"manifest too large": {minimal().set(abi.ExportDescribe, constI64(int64(abi.NewResult(0, maxManifest+1)))).bytes(), FaultOutput, "the most is 65536"},
-		"kind without work":  {minimal().manifest(`{"abi":1,"kind":"check","name":"least","version":"1.0.0","on_failure":"keep"}`).bytes(), FaultMalformed, "kind check, and the module exports no function rowel_check"},
-		"manifest not JSON":  {minimal().manifest("hello").bytes(), FaultMalformed, "not the JSON of a manifest"},
+		"manifest too large": {minimal().set(abi.ExportDescribe, constI64(int64(abi.NewResult(0, maxManifest+1)))).bytes(), FaultOutput, "the limit is 65536"},
+		"kind without work":  {minimal().manifest(`{"abi":1,"kind":"check","name":"least","version":"1.0.0","on_failure":"keep"}`).bytes(), FaultMalformed, "kind check, but the module exports no function rowel_check"},
+		"manifest not JSON":  {minimal().manifest("hello").bytes(), FaultMalformed, "invalid JSON in the manifest"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -34,25 +34,25 @@ var (
 func parseManifest(src []byte) (abi.Manifest, error) {
 	var m abi.Manifest
 	if len(src) > maxManifest {
-		return m, fmt.Errorf("the manifest has %d bytes, the most is %d", len(src), maxManifest)
+		return m, fmt.Errorf("manifest too large: %d bytes, the limit is %d", len(src), maxManifest)
 	}
 	if !utf8.Valid(src) {
 		return m, fmt.Errorf("the manifest is not UTF-8")
 	}
 	if err := json.Unmarshal(src, &m); err != nil {
-		return m, fmt.Errorf("the manifest is not the JSON of a manifest: %w", err)
+		return m, fmt.Errorf("invalid JSON in the manifest: %w", err)
 	}
 	switch {
 	case m.ABI != abi.Major:
-		return m, fmt.Errorf("the manifest says ABI %d, this controller speaks ABI %d", m.ABI, abi.Major)
+		return m, fmt.Errorf("the manifest declares ABI %d, this controller supports ABI %d", m.ABI, abi.Major)
 	case workExport[m.Kind] == "":
-		return m, fmt.Errorf("the manifest says kind %q; there are policy, check and admission", shorten(m.Kind))
+		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check or admission", shorten(m.Kind))
 	case !pluginName.MatchString(m.Name):
-		return m, fmt.Errorf("the name %q is not made of at most 63 lower-case letters, digits and '-'", shorten(m.Name))
+		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'", shorten(m.Name))
 	case len(m.Version) > 64 || !semver.MatchString(m.Version):
 		return m, fmt.Errorf("the version %q is not a semantic version such as 1.0.0", shorten(m.Version))
 	case len(m.Description) > maxDescription:
-		return m, fmt.Errorf("the description has %d bytes, the most is %d", len(m.Description), maxDescription)
+		return m, fmt.Errorf("description too long: %d bytes, the limit is %d", len(m.Description), maxDescription)
 	case m.ConfigSchema != "" && !json.Valid([]byte(m.ConfigSchema)):
 		return m, fmt.Errorf("the configuration schema is not JSON")
 	}
@@ -89,9 +89,9 @@ func checkOnFailure(m abi.Manifest) error {
 	modes, has := failureModes[m.Kind]
 	switch {
 	case !has && m.OnFailure != "":
-		return fmt.Errorf("the manifest says on_failure %q: the fallback stands in for a %s that fails", shorten(m.OnFailure), m.Kind)
+		return fmt.Errorf("invalid on_failure %q in the manifest: a failed %s is always replaced by the fallback", shorten(m.OnFailure), m.Kind)
 	case has && m.OnFailure != modes[0] && m.OnFailure != modes[1]:
-		return fmt.Errorf("the manifest says on_failure %q: the author of a plugin of kind %s chooses %q or %q", shorten(m.OnFailure), m.Kind, modes[0], modes[1])
+		return fmt.Errorf("invalid on_failure %q in the manifest: a plugin of kind %s must declare %q or %q", shorten(m.OnFailure), m.Kind, modes[0], modes[1])
 	}
 	return nil
 }
@@ -99,11 +99,11 @@ func checkOnFailure(m abi.Manifest) error {
 // checkGrants refuses what no plugin of the kind is ever given.
 func checkGrants(m abi.Manifest) error {
 	if len(m.Grants) > maxGrants {
-		return fmt.Errorf("the plugin asks for %d grants, the most is %d", len(m.Grants), maxGrants)
+		return fmt.Errorf("too many grants requested: %d, the limit is %d", len(m.Grants), maxGrants)
 	}
 	for _, grant := range m.Grants {
 		if err := validateGrant(m, grant); err != nil {
-			return fmt.Errorf("the plugin asks for the grant %q, %w", shorten(grant), err)
+			return fmt.Errorf("the plugin requests the grant %q, %w", shorten(grant), err)
 		}
 	}
 	return nil

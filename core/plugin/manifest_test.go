@@ -19,27 +19,27 @@ func TestManifestWithUnknownFieldsIsAccepted(t *testing.T) {
 
 func TestBadManifestIsRefusedInASentence(t *testing.T) {
 	tests := map[string]struct{ from, to, want string }{
-		"ABI":              {`"abi":1`, `"abi":2`, "says ABI 2, this controller speaks ABI 1"},
+		"ABI":              {`"abi":1`, `"abi":2`, "declares ABI 2, this controller supports ABI 1"},
 		"kind":             {`"policy"`, `"oracle"`, `kind "oracle"`},
-		"needless":         {`"policy"`, `"policy","on_failure":"keep"`, `the fallback stands in for a policy that fails`},
+		"needless":         {`"policy"`, `"policy","on_failure":"keep"`, `a failed policy is always replaced by the fallback`},
 		"no choice":        {`"policy"`, `"check"`, `on_failure ""`},
-		"of another":       {`"policy"`, `"admission","on_failure":"drain"`, `chooses "allow" or "deny"`},
-		"no name":          {`"name":"a"`, `"name":""`, "the name"},
+		"of another":       {`"policy"`, `"admission","on_failure":"drain"`, `must declare "allow" or "deny"`},
+		"no name":          {`"name":"a"`, `"name":""`, "invalid plugin name"},
 		"upper case":       {`"name":"a"`, `"name":"A"`, "lower-case"},
 		"path":             {`"name":"a"`, `"name":"../a"`, "lower-case"},
 		"long name":        {`"name":"a"`, `"name":"` + strings.Repeat("a", 64) + `"`, "63"},
 		"line break":       {`"name":"a"`, `"name":"a\n"`, "lower-case"},
 		"version":          {`1.2.3-rc.1+x`, `v1.2.3`, "semantic version"},
 		"zero":             {`1.2.3-rc.1+x`, `01.2.3`, "semantic version"},
-		"description":      {`"abi"`, `"description":"` + strings.Repeat("x", 2000) + `","abi"`, "description has 2000 bytes"},
+		"description":      {`"abi"`, `"description":"` + strings.Repeat("x", 2000) + `","abi"`, "description too long: 2000 bytes"},
 		"schema":           {`"{}"`, `"{"`, "schema is not JSON"},
-		"grant":            {`"abi"`, `"grants":["network"],"abi"`, `asks for the grant "network"`},
-		"grant of checks":  {`"abi"`, `"grants":["read:/proc"],"abi"`, `asks for the grant "read:/proc", which only a check is given`},
+		"grant":            {`"abi"`, `"grants":["network"],"abi"`, `requests the grant "network"`},
+		"grant of checks":  {`"abi"`, `"grants":["read:/proc"],"abi"`, `requests the grant "read:/proc", which only a health check can have`},
 		"grant of no path": {`"policy"`, `"check","on_failure":"keep","grants":["read:/proc/.."]`, `names no absolute, clean path`},
-		"many grants":      {`"abi"`, `"grants":["` + strings.Repeat(`a","`, 20) + `b"],"abi"`, `asks for 21 grants`},
-		"type":             {`"a"`, `7`, "not the JSON of a manifest"},
+		"many grants":      {`"abi"`, `"grants":["` + strings.Repeat(`a","`, 20) + `b"],"abi"`, `too many grants requested: 21`},
+		"type":             {`"a"`, `7`, "invalid JSON in the manifest"},
 		"UTF-8":            {`"a"`, "\"\xff\"", "not UTF-8"},
-		"size":             {`"abi"`, `"x":"` + strings.Repeat("x", maxManifest) + `","abi"`, "the most is 65536"},
+		"size":             {`"abi"`, `"x":"` + strings.Repeat("x", maxManifest) + `","abi"`, "the limit is 65536"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

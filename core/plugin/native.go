@@ -44,7 +44,7 @@ func (p *Plugin) Native() bool { return p.native != nil }
 // plan runs one cycle. Native code cannot be interrupted, so it works on a copy of the input in a goroutine that plan
 // can abandon. At most one such goroutine exists.
 func (n *nativePolicy) plan(ctx context.Context, picture *abi.Picture, config []byte, limits Limits) (*abi.Plan, error) {
-	late := &Fault{FaultDeadline, fmt.Errorf("no answer within %v", limits.Deadline.Round(time.Millisecond))}
+	late := &Fault{FaultDeadline, fmt.Errorf("timed out after %v", limits.Deadline.Round(time.Millisecond))}
 	ctx, cancel := context.WithTimeoutCause(ctx, limits.Deadline, late)
 	defer cancel()
 	input := make([]byte, picture.Size())

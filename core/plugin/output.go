@@ -71,7 +71,7 @@ func (o *output) logLine(level int32, line []byte) {
 	}
 	o.lines++
 	o.inMinute++
-	o.log.Log(hclogLevel(level), "plugin says", "text", printable(string(line)))
+	o.log.Log(hclogLevel(level), "plugin output", "text", printable(string(line)))
 }
 
 // finish ends a call: what was dropped is said once a minute.
@@ -79,7 +79,7 @@ func (o *output) finish() {
 	if o.dropped == 0 || time.Since(o.told) < time.Minute {
 		return
 	}
-	o.log.Warn("plugin says too much", "dropped_lines", o.dropped)
+	o.log.Warn("plugin output limit exceeded", "dropped_lines", o.dropped)
 	o.dropped, o.told = 0, time.Now()
 }
 

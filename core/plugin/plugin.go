@@ -73,7 +73,7 @@ func (p *Plugin) introduce(ctx context.Context) error {
 			return &Fault{FaultMalformed, err}
 		}
 		if work := workExport[p.manifest.Kind]; i.module.ExportedFunction(work) == nil {
-			return &Fault{FaultMalformed, fmt.Errorf("the manifest says kind %s, and the module exports no function %s", p.manifest.Kind, work)}
+			return &Fault{FaultMalformed, fmt.Errorf("the manifest declares kind %s, but the module exports no function %s", p.manifest.Kind, work)}
 		}
 		if p.schema, err = compileSchema(p.manifest.ConfigSchema); err != nil {
 			return &Fault{FaultMalformed, err}
@@ -104,7 +104,7 @@ func (p *Plugin) Limits() Limits { return p.limits }
 // and nobody is blamed. An open circuit does not stop Cycle: whether to ask is the caller's decision.
 func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
 	if p.manifest.Kind != abi.KindPolicy {
-		return nil, fmt.Errorf("%s %s is not a policy but of kind %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
+		return nil, fmt.Errorf("%s %s is not a policy: its kind is %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
 	}
 	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
@@ -202,7 +202,7 @@ func (p *Plugin) ensure(ctx context.Context) error {
 	err = p.blame(ctx, err)
 	var fault *Fault
 	if errors.As(err, &fault) && fault.Kind != FaultConfig {
-		return &Fault{FaultStart, fmt.Errorf("it does not start: %w", fault.Cause)}
+		return &Fault{FaultStart, fmt.Errorf("it failed to start: %w", fault.Cause)}
 	}
 	if err == nil {
 		p.ledger.change(func(s *Stats) { s.Instances++ })
@@ -249,7 +249,7 @@ func (p *Plugin) Strike(kind FaultKind, cause error) {
 	p.ledger.strike(kind, cause)
 	opened := p.breaker.strike()
 	if opened {
-		p.log.Error("plugin circuit opened", "strikes", p.limits.Strikes, "window", p.limits.Window)
+		p.log.Error("plugin circuit breaker opened", "strikes", p.limits.Strikes, "window", p.limits.Window)
 	}
 }
 

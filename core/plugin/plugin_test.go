@@ -103,7 +103,7 @@ func TestStrikesOpenTheCircuitAndResetClosesIt(t *testing.T) {
 	if !p.Open() || !p.Stats().Open {
 		t.Fatal("closed after three strikes")
 	}
-	if !strings.Contains(said.String(), "plugin circuit opened: plugin=zoo plugin_version=1.0.0") {
+	if !strings.Contains(said.String(), "plugin circuit breaker opened: plugin=zoo plugin_version=1.0.0") {
 		t.Errorf("the log says only %s", said)
 	}
 	if _, err := p.Cycle(t.Context(), picture(seedGood)); err != nil {
@@ -153,7 +153,7 @@ func TestBufferOutsideMemoryIsAFault(t *testing.T) {
 			p := load(t, minimal().set(abi.ExportAlloc, constI32(pointer)).bytes(), Limits{})
 			_, err := p.Cycle(t.Context(), picture(seedGood))
 			var fault *Fault
-			if !errors.As(err, &fault) || fault.Kind != FaultMalformed || !strings.Contains(err.Error(), "rowel_alloc gave a buffer") {
+			if !errors.As(err, &fault) || fault.Kind != FaultMalformed || !strings.Contains(err.Error(), "rowel_alloc returned a buffer") {
 				t.Errorf("got %v", err)
 			}
 		})

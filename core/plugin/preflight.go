@@ -35,7 +35,7 @@ const (
 func preflight(module []byte) ([]byte, error) {
 	const header = "\x00asm\x01\x00\x00\x00"
 	if len(module) < len(header) || string(module[:len(header)]) != header {
-		return nil, fmt.Errorf("this is not a valid WebAssembly module: it does not begin as one")
+		return nil, fmt.Errorf("this is not a valid WebAssembly module: invalid header")
 	}
 	kept := append(make([]byte, 0, len(module)), header...)
 	rest := reader{src: module[len(header):]}
@@ -44,7 +44,7 @@ func preflight(module []byte) ([]byte, error) {
 		id := rest.byte()
 		body := reader{src: rest.take(rest.u32())}
 		if rest.short {
-			return nil, fmt.Errorf("this is not a valid WebAssembly module: section %d is cut off", id)
+			return nil, fmt.Errorf("this is not a valid WebAssembly module: section %d is truncated", id)
 		}
 		if id == sectionCustom {
 			continue
@@ -53,7 +53,7 @@ func preflight(module []byte) ([]byte, error) {
 			return nil, err
 		}
 		if body.short {
-			return nil, fmt.Errorf("this is not a valid WebAssembly module: section %d does not hold what it declares", id)
+			return nil, fmt.Errorf("this is not a valid WebAssembly module: section %d is malformed", id)
 		}
 		kept = append(kept, before[:len(before)-len(rest.src)]...)
 	}
@@ -73,7 +73,7 @@ func (r *reader) section(id byte) error {
 	}
 	items := r.u32()
 	if items > maxItems {
-		return fmt.Errorf("section %d of the module declares %d items, the most is %d", id, items, maxItems)
+		return fmt.Errorf("section %d of the module declares %d items, the limit is %d", id, items, maxItems)
 	}
 	if int(items) > len(r.src) {
 		r.short = true
@@ -92,12 +92,12 @@ func (r *reader) section(id byte) error {
 
 func (r *reader) functionType() error {
 	if form := r.byte(); form != 0x60 && !r.short {
-		return fmt.Errorf("the module declares a type of the form %#x, a plugin has function types only", form)
+		return fmt.Errorf("the module declares a type of form %#x, but a plugin can have only function types", form)
 	}
 	for range 2 {
 		values := r.u32()
 		if values > maxValues {
-			return fmt.Errorf("the module declares a function of %d parameters or results, the most is %d", values, maxValues)
+			return fmt.Errorf("the module declares a function with %d parameters or results, the limit is %d", values, maxValues)
 		}
 		r.take(values)
 	}
@@ -117,17 +117,17 @@ func (r *reader) importItem() error {
 	case 3: // global
 		r.take(2)
 	default:
-		return fmt.Errorf("the module imports something of the unknown kind %d", kind)
+		return fmt.Errorf("the module has an import of unknown kind %d", kind)
 	}
 	return nil
 }
 
 func (r *reader) table() error {
 	if form := r.byte(); form != 0x70 && !r.short {
-		return fmt.Errorf("the module declares a table of type %#x, a plugin has tables of functions only", form)
+		return fmt.Errorf("the module declares a table of type %#x, but a plugin can have only function tables", form)
 	}
 	if least := r.limits(); least > maxTable {
-		return fmt.Errorf("the module declares a table of %d elements, the most is %d", least, maxTable)
+		return fmt.Errorf("the module declares a table of %d elements, the limit is %d", least, maxTable)
 	}
 	return nil
 }
@@ -160,12 +160,12 @@ func (r *reader) element() error {
 		r.expression()
 		r.byte() // kind
 	default:
-		return fmt.Errorf("the module fills a table in form %d, a plugin may use forms 0 and 2", flags)
+		return fmt.Errorf("the module has an element segment of form %d, but a plugin can use only forms 0 and 2", flags)
 	}
 	functions := r.u32()
 	r.elements += uint64(functions)
 	if r.elements > maxTable {
-		return fmt.Errorf("the module fills tables with %d functions, the most is %d", r.elements, maxTable)
+		return fmt.Errorf("the module's element segments have %d functions, the limit is %d", r.elements, maxTable)
 	}
 	for ; functions > 0 && !r.short; functions-- {
 		r.u32()
@@ -182,7 +182,7 @@ func (r *reader) code() error {
 	}
 	r.short = r.short || body.short
 	if locals > maxLocals {
-		return fmt.Errorf("the module declares a function of %d locals, the most is %d", locals, maxLocals)
+		return fmt.Errorf("the module declares a function with %d locals, the limit is %d", locals, maxLocals)
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (r *reader) data() error {
 		r.u32() // memory
 		r.expression()
 	default:
-		return fmt.Errorf("the module has data of the unknown form %d", flags)
+		return fmt.Errorf("the module has a data segment of unknown form %d", flags)
 	}
 	r.take(r.u32())
 	return nil

@@ -15,18 +15,18 @@ func TestModuleThatDeclaresTooMuchIsRefused(t *testing.T) {
 		module []byte
 		want   string
 	}{
-		"functions that are not there": {raw(10, million), "section 10 of the module declares 134217728 items, the most is 200000"},
-		"types that are not there":     {raw(1, uleb(1000)), "section 1 does not hold what it declares"},
+		"functions that are not there": {raw(10, million), "section 10 of the module declares 134217728 items, the limit is 200000"},
+		"types that are not there":     {raw(1, uleb(1000)), "section 1 is malformed"},
 		"parameters":                   {raw(1, join(uleb(1), []byte{0x60}, million)), "134217728 parameters or results"},
-		"a table of a gigabyte":        {withTable(1 << 27), "a table of 134217728 elements, the most is 1048576"},
-		"locals":                       {raw(10, join(uleb(1), uleb(6), uleb(1), million, []byte{0x7f})), "134217728 locals, the most is 50000"},
-		"data that is not there":       {raw(11, join(uleb(1), uleb(0), constI32(0), []byte{0x0b}, million)), "section 11 does not hold"},
-		"elements":                     {raw(9, join(uleb(1), uleb(0), constI32(0), []byte{0x0b}, million)), "fills tables with 134217728 functions"},
-		"elements that are not there":  {raw(9, join(uleb(1), uleb(0), constI32(0), []byte{0x0b}, uleb(9))), "section 9 does not hold"},
-		"locals beyond the function":   {raw(10, join(uleb(1), uleb(1), uleb(3), million, []byte{0x7f})), "section 10 does not hold"},
-		"a name that is not there":     {raw(7, join(uleb(1), million)), "section 7 does not hold"},
-		"a section that is not there":  {join([]byte("\x00asm\x01\x00\x00\x00\x07"), million), "section 7 is cut off"},
-		"a length that is no number":   {join([]byte("\x00asm\x01\x00\x00\x00\x07"), bytes.Repeat([]byte{0xff}, 12)), "section 7 is cut off"},
+		"a table of a gigabyte":        {withTable(1 << 27), "a table of 134217728 elements, the limit is 1048576"},
+		"locals":                       {raw(10, join(uleb(1), uleb(6), uleb(1), million, []byte{0x7f})), "134217728 locals, the limit is 50000"},
+		"data that is not there":       {raw(11, join(uleb(1), uleb(0), constI32(0), []byte{0x0b}, million)), "section 11 is malformed"},
+		"elements":                     {raw(9, join(uleb(1), uleb(0), constI32(0), []byte{0x0b}, million)), "element segments have 134217728 functions"},
+		"elements that are not there":  {raw(9, join(uleb(1), uleb(0), constI32(0), []byte{0x0b}, uleb(9))), "section 9 is malformed"},
+		"locals beyond the function":   {raw(10, join(uleb(1), uleb(1), uleb(3), million, []byte{0x7f})), "section 10 is malformed"},
+		"a name that is not there":     {raw(7, join(uleb(1), million)), "section 7 is malformed"},
+		"a section that is not there":  {join([]byte("\x00asm\x01\x00\x00\x00\x07"), million), "section 7 is truncated"},
+		"a length that is no number":   {join([]byte("\x00asm\x01\x00\x00\x00\x07"), bytes.Repeat([]byte{0xff}, 12)), "section 7 is truncated"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

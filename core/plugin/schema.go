@@ -30,17 +30,17 @@ func compileSchema(text string) (*jsonschema.Schema, error) {
 		return nil, fmt.Errorf("the configuration schema is not JSON: %w", err)
 	}
 	if hasReference(doc) {
-		return nil, errors.New(`the configuration schema uses "$ref": a plugin's schema is written out, so that judging by it takes bounded time`)
+		return nil, errors.New(`the configuration schema uses "$ref", which is not supported: inline the definition, so that validation time is bounded`)
 	}
 	compiler := jsonschema.NewCompiler()
 	compiler.AssertFormat()
 	compiler.UseLoader(jsonschema.SchemeURLLoader{}) // knows no scheme: nothing is fetched
 	if err := compiler.AddResource(schemaURL, doc); err != nil {
-		return nil, fmt.Errorf("the configuration schema is no JSON Schema: %w", inSentence(err))
+		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", inSentence(err))
 	}
 	schema, err := compiler.Compile(schemaURL)
 	if err != nil {
-		return nil, fmt.Errorf("the configuration schema is no JSON Schema: %w", inSentence(err))
+		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", inSentence(err))
 	}
 	return schema, nil
 }
@@ -72,7 +72,7 @@ func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error)
 		config = json.RawMessage("{}")
 	}
 	if core.CheckPluginConfigSize(config) != nil {
-		return nil, fmt.Errorf("the configuration has %d bytes, the most is %d", len(config), MaxConfig)
+		return nil, fmt.Errorf("configuration too large: %d bytes, the limit is %d", len(config), MaxConfig)
 	}
 	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(config))
 	if err != nil {

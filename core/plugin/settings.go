@@ -85,7 +85,7 @@ func (p *Plugin) Settings(ctx context.Context) (Settings, error) {
 func missing(m abi.Manifest, s Settings) error {
 	for _, asked := range m.Grants {
 		if !slices.Contains(s.Grants, asked) {
-			return fmt.Errorf("it asks for the grant %q, which it is not given", asked)
+			return fmt.Errorf("it requests the grant %q, which was not given", asked)
 		}
 	}
 	return nil
@@ -118,7 +118,7 @@ func (p *Plugin) settle(ctx context.Context, i *instance) error {
 		return err
 	}
 	if len(said) > 0 {
-		return &Fault{FaultConfig, fmt.Errorf("it refuses its configuration: %s", printable(shorten(string(said))))}
+		return &Fault{FaultConfig, fmt.Errorf("it rejected its configuration: %s", printable(shorten(string(said))))}
 	}
 	i.settled = true
 	return nil

@@ -35,7 +35,7 @@ func TestConfigurationIsJudgedByTheSchemaBeforeTheGuestSeesIt(t *testing.T) {
 		`{"max_nodes":1,"x":2}`: "additional properties 'x' not allowed",
 		`{`:                     "the configuration is not JSON",
 		`{"max_nodes":1} x`:     "the configuration is not JSON",
-		`{"x":"` + strings.Repeat("x", MaxConfig) + `"}`: "the most is 65536",
+		`{"x":"` + strings.Repeat("x", MaxConfig) + `"}`: "the limit is 65536",
 	} {
 		err := p.Configure(t.Context(), Settings{Config: json.RawMessage(config)})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
@@ -53,7 +53,7 @@ func TestConfigurationIsJudgedByTheSchemaBeforeTheGuestSeesIt(t *testing.T) {
 func TestGuestMayRefuseWhatItsSchemaAllows(t *testing.T) {
 	p := load(t, picky("max_nodes must be even\x1b").bytes(), Limits{})
 	err := p.Configure(t.Context(), Settings{Config: json.RawMessage(`{"max_nodes":3}`)})
-	if err == nil || !strings.HasSuffix(err.Error(), "it refuses its configuration: max_nodes must be even ") {
+	if err == nil || !strings.HasSuffix(err.Error(), "it rejected its configuration: max_nodes must be even ") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -81,12 +81,12 @@ func TestPluginWithoutSchemaTakesNoConfiguration(t *testing.T) {
 
 func TestSchemaThatIsNoneIsRefusedAtLoad(t *testing.T) {
 	for schema, want := range map[string]string{
-		`{"type":"strange"}`:                     "the configuration schema is no JSON Schema: /type",
+		`{"type":"strange"}`:                     "the configuration schema is not a valid JSON Schema: /type",
 		`{"$ref":"https://example.org/x.json"}`:  `uses "$ref"`,
 		`{"properties":{"a":{"$ref":"#"}}}`:      `uses "$ref"`,
-		`{"$schema":"https://example.org/mine"}`: "no JSON Schema",
-		`{"pattern":"("}`:                        "no JSON Schema",
-		`7`:                                      "no JSON Schema",
+		`{"$schema":"https://example.org/mine"}`: "not a valid JSON Schema",
+		`{"pattern":"("}`:                        "not a valid JSON Schema",
+		`7`:                                      "not a valid JSON Schema",
 	} {
 		text, _ := json.Marshal(schema)
 		err := refuse(t, minimal().manifest(`{"abi":1,"kind":"policy","name":"a","version":"1.0.0","config_schema":`+string(text)+`}`).bytes(), Limits{})
@@ -99,12 +99,12 @@ func TestSchemaThatIsNoneIsRefusedAtLoad(t *testing.T) {
 func TestGrantsAreThoseThatThePluginAsksFor(t *testing.T) {
 	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, `,"grants":["read:/proc"]`).
 		set(abi.ExportVersion, constI32(minorOfExtraGrants-1)).bytes(), Limits{})
-	if fault := onFailure(t, p, abi.OnFailureKeep); fault.Kind != FaultConfig || !strings.Contains(fault.Error(), `asks for the grant "read:/proc", which it is not given`) {
+	if fault := onFailure(t, p, abi.OnFailureKeep); fault.Kind != FaultConfig || !strings.Contains(fault.Error(), `requests the grant "read:/proc", which was not given`) {
 		t.Errorf("without grants: %v", fault)
 	}
 	for want, grants := range map[string][]string{
-		`asks for the grant "read:/proc", which it is not given`: nil,
-		`is given the grant "read:/etc" and does not ask for it`: {"read:/proc", "read:/etc"},
+		`requests the grant "read:/proc", which was not given`: nil,
+		`does not request the grant "read:/etc"`:               {"read:/proc", "read:/etc"},
 	} {
 		if err := p.Configure(t.Context(), Settings{Grants: grants}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q", grants, err, want)
@@ -135,10 +135,10 @@ func TestSettingsThatFailLeaveTheOldOnesInForce(t *testing.T) {
 	missing := `,"grants":["read:` + t.TempDir() + `/gone"]`
 	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, missing).bytes(), Limits{})
 	err := p.Configure(t.Context(), Settings{Grants: p.Manifest().Grants})
-	if err == nil || !strings.Contains(err.Error(), "open what the grant") {
+	if err == nil || !strings.Contains(err.Error(), "open the path of grant") {
 		t.Errorf("got %v", err)
 	}
-	if fault := onFailure(t, p, abi.OnFailureKeep); !strings.Contains(fault.Error(), "which it is not given") {
+	if fault := onFailure(t, p, abi.OnFailureKeep); !strings.Contains(fault.Error(), "which was not given") {
 		t.Errorf("got %v", fault)
 	}
 }

@@ -11,8 +11,8 @@ import (
 // Why the host stops a guest in the middle of a call.
 var (
 	errOutOfFuel  = errors.New("out of fuel")
-	errDeadline   = errors.New("the deadline is over")
-	errCallerGone = errors.New("the caller gave up")
+	errDeadline   = errors.New("deadline exceeded")
+	errCallerGone = errors.New("the call was cancelled")
 )
 
 // The bounds of what a guest is granted at once, in units of fuel, and how long it should

@@ -17,11 +17,11 @@ func (t Trust) Check(module []byte, signature string) error {
 		return nil
 	}
 	if signature == "" {
-		return core.Errorf(core.Denied, "the plugin is not signed, and plugins.trusted_keys asks for it: sign it with minisign -S and install it with --signature")
+		return core.Errorf(core.Denied, "the plugin is not signed, but plugins.trusted_keys requires a signature: sign it with minisign -S and install it with --signature")
 	}
 	var parsed minisign.Signature
 	if err := parsed.UnmarshalText([]byte(signature)); err != nil {
-		return core.Errorf(core.Invalid, "the plugin's signature is none that minisign makes: %w", err)
+		return core.Errorf(core.Invalid, "invalid minisign signature: %w", err)
 	}
 	if len(t) == 0 {
 		return nil
@@ -31,9 +31,9 @@ func (t Trust) Check(module []byte, signature string) error {
 			continue
 		}
 		if !minisign.Verify(key, module, []byte(signature)) {
-			return core.Errorf(core.Denied, "the plugin's signature is not of these bytes: the file was changed after key %X signed it", parsed.KeyID)
+			return core.Errorf(core.Denied, "signature verification failed: the file was changed after key %X signed it", parsed.KeyID)
 		}
 		return nil
 	}
-	return core.Errorf(core.Denied, "the plugin is signed by key %X, which plugins.trusted_keys does not have", parsed.KeyID)
+	return core.Errorf(core.Denied, "the plugin is signed by key %X, which is not in plugins.trusted_keys", parsed.KeyID)
 }

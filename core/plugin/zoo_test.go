@@ -52,21 +52,21 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 	}{
 		"panic":             {seedPanic, FaultTrap, "panic: it  [31mhurts at main.go:"},
 		"exit 0":            {seedExit, FaultExit, "exit code 0"},
-		"3 GiB at once":     {seedGrab, FaultMemory, "more than its 128 MiB"},
+		"3 GiB at once":     {seedGrab, FaultMemory, "memory limit of 128 MiB"},
 		"its own memory":    {seedScribble, FaultTrap, ""},
 		"node that is not":  {seedNoSuchNode, FaultMalformed, "names node 4000000000 of 2"},
 		"kind that is not":  {seedNoSuchKind, FaultMalformed, "unknown kind 77"},
 		"another cycle":     {seedOtherCycle, FaultMalformed, "is for cycle 43, expected cycle 42"},
-		"memory hog":        {seedHoard, FaultMemory, "more than its 128 MiB"},
-		"endless recursion": {seedRecursion, FaultMemory, "more than its 48 MiB"},
+		"memory hog":        {seedHoard, FaultMemory, "memory limit of 128 MiB"},
+		"endless recursion": {seedRecursion, FaultMemory, "memory limit of 48 MiB"},
 		"garbage":           {seedGarbage, FaultMalformed, "not a plan"},
 		"no answer at all":  {seedNothing, FaultMalformed, "not a plan"},
 		"30 MiB of zeros":   {seedZeros, FaultMalformed, "not a plan"},
 		"answer outside":    {seedOutside, FaultMalformed, "outside its memory"},
-		"answer of 2 GiB":   {seedHuge, FaultOutput, "the most is 33554432"},
+		"answer of 2 GiB":   {seedHuge, FaultOutput, "the limit is 33554432"},
 		"job that is not":   {seedWrongJob, FaultMalformed, "names job 4000000000 of 3"},
-		"endless loop":      {seedLoop, FaultDeadline, "no answer within"},
-		"endless log":       {seedLogForever, FaultDeadline, "no answer within"},
+		"endless loop":      {seedLoop, FaultDeadline, "timed out after"},
+		"endless log":       {seedLogForever, FaultDeadline, "timed out after"},
 	}
 	good := load(t, zooModule(t), zooLimits)
 	for name, test := range tests {
@@ -139,7 +139,7 @@ func TestEndlessLogIsBounded(t *testing.T) {
 	if size := said.Len(); size > 2*100*maxLogLine {
 		t.Errorf("the log has %d bytes", size)
 	}
-	if !strings.Contains(said.String(), "plugin says too much") {
+	if !strings.Contains(said.String(), "plugin output limit exceeded") {
 		t.Error("nothing says that lines were dropped")
 	}
 	if strings.Contains(said.String(), "\x1b") {
@@ -176,7 +176,7 @@ func TestOperatorBoundsAnswersAndLog(t *testing.T) {
 	}
 	_, err := p.Cycle(t.Context(), picture(seedZeros))
 	var fault *Fault
-	if !errors.As(err, &fault) || fault.Kind != FaultOutput || !strings.Contains(err.Error(), "the most is 1048576") {
+	if !errors.As(err, &fault) || fault.Kind != FaultOutput || !strings.Contains(err.Error(), "the limit is 1048576") {
 		t.Errorf("an answer of 30 MiB gives %v", err)
 	}
 }

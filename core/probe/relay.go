@@ -25,7 +25,7 @@ func (p *Probe) Report(ctx context.Context, to io.Writer) error {
 	reports := json.NewEncoder(to)
 	for {
 		if err := reports.Encode(p.answers.Load().checks); err != nil {
-			return fmt.Errorf("report to the process that answers probes: %w", err)
+			return fmt.Errorf("report to the probe server: %w", err)
 		}
 		select {
 		case <-p.news:

@@ -98,7 +98,7 @@ func NewReader(from io.Reader) (*Reader, error) {
 	switch err := protodelim.UnmarshalFrom(r.from, &header); {
 	case err != nil:
 		r.Close()
-		return nil, core.Errorf(core.Invalid, "this is no recording of cycles, as rowel plugin record writes them: %w", err)
+		return nil, core.Errorf(core.Invalid, "not a recording from rowel plugin record: %w", err)
 	case header.GetFormat() != format:
 		r.Close()
 		return nil, core.Errorf(core.Invalid, "the recording has format %d, this version of Rowel reads %d", header.GetFormat(), format)
@@ -118,7 +118,7 @@ func (r *Reader) Next() (*wire.RecordedCycle, error) {
 		r.data, err = r.recorded.decode(call.GetPolicy().GetName(), call.GetData())
 	}
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "the recording is damaged or cut short after %d cycles: %w", r.calls, err)
+		return nil, core.Errorf(core.Invalid, "the recording is corrupt or truncated after %d cycles: %w", r.calls, err)
 	}
 	r.calls++
 	return call, nil

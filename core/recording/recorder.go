@@ -157,7 +157,7 @@ func (r *Recorder) Listen() (*Listener, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.listeners) == maxListeners {
-		return nil, core.Errorf(core.Exhausted, "cycles are being recorded %d times already, which is the limit: end one of the recordings", maxListeners)
+		return nil, core.Errorf(core.Exhausted, "too many recordings in progress (%d): stop one of them", maxListeners)
 	}
 	l := &Listener{recorder: r, wake: make(chan struct{}, 1), recorded: newRecorded()}
 	r.listeners = append(r.listeners, l)

@@ -38,7 +38,7 @@ func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error)
 		return Built{}, core.Errorf(core.Invalid, "find the file to build: %w", err)
 	}
 	if found, err := filepath.Glob(filepath.Join(dir, "*.go")); err != nil || len(found) == 0 {
-		return Built{}, core.Errorf(core.Invalid, "there are no Go files in %s: build it with the tools of its own language", dir)
+		return Built{}, core.Errorf(core.Invalid, "no Go files in %s: build the plugin with its own language's tools", dir)
 	}
 	build := exec.CommandContext(ctx, tool, "build", "-buildmode=c-shared", "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", to, ".")
 	build.Dir, build.Stdout, build.Stderr = dir, output, output
@@ -48,13 +48,13 @@ func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error)
 	}
 	module, err := os.ReadFile(to)
 	if err != nil {
-		return Built{}, core.Errorf(core.Invalid, "read what was built: %w", err)
+		return Built{}, core.Errorf(core.Invalid, "read the built module: %w", err)
 	}
 	version := exec.CommandContext(ctx, tool, "env", "GOVERSION")
 	version.Dir = dir
 	said, err := version.Output()
 	if err != nil {
-		return Built{}, core.Errorf(core.Unavailable, "ask %s for its version: %w", tool, err)
+		return Built{}, core.Errorf(core.Unavailable, "get the version of %s: %w", tool, err)
 	}
 	sum := sha256.Sum256(module)
 	return Built{File: to, Bytes: int64(len(module)), SHA256: hex.EncodeToString(sum[:]), Go: strings.TrimSpace(string(said))}, nil
@@ -92,5 +92,5 @@ func findGo() (string, error) {
 			return "", core.Errorf(core.Unavailable, "look for Go: %w", err)
 		}
 	}
-	return "", core.Errorf(core.Unavailable, "there is no Go on PATH or in /usr/local/go: install %s or newer from https://go.dev/dl", strings.TrimPrefix(runtime.Version(), "devel "))
+	return "", core.Errorf(core.Unavailable, "no Go toolchain on PATH or in /usr/local/go: install %s or newer from https://go.dev/dl", strings.TrimPrefix(runtime.Version(), "devel "))
 }

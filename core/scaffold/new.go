@@ -43,10 +43,10 @@ var pluginName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 // builds with its language's toolchain alone, and its test passes.
 func New(dir string, m Module) error {
 	if !m.Kind.Known() {
-		return core.Errorf(core.Invalid, "there is no kind of plugin %.80q: write policy, check or admission", m.Kind)
+		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use policy, check or admission", m.Kind)
 	}
 	if !pluginName.MatchString(m.Name) {
-		return core.Errorf(core.Invalid, "%.80q is no name of a plugin: use at most 63 lower-case letters, digits and '-'", m.Name)
+		return core.Errorf(core.Invalid, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", m.Name)
 	}
 	if err := m.findSDK(); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (m *Module) findSDK() error {
 	}
 	text, err := os.ReadFile(filepath.Join(at, "go.mod"))
 	if err != nil || !bytes.HasPrefix(text, []byte("module "+sdkModule+"\n")) {
-		return core.Errorf(core.Invalid, "%s is no checkout of Rowel: its go.mod does not begin with module %s", at, sdkModule)
+		return core.Errorf(core.Invalid, "%s is not a Rowel checkout: its go.mod does not begin with module %s", at, sdkModule)
 	}
 	m.SDK = at
 	return nil
@@ -115,11 +115,11 @@ func takeEmpty(dir string) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		if err := os.MkdirAll(dir, 0o777); err != nil {
-			return core.Errorf(core.Invalid, "make the module's directory: %w", err)
+			return core.Errorf(core.Invalid, "create the module's directory: %w", err)
 		}
 		return nil
 	case err != nil:
-		return core.Errorf(core.Invalid, "look into the module's directory: %w", err)
+		return core.Errorf(core.Invalid, "read the module's directory: %w", err)
 	case len(entries) > 0:
 		return core.Errorf(core.Conflict, "%s is not empty: choose another directory with --dir", dir)
 	}

@@ -83,9 +83,9 @@ func TestNewRefusesWhatWouldNotBeAPlugin(t *testing.T) {
 		kind   core.Kind
 		says   string
 	}{
-		{"x", Module{Kind: "plugin", Name: "mine"}, core.Invalid, "write policy, check or admission"},
+		{"x", Module{Kind: "plugin", Name: "mine"}, core.Invalid, "use policy, check or admission"},
 		{"x", Module{Kind: core.PluginPolicy, Name: "Mine"}, core.Invalid, "lower-case letters"},
-		{"x", Module{Kind: core.PluginPolicy, Name: "mine", SDK: full}, core.Invalid, "no checkout of Rowel"},
+		{"x", Module{Kind: core.PluginPolicy, Name: "mine", SDK: full}, core.Invalid, "not a Rowel checkout"},
 		{full, Module{Kind: core.PluginPolicy, Name: "mine"}, core.Conflict, "is not empty"},
 	} {
 		err := New(test.dir, test.module)
@@ -101,7 +101,7 @@ func TestNewRefusesWhatWouldNotBeAPlugin(t *testing.T) {
 func TestBuildSaysWhatTheCompilerSays(t *testing.T) {
 	dir := t.TempDir()
 	_, err := Build(t.Context(), dir, "x.wasm", os.Stderr)
-	if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "there are no Go files") {
+	if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "no Go files") {
 		t.Errorf("got %v", err)
 	}
 	for name, text := range map[string]string{"go.mod": "module m\n", "main.go": "package main\nfunc main() { wrong() }\n"} {

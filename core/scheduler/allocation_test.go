@@ -22,7 +22,7 @@ func TestExclusiveJobGetsOnlyNodesWithinItsLimits(t *testing.T) {
 		t.Fatalf("the first job is on %v after %+v, want n2", c.nodesOf(first), out)
 	}
 	c.waitsFor(second, "QOSMaxCpuPerUserLimit", "limit of 6 CPUs")
-	c.waitsFor(large, "QOSMaxCpuPerJobLimit", "at most 4 CPUs, not 16")
+	c.waitsFor(large, "QOSMaxCpuPerJobLimit", "at most 4 CPUs per job, not 16")
 }
 
 func TestUntypedGPURequestAvoidsALimitedType(t *testing.T) {
@@ -42,7 +42,7 @@ func TestNodeRangeStaysWithinTheNodeLimit(t *testing.T) {
 	if c.cycle(); len(c.nodesOf(spread)) != 2 {
 		t.Errorf("the spread job is on %v, want two nodes", c.nodesOf(spread))
 	}
-	c.waitsFor(wide, "QOSMaxNodePerJobLimit", "at most 2 nodes, not 3")
+	c.waitsFor(wide, "QOSMaxNodePerJobLimit", "at most 2 nodes per job, not 3")
 }
 
 func TestPartitionListRespectsTheSubmittedLimit(t *testing.T) {

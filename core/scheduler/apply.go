@@ -67,14 +67,14 @@ func (s *Scheduler) propose(ctx context.Context, plan core.Plan, out *Outcome) e
 	}
 	planned, ok := result.(core.Planned)
 	if !ok {
-		return core.Errorf(core.Internal, "a plan was answered with %T", result)
+		return core.Errorf(core.Internal, "unexpected result %T for a plan", result)
 	}
 	out.Started += len(planned.Started)
 	out.Preempted += len(planned.Preempted)
 	out.Refused += len(planned.Refused)
 	out.Waits += len(plan.Waits)
 	for _, why := range planned.Refused {
-		s.log.Debug("start refused, the state has moved on", "cycle", plan.Cycle, "error", why)
+		s.log.Debug("job start refused because the state has changed", "cycle", plan.Cycle, "error", why)
 	}
 	return nil
 }

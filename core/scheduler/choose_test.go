@@ -65,10 +65,10 @@ func TestTermsThatNoNodesMeetAreTold(t *testing.T) {
 	c := newCluster(t, four()...)
 	c.feature("n1", "gpu")
 	for says, id := range map[string]core.JobID{
-		"there is no node in the cluster with tpu":           c.submit(1, terms(core.Terms{Constraint: "tpu"})),
-		"asks for 2 nodes; the cluster with gpu has 1":       c.submit(1, onNodes(2), terms(core.Terms{Constraint: "gpu"})),
-		"there is no node in the cluster without n[1-4]":     c.submit(1, terms(core.Terms{Exclude: "n[1-4]"})),
-		"there are no 2 nodes in the cluster with gpu*1&x*1": c.submit(1, onNodes(2), terms(core.Terms{Constraint: "gpu*1&x*1"})),
+		"there is no node in the cluster with tpu":        c.submit(1, terms(core.Terms{Constraint: "tpu"})),
+		"requests 2 nodes; the cluster with gpu has 1":    c.submit(1, onNodes(2), terms(core.Terms{Constraint: "gpu"})),
+		"there is no node in the cluster without n[1-4]":  c.submit(1, terms(core.Terms{Exclude: "n[1-4]"})),
+		"no set of 2 nodes in the cluster with gpu*1&x*1": c.submit(1, onNodes(2), terms(core.Terms{Constraint: "gpu*1&x*1"})),
 	} {
 		c.soundCycle()
 		c.waitsFor(id, core.ReasonBadConstraints, says)

@@ -110,11 +110,11 @@ func (p *picture) sift(e *core.Explanation, region uint32) {
 	}
 	for at, text := range []string{
 		byPartition:   "are not in partition " + spec.Partition,
-		byTerms:       "are no nodes" + of.asked.String(),
-		byReservation: "are reserved for others while it could run",
+		byTerms:       "are not among the nodes" + of.asked.String(),
+		byReservation: "are reserved during the job's time limit",
 		bySize:        "are too small for " + e.Need.String(),
 		byService:     "are drained or down",
-		byJobs:        "run other jobs that leave too little",
+		byJobs:        "have too few free resources",
 	} {
 		counts[at].Rule = text
 	}

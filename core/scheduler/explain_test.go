@@ -41,10 +41,10 @@ func TestExplainSaysAtWhichRuleNodesFallOut(t *testing.T) {
 		Reason: core.ReasonPriority, Message: "the policy did not start it and gave no reason",
 		Rules: []core.RuleCount{
 			{Rule: "are not in partition main", Nodes: 1, Examples: []string{"n6"}},
-			{Rule: "are no nodes with ib", Nodes: 1, Examples: []string{"n1"}},
+			{Rule: "are not among the nodes with ib", Nodes: 1, Examples: []string{"n1"}},
 			{Rule: "are too small for 2 CPUs, 0 MiB", Nodes: 1, Examples: []string{"n5"}},
 			{Rule: "are drained or down", Nodes: 1, Examples: []string{"n3"}},
-			{Rule: "run other jobs that leave too little", Nodes: 1, Examples: []string{"n2"}},
+			{Rule: "have too few free resources", Nodes: 1, Examples: []string{"n2"}},
 		},
 	}
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(core.IndexSet{})); diff != "" {

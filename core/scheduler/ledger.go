@@ -75,7 +75,7 @@ func (l *ledger) open(p *picture) {
 // admit turns a policy's whole plan into the core's, or says which proposal is illegal.
 func (l *ledger) admit(plan *abi.Plan) *illegal {
 	if plan == nil || plan.Cycle != l.picture.Cycle {
-		return breach(strikeMalformed, "the plan does not answer cycle %d", l.picture.Cycle)
+		return breach(strikeMalformed, "the plan is not for cycle %d", l.picture.Cycle)
 	}
 	for i, proposal := range plan.Proposals {
 		if uint64(proposal.Job) >= uint64(len(l.picture.jobs)) {
@@ -113,7 +113,7 @@ func (l *ledger) start(job uint32, rows []uint32, number uint32) *illegal {
 		return breach(strikeDuplicateStart, "job %s is started more than %s", c.job.DisplayID(), count(c.count, "time"))
 	}
 	if uint32(len(rows)) != c.nodes {
-		return breach(strikeWrongNodes, "job %s is started on %d nodes and asks for %d", c.job.DisplayID(), len(rows), c.nodes)
+		return breach(strikeWrongNodes, "job %s is started on %d nodes but requests %d", c.job.DisplayID(), len(rows), c.nodes)
 	}
 	if wrong := l.checkNodes(c, rows, number); wrong != nil {
 		return wrong
@@ -182,7 +182,7 @@ func (l *ledger) checkPlaces(c *candidate, rows []uint32, number uint32) *illega
 		case l.seenBy[row] == number:
 			return breach(strikeWrongNodes, "job %s is started twice on node %s", c.job.DisplayID(), name)
 		case !l.picture.shapes.has(c.set, row):
-			return breach(strikeWrongNodes, "job %s may not run on node %s", c.job.DisplayID(), name)
+			return breach(strikeWrongNodes, "job %s is not allowed on node %s", c.job.DisplayID(), name)
 		}
 		l.seenBy[row] = number
 	}

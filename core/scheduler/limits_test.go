@@ -85,7 +85,7 @@ func TestJobsRunOnTheNodesOfTheirPartition(t *testing.T) {
 	c.waitsFor(second, core.ReasonResources, "")
 	c.waitsFor(large, core.ReasonBadConstraints, "the largest node has 1")
 	c.waitsFor(next, core.ReasonResources, "no node has registered yet in partition next")
-	c.waitsFor(off, core.ReasonPartitionDown, "partition off starts no jobs")
+	c.waitsFor(off, core.ReasonPartitionDown, "partition off is down")
 }
 
 func TestJobsKeepOffReservedNodes(t *testing.T) {

@@ -125,7 +125,7 @@ func (s *Scheduler) report(err error, failures *retries) {
 		failures.reported = text
 		switch core.KindOf(err) {
 		case core.Unavailable, core.NotLeader, core.Unknown:
-			s.log.Warn("plan not applied, looking at the state again", "error", err)
+			s.log.Warn("plan not applied, retrying", "error", err)
 		default:
 			s.log.Error("no jobs are started until this is resolved, retrying", "error", err)
 		}

@@ -12,24 +12,24 @@ import (
 func (l *ledger) preempt(plan *abi.Plan, proposal abi.Proposal, number uint32) *illegal {
 	c, rows := l.picture.jobs[proposal.Job], plan.NodesOf(proposal)
 	if uint32(len(rows)) != c.nodes {
-		return breach(strikeWrongNodes, "jobs make way for job %s on %d nodes, it asks for %d", c.job.DisplayID(), len(rows), c.nodes)
+		return breach(strikeWrongNodes, "the plan preempts for job %s on %d nodes, but the job requests %d", c.job.DisplayID(), len(rows), c.nodes)
 	}
 	if wrong := l.checkPlaces(c, rows, number); wrong != nil {
 		return wrong
 	}
 	if end := uint64(proposal.FirstVictim) + uint64(proposal.VictimCount); end > uint64(len(plan.Victims)) || proposal.VictimCount == 0 {
-		return breach(strikeMalformed, "the jobs that make way for job %s are not in the plan", c.job.DisplayID())
+		return breach(strikeMalformed, "the jobs to preempt for job %s are outside the plan", c.job.DisplayID())
 	}
 	running, level := &l.picture.Running, l.picture.Jobs.Level[proposal.Job]
 	var victims []core.JobID
 	for _, row := range plan.VictimsOf(proposal) {
 		if uint64(row) >= uint64(running.Len()) {
-			return breach(strikeWrongVictims, "placement %d of %d makes way for job %s", row, running.Len(), c.job.DisplayID())
+			return breach(strikeWrongVictims, "placement %d of %d is out of range in a preemption for job %s", row, running.Len(), c.job.DisplayID())
 		}
 		id := core.JobID(running.Job[row])
 		allowed := l.picture.Levels.May(level, running.Level[row]) || l.picture.MayPreemptPeer(proposal.Job, row)
 		if running.Ending[row] != 0 || !allowed || slices.Contains(victims, id) {
-			return breach(strikeWrongVictims, "job %d does not make way for job %s, is ending or is named twice", id, c.job.DisplayID())
+			return breach(strikeWrongVictims, "job %d cannot be preempted by job %s, is ending or is listed twice", id, c.job.DisplayID())
 		}
 		victims = append(victims, id)
 	}

@@ -69,7 +69,7 @@ func (r *reasons) explain(asked question) verdict {
 		return because(core.ReasonResources, noNodes)
 	}
 	if node := r.where.missing(asked.region); node != "" {
-		return because(core.ReasonBadConstraints, "asks for node %s, and the cluster has none of that name", node)
+		return because(core.ReasonBadConstraints, "requests node %s, which does not exist", node)
 	}
 	c := r.census(asked.request)
 	all, where, able, out, shut := c.all, c.where, c.able, c.out, c.shut
@@ -79,17 +79,17 @@ func (r *reasons) explain(asked question) verdict {
 	case all == 0:
 		return because(core.ReasonResources, noNodes+" in %s", where)
 	case able >= asked.nodes && len(shut) > 0:
-		return because(core.ReasonNodesNotAvailable, "the nodes that could hold it are reserved: %s", r.where.reservation(asked.region, shut[0]))
+		return because(core.ReasonNodesNotAvailable, "the suitable nodes are reserved: %s", r.where.reservation(asked.region, shut[0]))
 	case able >= asked.nodes && len(out) == 0:
-		return because(core.ReasonBadConstraints, "there are no %s in %s that go together as it asks", count(asked.nodes, "node"), where)
+		return because(core.ReasonBadConstraints, "no set of %s in %s satisfies the job's constraints", count(asked.nodes, "node"), where)
 	case able >= asked.nodes:
-		return because(core.ReasonNodesNotAvailable, "the nodes that could hold it are out of service: %s", standings(out))
+		return because(core.ReasonNodesNotAvailable, "the suitable nodes are out of service: %s", standings(out))
 	case able == 0:
 		return because(core.ReasonBadConstraints, "%s", tooLarge(asked.need, c.most))
 	case int(able) == all:
-		return because(core.ReasonBadConstraints, "asks for %s; %s has %d", count(asked.nodes, "node"), where, able)
+		return because(core.ReasonBadConstraints, "requests %s; %s has %d", count(asked.nodes, "node"), where, able)
 	}
-	return because(core.ReasonBadConstraints, "asks for %s of %v each; %s has %d so large", count(asked.nodes, "node"), asked.need, where, able)
+	return because(core.ReasonBadConstraints, "requests %s with %v each; %s has %d of that size", count(asked.nodes, "node"), asked.need, where, able)
 }
 
 // census counts the nodes of a region for one request.
@@ -139,11 +139,11 @@ func (r *reasons) census(asked request) *census {
 func tooLarge(need, most core.Resources) string {
 	switch {
 	case need.CPUs > most.CPUs:
-		return fmt.Sprintf("asks for %s on one node; the largest node has %d", count(need.CPUs, "CPU"), most.CPUs)
+		return fmt.Sprintf("requests %s on one node; the largest node has %d", count(need.CPUs, "CPU"), most.CPUs)
 	case need.MemoryMiB > most.MemoryMiB:
-		return fmt.Sprintf("asks for %d MiB of memory on one node; the largest node has %d MiB", need.MemoryMiB, most.MemoryMiB)
+		return fmt.Sprintf("requests %d MiB of memory on one node; the largest node has %d MiB", need.MemoryMiB, most.MemoryMiB)
 	}
-	return fmt.Sprintf("asks for %v on one node; no node has both", need)
+	return fmt.Sprintf("requests %v on one node; no node has both", need)
 }
 
 // standings names nodes with why they take no jobs.
@@ -187,7 +187,7 @@ func arrayLimit(job *core.Job) verdict {
 	if job.Spec.Array != nil {
 		most = job.Spec.Array.MaxAtOnce
 	}
-	return because(core.ReasonJobArrayTaskLimit, "as many of the array's jobs run as its %%%d allows", most)
+	return because(core.ReasonJobArrayTaskLimit, "the array has reached its limit of %%%d running jobs", most)
 }
 
 // queued reports whether a job's reason is one that an eligible job can have.

@@ -22,40 +22,40 @@ func TestReasonsSayWhyAJobWaits(t *testing.T) {
 		},
 		"too many CPUs": {
 			nodes: two, cpus: 999, reason: core.ReasonBadConstraints,
-			message: "asks for 999 CPUs on one node; the largest node has 2",
+			message: "requests 999 CPUs on one node; the largest node has 2",
 		},
 		"too much memory": {
 			nodes: two, cpus: 1, edits: []func(*core.JobSpec){memory(5000)}, reason: core.ReasonBadConstraints,
-			message: "asks for 5000 MiB of memory on one node; the largest node has 4000 MiB",
+			message: "requests 5000 MiB of memory on one node; the largest node has 4000 MiB",
 		},
 		"both on no one node": {
 			nodes: two, cpus: 2, edits: []func(*core.JobSpec){memory(2000)}, reason: core.ReasonBadConstraints,
-			message: "asks for 2 CPUs, 2000 MiB on one node; no node has both",
+			message: "requests 2 CPUs, 2000 MiB on one node; no node has both",
 		},
 		"node that does not exist": {
 			nodes: two, cpus: 1, edits: []func(*core.JobSpec){func(s *core.JobSpec) { s.Terms, s.Nodes, s.Tasks = &core.Terms{NodeList: "n1,n7"}, 2, 2 }},
-			reason: core.ReasonBadConstraints, message: "asks for node n7, and the cluster has none of that name",
+			reason: core.ReasonBadConstraints, message: "requests node n7, which does not exist",
 		},
 		"more nodes than there are": {
 			nodes: two, cpus: 1, edits: []func(*core.JobSpec){onNodes(3)}, reason: core.ReasonBadConstraints,
-			message: "asks for 3 nodes; the cluster has 2",
+			message: "requests 3 nodes; the cluster has 2",
 		},
 		"more large nodes than there are": {
 			nodes: two, cpus: 2, edits: []func(*core.JobSpec){onNodes(2)}, reason: core.ReasonBadConstraints,
-			message: "asks for 2 nodes of 2 CPUs, 0 MiB each; the cluster has 1 so large",
+			message: "requests 2 nodes with 2 CPUs, 0 MiB each; the cluster has 1 of that size",
 		},
 		"nodes out of service": {
 			nodes: two, cpus: 1, edits: []func(*core.JobSpec){onNodes(2)},
 			prepare: func(c *cluster) {
 				c.drain("n1", "bad disk")
-				c.must(core.MarkNodes{Marks: []core.NodeMark{{Name: "n2", Down: true, Reason: "not heard from for 1m0s"}}})
+				c.must(core.MarkNodes{Marks: []core.NodeMark{{Name: "n2", Down: true, Reason: "no heartbeat for 1m0s"}}})
 			},
 			reason:  core.ReasonNodesNotAvailable,
-			message: "the nodes that could hold it are out of service: n1 (drained: bad disk), n2 (down: not heard from for 1m0s)",
+			message: "the suitable nodes are out of service: n1 (drained: bad disk), n2 (down: no heartbeat for 1m0s)",
 		},
 		"resources": {
 			nodes: two, cpus: 2, prepare: func(c *cluster) { c.submit(2); c.cycle() },
-			reason: core.ReasonResources, message: "waits until 2 CPUs, 0 MiB on one node are free",
+			reason: core.ReasonResources, message: "waiting until 2 CPUs, 0 MiB on one node are free",
 		},
 		"priority": {
 			nodes: two, cpus: 1, prepare: func(c *cluster) { c.submit(2); c.submit(2); c.cycle() },

@@ -25,7 +25,7 @@ func (s *Scheduler) Rehearse(ctx context.Context, policy Policy) error {
 		return nil
 	}
 	if err := s.rehearse(ctx, policy, drill{s.clock()}, view); err != nil {
-		return fmt.Errorf("asked about a made-up cluster of %d nodes: %w", drillNodes, err)
+		return fmt.Errorf("test call with a synthetic cluster of %d nodes: %w", drillNodes, err)
 	}
 	return nil
 }
@@ -42,7 +42,7 @@ func (s *Scheduler) rehearse(ctx context.Context, policy Policy, of scene, view 
 	var account ledger
 	account.open(&p)
 	if wrong := account.admit(plan); wrong != nil {
-		return fmt.Errorf("its plan is illegal (%s): %w", wrong.kind, wrong.cause)
+		return fmt.Errorf("invalid plan (%s): %w", wrong.kind, wrong.cause)
 	}
 	return nil
 }

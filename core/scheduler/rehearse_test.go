@@ -45,7 +45,7 @@ func TestRehearsalSaysWhyAPlanWouldBeThrownAway(t *testing.T) {
 	}{
 		"a trap":      {func(*abi.Picture) (*abi.Plan, error) { return nil, errors.New("told to") }, "told to"},
 		"no plan":     {func(*abi.Picture) (*abi.Plan, error) { return nil, nil }, "malformed-plan"},
-		"too much":    {overfill, "made-up cluster of 4 nodes"},
+		"too much":    {overfill, "synthetic cluster of 4 nodes"},
 		"a lie, late": {func(p *abi.Picture) (*abi.Plan, error) { return lieWhen(p, p.Jobs.Len() > 0) }, "unknown-job"},
 	} {
 		t.Run(name, func(t *testing.T) {

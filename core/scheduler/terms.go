@@ -41,7 +41,7 @@ func (a asked) String() string {
 		b.WriteString(" with " + a.layout.Minimum())
 	}
 	if a.contiguous {
-		b.WriteString(" whose names follow one another")
+		b.WriteString(" with contiguous names")
 	}
 	return b.String()
 }

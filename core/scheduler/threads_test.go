@@ -36,7 +36,7 @@ func TestWholeCoresCountAsAllTheirThreads(t *testing.T) {
 		t.Fatalf("the job holds %v after %+v, want 6 CPUs and the memory of 3", c.job(first).Placements, out)
 	}
 	c.waitsFor(second, core.ReasonResources, "")
-	c.waitsFor(large, core.ReasonBadConstraints, "asks for 10 CPUs on one node")
+	c.waitsFor(large, core.ReasonBadConstraints, "requests 10 CPUs on one node")
 }
 
 func TestWholeCoresFillAMixedPartition(t *testing.T) {
@@ -67,7 +67,7 @@ func TestLimitsCountTheThreadsOfWholeCores(t *testing.T) {
 		t.Fatalf("the first job holds %v after %+v and %+v", c.cpusOf(first), one, two)
 	}
 	c.waitsFor(second, "QOSMaxCpuPerUserLimit", "limit of 6 CPUs")
-	c.waitsFor(large, "QOSMaxCpuPerJobLimit", "at most 4 CPUs, not 6")
+	c.waitsFor(large, "QOSMaxCpuPerJobLimit", "at most 4 CPUs per job, not 6")
 	c.registerShape("plain", 4, "1", "1")
 	if c.cycle(); !slices.Equal(c.nodesOf(second), []string{"plain"}) {
 		t.Errorf("the second job is on %v, want the node where it is within the limit", c.nodesOf(second))

@@ -61,7 +61,7 @@ func (l *ledger) waits(plan *abi.Plan, policy string) {
 		case l.picture.stranded.has(row):
 			l.picture.wait(c.job, deferredBy(policy, "no reason given, although the job fits on idle nodes"))
 		case reason == core.ReasonResources:
-			l.picture.wait(c.job, because(reason, "waits until %s are free", needs(c)))
+			l.picture.wait(c.job, because(reason, "waiting until %s are free", needs(c)))
 		case reason != core.ReasonNone:
 			l.picture.wait(c.job, verdict{Reason: reason})
 		case !queued(c.job):

@@ -63,7 +63,7 @@ func ReadSWF(from io.Reader) (*Trace, error) {
 		return nil, core.Errorf(core.Invalid, "read the trace: line %d: %w", number, err)
 	}
 	if len(t.Jobs) == 0 {
-		return nil, core.Errorf(core.Invalid, "the trace has no job that could run")
+		return nil, core.Errorf(core.Invalid, "the trace has no runnable job")
 	}
 	t.sort()
 	return t, nil
@@ -109,7 +109,7 @@ func (t *Trace) readJob(line string) error {
 		if i < len(words) {
 			value, err := strconv.ParseFloat(words[i], 64) // averages may have fractions
 			if err != nil || math.IsNaN(value) || math.Abs(value) > 1<<53 {
-				return core.Errorf(core.Invalid, "field %d is %.40q, which is no number", i+1, words[i])
+				return core.Errorf(core.Invalid, "field %d is not a number: %.40q", i+1, words[i])
 			}
 			fields[i] = int64(value)
 		}

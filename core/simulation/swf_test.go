@@ -36,9 +36,9 @@ func TestReadSWFTakesWhatArchivesHave(t *testing.T) {
 
 func TestReadSWFNamesTheLineThatIsWrong(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                "the trace has no job that could run",
+		"":                                "the trace has no runnable job",
 		"; MaxProcs: 16\n1 2 3\n":         "line 2: it has 3 fields",
-		"\n1 0 0 x 4 0 0 4 300 0 1 3":     `line 2: field 4 is "x", which is no number`,
+		"\n1 0 0 x 4 0 0 4 300 0 1 3":     `line 2: field 4 is not a number: "x"`,
 		"1 -5 0 10 4 0 0 4 300 0 1 3":     "line 1: its times are out of range",
 		strings.Repeat("1", maxSWFLine+1): "read the trace: ",
 	} {

@@ -65,9 +65,9 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	shortest := asked.On().MinTime
 	switch {
 	case !slices.Contains(asked.Partitions(), next.Partition):
-		return func() {}, core.Errorf(core.Invalid, "job %s may not run in partition %.80q", job.DisplayID(), next.Partition)
+		return func() {}, core.Errorf(core.Invalid, "job %s is not allowed in partition %.80q", job.DisplayID(), next.Partition)
 	case start.TimeLimit > 0 && (shortest == 0 || start.TimeLimit < shortest || asked.TimeLimit != core.Unlimited && start.TimeLimit > asked.TimeLimit):
-		return func() {}, core.Errorf(core.Invalid, "job %s does not ask for a time limit of %v", job.DisplayID(), start.TimeLimit)
+		return func() {}, core.Errorf(core.Invalid, "job %s does not request a time limit of %v", job.DisplayID(), start.TimeLimit)
 	}
 	if e.level >= levelOfAllocationLimits {
 		if room, v := e.classes.Of(e.rules, &next).RoomFrom(e.classes.Of(e.rules, asked), 1, e.account.used); room == 0 {

@@ -24,7 +24,7 @@ func auditKind(denied bool) []byte {
 func (e *entry) applyAudited(c core.Audited) core.Result {
 	result := e.apply(c.Command)
 	if refused, ok := result.(error); ok {
-		c.Event.Refused = refused.Error()
+		c.Event.Refused = e.storedError(refused)
 		c.Event.Denied = core.KindOf(refused) == core.Denied
 	}
 	e.recordEvents([]core.AuditEvent{c.Event})

@@ -135,7 +135,7 @@ func (b *restoration) countRates() error {
 		}
 		stored := b.tables.bills.get(b.rules.Payer(job.Spec))
 		if stored == nil {
-			return fmt.Errorf("job %d runs and nobody is billed for it", job.ID)
+			return fmt.Errorf("job %d is running but has no usage record", job.ID)
 		}
 		stored.Rate += rate
 	}

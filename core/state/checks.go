@@ -70,7 +70,7 @@ func wantsIdle(active *core.Activation) bool {
 func (e *entry) claimNodes(c core.ClaimNodes) error {
 	active := e.activeCheck(c.Check)
 	if !wantsIdle(active) {
-		return core.Errorf(core.Conflict, "check %.80q is not active, or wants no idle nodes", c.Check)
+		return core.Errorf(core.Conflict, "check %.80q is not active, or does not require idle nodes", c.Check)
 	}
 	e.flush()
 	most := active.Routine.WithDefaults().MaxUnavailable

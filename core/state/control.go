@@ -44,10 +44,10 @@ func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Co
 
 func validateSelection(s *core.JobSelection, by string) error {
 	if by == "" {
-		return core.Errorf(core.Invalid, "a command about jobs must say who asked for it")
+		return core.Errorf(core.Invalid, "a job command must name the requesting user")
 	}
 	if len(s.Refs) == 0 && s.Filter.Empty() {
-		return core.Errorf(core.Invalid, "no job is named and no filter is set: that would mean every job there is")
+		return core.Errorf(core.Invalid, "no job or filter specified: refusing to select all jobs")
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (h *head) owned(s *core.JobSelection, by string, job *core.Job) error {
 	if h.rules.Spec().Rights.OthersJobs != "" {
 		whose = "somebody else"
 	}
-	return core.Errorf(core.Denied, "job %s belongs to %s: only they and operators may change it", job.DisplayID(), whose)
+	return core.Errorf(core.Denied, "permission denied: job %s belongs to %s; changing it requires the operator role", job.DisplayID(), whose)
 }
 
 func passes(f *core.JobFilter, job *core.Job) bool {

@@ -70,7 +70,7 @@ func TestUsersTouchOnlyTheirOwnJobs(t *testing.T) {
 	r := newReplica(t)
 	mine, other := r.submit(job(uid(7)))[0], r.submit(job(uid(8)))[0]
 	done := one[core.Controlled](r, core.CancelJobs{JobSelection: ownedBy(7, these(whole(other), whole(mine))), By: "ann"})
-	want(t, "another's", done.Errors[0].Error(), "job 2 belongs to ann: only they and operators may change it")
+	want(t, "another's", done.Errors[0].Error(), "permission denied: job 2 belongs to ann; changing it requires the operator role")
 	want(t, "mine", done.Errors[1], nil)
 	everyones := core.JobSelection{Filter: core.JobFilter{Partitions: []string{core.DefaultPartition}}}
 	done = one[core.Controlled](r, core.CancelJobs{JobSelection: ownedBy(7, everyones), By: "ann"})
@@ -208,7 +208,7 @@ func TestUpdateChangesWhenAndAfterWhatAJobStarts(t *testing.T) {
 		return one[core.Controlled](r, core.UpdateJobs{JobSelection: these(whole(id)), Changes: c, By: "ann"}).Errors[0]
 	}
 	circle := core.JobChanges{Dependencies: &core.Dependencies{List: []core.Dependency{dependency(core.AfterAny, whole(second))}}}
-	want(t, "circle", update(first, circle).Error(), "job 1 would wait for itself")
+	want(t, "circle", update(first, circle).Error(), "circular dependency: job 1 would depend on itself")
 	want(t, "error", update(second, core.JobChanges{Dependencies: &core.Dependencies{}}), nil)
 	want(t, "without dependencies", standing(r, second), "free")
 	want(t, "error", update(first, circle), nil)
@@ -221,5 +221,5 @@ func TestUpdateChangesWhenAndAfterWhatAJobStarts(t *testing.T) {
 	elsewhere := "n2"
 	want(t, "error", update(second, core.JobChanges{Begin: &now, NodeList: &elsewhere}), nil)
 	want(t, "reason", r.View().Job(second).Reason, core.ReasonNone)
-	want(t, "refused", r.plan(core.Start{Job: second, Nodes: []string{"n1"}}).Refused, []string{"job 2: node n2 must be among its nodes"})
+	want(t, "refused", r.plan(core.Start{Job: second, Nodes: []string{"n1"}}).Refused, []string{"job 2: required node n2 is missing"})
 }

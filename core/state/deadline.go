@@ -18,7 +18,7 @@ func (e *entry) timely(job *core.Job) error {
 		_, why := core.TooEarly(at)
 		return core.Errorf(core.Conflict, "job %s %s", job.DisplayID(), why)
 	case limited && e.at.After(latest):
-		return core.Errorf(core.Conflict, "job %s could no longer be over by its deadline", job.DisplayID())
+		return core.Errorf(core.Conflict, "job %s can no longer finish by its deadline", job.DisplayID())
 	}
 	return nil
 }
@@ -44,5 +44,6 @@ func (e *entry) expire(id core.JobID) {
 	}
 	job = e.editJob(id)
 	e.end(job, core.JobDeadline)
-	job.Reason, job.Message = core.ReasonDeadline, "could no longer be over by its deadline, "+job.Spec.On().End.UTC().Format(time.RFC3339)
+	job.Reason = core.ReasonDeadline
+	job.Message = e.storedText("could no longer finish by its deadline, ") + job.Spec.On().End.UTC().Format(time.RFC3339)
 }

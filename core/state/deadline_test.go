@@ -29,7 +29,7 @@ func TestJobThatCannotEndByItsDeadlineIsRemoved(t *testing.T) {
 	r.apply(expire)
 	wantState(r, id, core.JobPending)
 	r.now = end.Add(-time.Hour)
-	want(t, "refused", r.plan(core.Start{Job: id, Nodes: []string{"n1"}}).Refused, []string{"job 1 could no longer be over by its deadline"})
+	want(t, "refused", r.plan(core.Start{Job: id, Nodes: []string{"n1"}}).Refused, []string{"job 1 can no longer finish by its deadline"})
 	r.apply(expire)
 	wantState(r, id, core.JobDeadline)
 	want(t, "reason", r.View().Job(id).Reason, core.ReasonDeadline)

@@ -169,7 +169,7 @@ func TestCorrespondingElementsStartOneByOne(t *testing.T) {
 		want(t, record.DisplayID(), standing(r, record.ID), "free")
 	}
 	err = r.refused(core.NotFound, submission("more", job(array(t, "0-9"), after(dependency(core.AfterCorr, whole(first))))))
-	want(t, "sentence", err.Error(), "dependency aftercorr:1: job 1_4 does not exist, or ended so long ago that only history has it")
+	want(t, "sentence", err.Error(), "dependency aftercorr:1: job 1_4 not found: it does not exist, or has finished and is only in the job history")
 	checkInvariants(t, r.View())
 }
 
@@ -215,7 +215,7 @@ func TestDependencyMayHoldForSomeTimeAfterTheStart(t *testing.T) {
 func TestDependencyOnWhatDoesNotExistIsRefused(t *testing.T) {
 	r := newReplica(t)
 	err := r.refused(core.NotFound, submission("k", job(after(dependency(core.AfterOK, whole(9))))))
-	want(t, "sentence", err.Error(), "dependency afterok:9: job 9 does not exist, or ended so long ago that only history has it")
+	want(t, "sentence", err.Error(), "dependency afterok:9: job 9 not found: it does not exist, or has finished and is only in the job history")
 }
 
 func TestReleasedJobSaysAgainWhatItDependsOn(t *testing.T) {

@@ -40,7 +40,7 @@ func (e *entry) free(job *core.Job) {
 
 func (e *entry) release(placement core.Placement) {
 	if known := e.node(placement.Node); known == nil || known.Jobs == 0 || !placement.FitsIn(known.Allocated) {
-		e.breaks("node %s does not hold the %v that a job gives back", placement.Node, placement.Resources)
+		e.breaks("node %s has not allocated the %v that a job releases", placement.Node, placement.Resources)
 		return
 	}
 	node := e.editNode(placement.Node)

@@ -26,7 +26,7 @@ func (e *entry) releaseJobs(c core.ReleaseJobs) (core.Controlled, error) {
 	return e.controlJobs(c.JobSelection, c.By, control{
 		refuse: func(job *core.Job) error {
 			if job.Held == core.HeldByOperator && c.Owner != nil {
-				return core.Errorf(core.Denied, "job %s was held by an operator: only operators may release it", job.DisplayID())
+				return core.Errorf(core.Denied, "permission denied: job %s was held by an operator; releasing it requires the operator role", job.DisplayID())
 			}
 			return onlyPending(job, "released")
 		},

@@ -33,7 +33,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 		return err
 	}
 	if before := e.node(c.Name); before != nil && before.BootID != "" && c.BootID != "" && before.BootID != c.BootID {
-		e.failJobsOn(c.Name, "was started anew while the job ran")
+		e.failJobsOn(c.Name, e.storedText("rebooted while the job ran"))
 	}
 	node := e.editNode(c.Name)
 	node.Address = c.Address
@@ -77,7 +77,7 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 		return core.Errorf(core.Invalid, "node %s has %d bytes of labels, the limit is %d", c.Name, labelBytes, maxLabelBytes)
 	}
 	if size > maxNodeFactsBytes {
-		return core.Errorf(core.Invalid, "node %s says %d bytes about itself, the limit is %d", c.Name, size, maxNodeFactsBytes)
+		return core.Errorf(core.Invalid, "node %s has %d bytes of metadata, the limit is %d", c.Name, size, maxNodeFactsBytes)
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (e *entry) failJob(id core.JobID, end core.JobReport) {
 func (e *entry) announceMember(member core.Member) error {
 	size := len(member.ServerID) + len(member.Name) + len(member.APIAddress) + len(member.Version)
 	if member.ServerID == "" || size > maxNodeFactsBytes {
-		return core.Errorf(core.Invalid, "a member has a server ID and says at most %d bytes about itself", maxNodeFactsBytes)
+		return core.Errorf(core.Invalid, "a member must have a server ID and at most %d bytes of metadata", maxNodeFactsBytes)
 	}
 	must(e.txn.Insert(tableMembers, &member))
 	return nil

@@ -47,7 +47,7 @@ func TestRegisterNodeAfterABootFailsTheJobsOfBefore(t *testing.T) {
 	want(t, "state after the agent alone restarted", r.View().Job(id).State, core.JobRunning)
 	boot("tuesday")
 	want(t, "state", r.View().Job(id).State, core.JobNodeFail)
-	want(t, "message", r.View().Job(id).Message, "node n1 was started anew while the job ran")
+	want(t, "message", r.View().Job(id).Message, "node n1 rebooted while the job ran")
 	want(t, "free", r.View().Node("n1").Free().CPUs, 4)
 }
 

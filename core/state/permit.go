@@ -25,7 +25,7 @@ func (e *entry) permits(job *core.Job, nodes []string) error {
 			return core.Errorf(core.Conflict, "node %s is not in partition %s", name, class.Partition.Name)
 		}
 		if !e.rules.Open(ground, name) {
-			return core.Errorf(core.Conflict, "node %s is reserved for others while the job could run", name)
+			return core.Errorf(core.Conflict, "node %s is reserved during the job's time limit", name)
 		}
 	}
 	if err := e.suits(job, nodes); err != nil {
@@ -71,7 +71,7 @@ func (e *entry) enroll(submissions []core.Submission) error {
 		}
 		takes := class.Queued(nil, jobs)
 		if limit := e.account.lacks(takes); err == nil && limit != nil {
-			err = core.Errorf(core.Exhausted, "%s: wait until some are over", limit.Verdict().Message)
+			err = core.Errorf(core.Exhausted, "%s: wait until some jobs have finished", limit.Verdict().Message)
 		}
 		if err != nil {
 			e.giveBack(taken)
@@ -113,7 +113,7 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec) error {
 	e.giveBack(before)
 	defer e.account.take(before)
 	if limit := e.account.lacks(class.Queued(nil, elements(job))); limit != nil {
-		return core.Errorf(core.Exhausted, "%s: wait until some are over", limit.Verdict().Message)
+		return core.Errorf(core.Exhausted, "%s: wait until some jobs have finished", limit.Verdict().Message)
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (e *entry) mayStart(start core.Start) error {
 	case job.Held != core.NotHeld:
 		return core.Errorf(core.Conflict, "job %s is held", job.DisplayID())
 	case e.arrayFull(job):
-		return core.Errorf(core.Conflict, "as many jobs of array %d run as its limit allows", job.ArrayID)
+		return core.Errorf(core.Conflict, "array %d has reached its limit of running jobs", job.ArrayID)
 	case uint64(len(start.Nodes)) < uint64(job.Spec.Nodes), uint64(len(start.Nodes)) > uint64(job.Spec.MostNodes()):
 		return core.Errorf(core.Invalid, "job %s needs %d nodes, the plan gives it %d",
 			job.DisplayID(), job.Spec.Nodes, len(start.Nodes))
@@ -131,7 +131,7 @@ func (e *entry) nodeAdmits(name string, need core.Resources, alone bool) error {
 	case !node.Schedulable():
 		return core.Errorf(core.Conflict, "node %s is %s", name, node.State())
 	case alone && node.Jobs > 0:
-		return core.Errorf(core.Conflict, "node %s runs %d jobs, and the job wants it for itself", name, node.Jobs)
+		return core.Errorf(core.Conflict, "node %s runs %d jobs, and the job requires exclusive use", name, node.Jobs)
 	case !need.FitsIn(node.Free()):
 		return core.Errorf(core.Conflict, "node %s has %v free, the job needs %v", name, node.Free(), need)
 	}

@@ -168,7 +168,7 @@ func TestApplyPlanKeepsArrayLimit(t *testing.T) {
 	start := core.Start{Job: id, Nodes: []string{"n1"}}
 	planned := r.plan(start, start, start)
 	want(t, "started", len(planned.Started), 2)
-	want(t, "refused", planned.Refused, []string{"as many jobs of array 1 run as its limit allows"})
+	want(t, "refused", planned.Refused, []string{"array 1 has reached its limit of running jobs"})
 	r.report(planned.Started[0], core.JobFailed)
 	want(t, "after one ended", len(r.plan(start, start).Started), 1)
 }

@@ -15,7 +15,7 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	if known := e.plugin(plugin.Ref()); known != nil {
 		if known.SHA256 != plugin.SHA256 {
 			return core.Installed{}, core.Errorf(core.Conflict,
-				"plugin %s is installed already with other bytes: give this one another version, or remove that one", plugin.Ref())
+				"plugin %s is already installed with different content: change the version, or remove the installed one", plugin.Ref())
 		}
 		e.dropUpload(c.Upload)
 		if plugin.Signature != "" && plugin.Signature != known.Signature {
@@ -29,14 +29,14 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	upload := e.upload(c.Upload)
 	switch {
 	case upload == nil || upload.snapshot || upload.feed:
-		return core.Installed{}, core.Errorf(core.NotFound, "upload %.80q has not begun, or came to nothing long ago", c.Upload)
+		return core.Installed{}, core.Errorf(core.NotFound, "upload %.80q not found: it never started or has expired", c.Upload)
 	case upload.sha256 != plugin.SHA256:
-		return core.Installed{}, core.Errorf(core.Invalid, "upload %s is of other bytes than plugin %s", c.Upload, plugin.Ref())
+		return core.Installed{}, core.Errorf(core.Invalid, "checksum mismatch between upload %s and plugin %s", c.Upload, plugin.Ref())
 	case upload.received != upload.packed:
 		return core.Installed{}, core.Errorf(core.Conflict, "upload %s has %d of %d bytes", c.Upload, upload.received, upload.packed)
 	}
 	if n := len(collect[core.Plugin](e.txn, tablePlugins, indexID, nil)); n >= core.MaxPlugins {
-		return core.Installed{}, core.Errorf(core.Exhausted, "%d plugins are installed, which is the limit: remove some", n)
+		return core.Installed{}, core.Errorf(core.Exhausted, "too many plugins installed: the limit is %d; remove some", n)
 	}
 	e.adoptPieces(c.Upload, plugin.SHA256)
 	plugin.InstalledAt = e.at
@@ -80,7 +80,7 @@ func (e *entry) removePlugin(c core.RemovePlugin) error {
 }
 
 func noSuchPlugin(ref core.PluginRef) error {
-	return core.Errorf(core.NotFound, "plugin %.80s is not installed: rowel plugin list shows those that are", ref)
+	return core.Errorf(core.NotFound, "plugin %.80s is not installed: see rowel plugin list", ref)
 }
 
 // sealSeeds notes that the plugins of the configuration are there.

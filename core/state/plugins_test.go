@@ -145,7 +145,7 @@ func TestActivateRefusesWhatDoesNotFit(t *testing.T) {
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: policy, Position: 1})
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: policy, Grants: []string{"everything"}})
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.DefaultPartition})
-	if err := r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.ShadowSlot}); !strings.Contains(err.Error(), "only a policy can be tried") {
+	if err := r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.ShadowSlot}); !strings.Contains(err.Error(), "only a policy can run in shadow mode") {
 		t.Errorf("who tries an admission rule beside the policy is told %q", err)
 	}
 	r.refused(core.Exhausted, core.ActivatePlugin{Plugin: policy, Config: strings.Repeat("x", core.MaxPluginConfigBytes+1)})
@@ -202,7 +202,7 @@ func TestPartitionsHavePoliciesOfTheirOwn(t *testing.T) {
 	r.accepted(core.DeactivatePlugin{Name: "strict", Partition: core.DefaultPartition})
 	want(t, "policies", r.order(core.PluginPolicy), []string{"strict@1.0.0 0"})
 	err := r.refused(core.NotFound, core.DeactivatePlugin{Name: "strict", Partition: core.DefaultPartition})
-	if !strings.Contains(err.Error(), "but as policy of the cluster: --partition says which is meant") {
+	if !strings.Contains(err.Error(), "but as policy of the cluster: select it with --partition") {
 		t.Errorf("who names the wrong place is told %q", err)
 	}
 }

@@ -14,7 +14,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 		return err
 	}
 	if some := slices.Compact(slices.Sorted(slices.Values(p.Victims))); len(some) == 0 || len(some) < len(p.Victims) {
-		return core.Errorf(core.Invalid, "the jobs that are to make way for job %d are none, or one is named twice", p.Job)
+		return core.Errorf(core.Invalid, "the list of jobs to preempt for job %d is empty or has a duplicate", p.Job)
 	}
 	e.flush()
 	job := e.job(p.Job)
@@ -27,7 +27,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	need := job.Spec.PerNode(uint32(len(p.Nodes)))
 	for _, name := range p.Nodes {
 		if !e.suffices(name, p.Victims, e.needOn(name, job.Spec, need), job.Spec.Exclusive) || !e.sharesAfter(job, name, p.Victims) {
-			return core.Errorf(core.Conflict, "job %s: node %.80s would have too little without the %d jobs that are to make way",
+			return core.Errorf(core.Conflict, "job %s: node %.80s would have too few resources even after preempting %d jobs",
 				job.DisplayID(), name, len(p.Victims))
 		}
 	}
@@ -51,9 +51,9 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 	case victim == nil:
 		return core.Errorf(core.NotFound, "job %d does not exist", id)
 	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
-		return core.Errorf(core.Conflict, "job %s is %s and cannot make way for job %s", victim.DisplayID(), victim.State, job.DisplayID())
+		return core.Errorf(core.Conflict, "job %s is %s and cannot be preempted by job %s", victim.DisplayID(), victim.State, job.DisplayID())
 	case !e.rules.MakesWay(e.classes.Of(e.rules, victim.Spec).Level, level) && !e.yieldsToPeer(victim, job, level):
-		return core.Errorf(core.Denied, "job %s does not make way for job %s: neither tier nor QOS says so", victim.DisplayID(), job.DisplayID())
+		return core.Errorf(core.Denied, "job %s cannot be preempted by job %s: neither tier nor QOS allows it", victim.DisplayID(), job.DisplayID())
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (e *entry) fate(job *core.Job) string {
 // makeWay ends or suspends a staged record for the sake of another.
 func (e *entry) makeWay(victim, job *core.Job) {
 	fate := e.fate(victim)
-	victim.Message = "makes way for job " + job.DisplayID()
+	victim.Message = e.storedText("preempted by job ") + job.DisplayID()
 	pause := victim.Paused()
 	pause.PreemptedBy = job.ID
 	victim.SetPause(pause)

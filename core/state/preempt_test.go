@@ -82,15 +82,15 @@ func TestNobodyMakesWayInVain(t *testing.T) {
 	other := r.submit(job(in("cancel")))[0]
 	equal := r.submit(job(in("urgent")))[0]
 	for says, planned := range map[string]core.Planned{
-		"would have too little":    r.preempt(large, "n1", runs),
-		"neither tier nor QOS":     r.preempt(other, "n1", runs),
-		"cannot make way":          r.preempt(equal, "n1", other),
-		"job 99 does not exist":    r.preempt(equal, "n1", 99),
-		"or one is named twice":    r.preempt(equal, "n1", runs, runs),
-		"are none":                 r.preempt(equal, "n1"),
-		"\"n9\" does not exist":    r.plan(core.Start{Job: equal, Nodes: []string{"n9"}}),
-		"node n9 would have":       r.preempt(equal, "n9", runs),
-		"job 1 is RUNNING, not pe": r.preempt(runs, "n1", runs),
+		"would have too few resources": r.preempt(large, "n1", runs),
+		"neither tier nor QOS":         r.preempt(other, "n1", runs),
+		"cannot be preempted":          r.preempt(equal, "n1", other),
+		"job 99 does not exist":        r.preempt(equal, "n1", 99),
+		"has a duplicate":              r.preempt(equal, "n1", runs, runs),
+		"is empty":                     r.preempt(equal, "n1"),
+		"\"n9\" does not exist":        r.plan(core.Start{Job: equal, Nodes: []string{"n9"}}),
+		"node n9 would have":           r.preempt(equal, "n9", runs),
+		"job 1 is RUNNING, not pe":     r.preempt(runs, "n1", runs),
 	} {
 		if len(planned.Refused) != 1 || !strings.Contains(planned.Refused[0], says) || planned.Preempted != nil {
 			t.Errorf("got %+v, want a refusal that says %q", planned, says)

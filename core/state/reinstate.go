@@ -32,7 +32,7 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	upload := e.upload(c.Upload)
 	switch {
 	case upload == nil || !upload.snapshot:
-		return core.Restored{}, core.Errorf(core.NotFound, "upload %.80q has not begun, or came to nothing long ago", c.Upload)
+		return core.Restored{}, core.Errorf(core.NotFound, "upload %.80q not found: it never started or has expired", c.Upload)
 	case upload.received != upload.packed:
 		return core.Restored{}, core.Errorf(core.Conflict, "upload %s has %d of %d bytes", c.Upload, upload.received, upload.packed)
 	}
@@ -146,7 +146,7 @@ func (e *entry) keepNodes(now *entry) {
 		case present.Down:
 			e.failJobsOn(present.Name, "is down: "+present.DownReason)
 		case before != "" && present.BootID != "" && before != present.BootID:
-			e.failJobsOn(present.Name, "was started anew since the state was saved")
+			e.failJobsOn(present.Name, e.storedText("rebooted after the snapshot was saved"))
 		}
 	}
 }

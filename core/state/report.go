@@ -12,7 +12,7 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 	for _, report := range c.Reports {
 		if !report.State.Terminal() || report.State == core.JobRequeued {
 			return core.Reported{}, core.Errorf(core.Invalid,
-				"a report says that job %d is %s, which is no end", report.Job, report.State)
+				"invalid report for job %d: %s is not a final state", report.Job, report.State)
 		}
 	}
 	var reported core.Reported

@@ -44,7 +44,7 @@ func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 func refuseRequeue(job *core.Job) error {
 	switch {
 	case !job.State.Allocated():
-		return core.Errorf(core.Conflict, "job %s is %s: only running jobs can be queued again", job.DisplayID(), job.State)
+		return core.Errorf(core.Conflict, "job %s is %s: only running jobs can be requeued", job.DisplayID(), job.State)
 	case job.CancelledBy != "":
 		return core.Errorf(core.Conflict, "job %s is being cancelled", job.DisplayID())
 	case job.Spec.NoRequeue:

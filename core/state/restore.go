@@ -192,7 +192,7 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		return b.insert(evictionRecord, tableEvictions, evicted.node, evicted)
 	case *wire.SnapshotRecord_End:
 		if told := k.End.GetRecords(); told != before {
-			return fmt.Errorf("the snapshot says that it has %d records, it has %d", told, before)
+			return fmt.Errorf("the snapshot declares %d records but has %d", told, before)
 		}
 		if n := len(b.stateBytesDue); n > 0 {
 			return fmt.Errorf("the state of %d plugins lacks entries", n)
@@ -239,7 +239,7 @@ func (b *restoration) addAttempt(m *wire.Job) error {
 		return err
 	}
 	if !job.State.Terminal() {
-		return fmt.Errorf("attempt %d of job %d is %s, which is no end", job.Attempt, job.ID, job.State)
+		return fmt.Errorf("attempt %d of job %d is %s, which is not a final state", job.Attempt, job.ID, job.State)
 	}
 	if b.renew > 0 && b.tables.attempts.get(attemptKey(job)) != nil {
 		return nil // a job that an earlier restore cancelled while it waited after this attempt
@@ -298,7 +298,7 @@ func (b *restoration) addRequest(m *wire.StoredRequest) error {
 			request.first = core.JobID(id)
 		}
 		if core.JobID(id) != request.first+core.JobID(i) {
-			return fmt.Errorf("request %.80q has jobs that are not in a row", request.key)
+			return fmt.Errorf("request %.80q has job IDs that are not consecutive", request.key)
 		}
 	}
 	if request.count == 0 {

@@ -151,10 +151,10 @@ func (e *entry) notActive(name, partition string) error {
 			if slot.Kind == core.PluginCheck {
 				return core.Errorf(core.NotFound, "check %s has one activation for all its partitions: omit --partition, or activate it with another scope", name)
 			}
-			return core.Errorf(core.NotFound, "plugin %.80q is not active%s, but as %s: --partition says which is meant", name, cmp.Or(where, " for the whole cluster"), slot.Title())
+			return core.Errorf(core.NotFound, "plugin %.80q is not active%s, but as %s: select it with --partition", name, cmp.Or(where, " for the whole cluster"), slot.Title())
 		}
 	}
-	return core.Errorf(core.NotFound, "plugin %.80q is not active%s: rowel plugin list shows what is", name, where)
+	return core.Errorf(core.NotFound, "plugin %.80q is not active%s: see rowel plugin list", name, where)
 }
 
 // editSlot returns a copy to change, which the caller or place inserts.

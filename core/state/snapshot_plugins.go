@@ -80,7 +80,7 @@ func (b *restoration) addPluginRecord(message *wire.SnapshotRecord) error {
 	case *wire.SnapshotRecord_StateEntry:
 		return b.addStateEntry(k.StateEntry)
 	}
-	return errors.New("it is of no kind")
+	return errors.New("unknown record kind")
 }
 
 func (b *restoration) addPiece(m *wire.StoredPiece) error {

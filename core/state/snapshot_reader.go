@@ -48,7 +48,7 @@ func (r *snapshotReader) record() (*wire.SnapshotRecord, error) {
 	start := r.offset
 	message, err := r.readRecord()
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = fmt.Errorf("the snapshot is cut short: %w", io.ErrUnexpectedEOF)
+		err = fmt.Errorf("the snapshot is truncated: %w", io.ErrUnexpectedEOF)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("record %d at byte %d: %w", r.records+1, start, err)
@@ -84,10 +84,10 @@ func (r *snapshotReader) trailer() error {
 	sum := r.sum.Sum64()
 	var trailer [trailerBytes]byte
 	if _, err := io.ReadFull(r.in, trailer[:]); err != nil {
-		return fmt.Errorf("checksum at byte %d: the snapshot is cut short: %w", r.offset, err)
+		return fmt.Errorf("checksum at byte %d: the snapshot is truncated: %w", r.offset, err)
 	}
 	if told := binary.BigEndian.Uint64(trailer[:]); told != sum {
-		return fmt.Errorf("checksum at byte %d: the snapshot says %016x, its bytes give %016x", r.offset, told, sum)
+		return fmt.Errorf("checksum mismatch at byte %d: stored %016x, computed %016x", r.offset, told, sum)
 	}
 	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) {
 		if err != nil {

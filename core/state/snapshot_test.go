@@ -191,7 +191,7 @@ func TestRestoreRefusesEveryShorterStream(t *testing.T) {
 	testenv.Slow(t)
 	data := snapshot(t, busy(t).Store)
 	for n := range data {
-		if err := mustRefuse(t, data[:n]); !strings.Contains(err.Error(), "cut short") {
+		if err := mustRefuse(t, data[:n]); !strings.Contains(err.Error(), "truncated") {
 			t.Fatalf("%d of %d bytes: %v", n, len(data), err)
 		}
 	}
@@ -224,7 +224,7 @@ func TestRestoreRefusesHugeLengthWithoutMemory(t *testing.T) {
 	data = append(binary.AppendUvarint(nil, maxRecordBytes), "short"...)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	if err := mustRefuse(t, data); !strings.Contains(err.Error(), "cut short") {
+	if err := mustRefuse(t, data); !strings.Contains(err.Error(), "truncated") {
 		t.Error(err)
 	}
 	runtime.ReadMemStats(&after)

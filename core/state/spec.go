@@ -99,7 +99,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	}
 	if index != c.Seen {
 		return core.SpecReplaced{}, core.Errorf(core.Conflict,
-			"the specification, or what plugins are active, has changed since this was planned: look at the difference again")
+			"the specification or the active plugins changed after this diff was computed: review the diff again")
 	}
 	bare := withoutPlugins(&spec)
 	rules := cluster.New(&bare)
@@ -157,7 +157,7 @@ func (e *entry) needed(rules *cluster.Rules) error {
 		return nil
 	}
 	slices.Sort(names)
-	return core.Errorf(core.Conflict, "%s is left out, and jobs that are not over need it (%d): keep it until they are, or cancel them",
+	return core.Errorf(core.Conflict, "cannot remove %s: unfinished jobs use it (%d); wait for them or cancel them",
 		names[0], missing[names[0]])
 }
 

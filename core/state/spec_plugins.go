@@ -24,7 +24,7 @@ func (e *entry) planPlugins(spec *core.ClusterSpec, rules *cluster.Rules) ([]cor
 			}
 			if plugin.Kind == core.PluginPolicy {
 				if policies++; policies > 1 {
-					return core.Errorf(core.Invalid, "plugin %s is a second policy: one decides", command.Plugin)
+					return core.Errorf(core.Invalid, "plugin %s is a second policy: only one can be active", command.Plugin)
 				}
 			}
 			if err := e.validateActivation(&command, plugin, rules); err != nil {
@@ -70,7 +70,7 @@ func (e *entry) usePlugins(plan []core.ActivatePlugin, by string) {
 			command.Position = position[kind]
 		}
 		if _, err := e.activatePlugin(command); err != nil {
-			e.breaks("a plugin that was found fit is refused: %w", err)
+			e.breaks("a validated plugin was refused: %w", err)
 		}
 	}
 }

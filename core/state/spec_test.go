@@ -57,7 +57,7 @@ func TestReplaceSpecKeepsWhatJobsNeed(t *testing.T) {
 	spec, index := r.View().Spec()
 	spec.Partitions = nil
 	err := r.refused(core.Conflict, core.ReplaceSpec{Spec: spec, Seen: index, By: "ann"})
-	if !strings.Contains(err.Error(), "partition gpu is left out, and jobs that are not over need it (1)") {
+	if !strings.Contains(err.Error(), "cannot remove partition gpu: unfinished jobs use it (1)") {
 		t.Error(err)
 	}
 	r.cancel(whole(1))

@@ -90,7 +90,7 @@ func TestApplyDiesOfBrokenInvariant(t *testing.T) {
 	_, err := r.Apply(r.index+1, r.now, encode(t, core.ReportJobs{
 		Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobCompleted}},
 	}))
-	if err == nil || !strings.Contains(err.Error(), "broken invariant: node n1 does not hold") {
+	if err == nil || !strings.Contains(err.Error(), "broken invariant: node n1 has not allocated") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	if n := len(c.RequestKey); n == 0 || n > core.MaxRequestKeyBytes {
 		return core.Submitted{}, core.Errorf(core.Invalid,
-			"the request key has %d bytes; it must have 1 to %d", n, core.MaxRequestKeyBytes)
+			"the idempotency key has %d bytes; it must have 1 to %d", n, core.MaxRequestKeyBytes)
 	}
 	known := e.tables.requests.keys.get(c.RequestKey)
 	if known != nil {

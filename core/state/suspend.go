@@ -46,7 +46,7 @@ func (e *entry) resumeJobs(c core.ResumeJobs) (core.Controlled, error) {
 				return false
 			}
 			job = e.editJob(job.ID)
-			job.Held, job.Message = core.NotHeld, "runs on once its CPUs are free"
+			job.Held, job.Message = core.NotHeld, e.storedText("resumes when its CPUs are free")
 			return true // resumeSuspended does the rest
 		},
 	})
@@ -58,7 +58,7 @@ func onlyOperators(s *core.JobSelection) error {
 	if s.Owner == nil {
 		return nil
 	}
-	return core.Errorf(core.Denied, "only operators may suspend and resume jobs")
+	return core.Errorf(core.Denied, "permission denied: suspending and resuming jobs requires the operator role")
 }
 
 // suspend frees the CPUs of a staged record that runs.

@@ -14,8 +14,8 @@ func TestApplyPlanRefusesNodesThatAJobsTermsForbid(t *testing.T) {
 		terms core.Terms
 		says  string
 	}{
-		{core.Terms{Constraint: "ib&rack=r1"}, "its nodes do not have the features that it asks for"},
-		{core.Terms{NodeList: "n1"}, "node n1 must be among its nodes"},
+		{core.Terms{Constraint: "ib&rack=r1"}, "the nodes do not satisfy the job's constraint"},
+		{core.Terms{NodeList: "n1"}, "required node n1 is missing"},
 		{core.Terms{Exclude: "n[2-9]"}, "node n2 is excluded"},
 	} {
 		id := r.submit(job(onTerms(c.terms)))[0]

@@ -25,7 +25,7 @@ func (e *entry) createToken(t core.Token) error {
 	case !t.ExpiresAt.After(e.at) || t.ExpiresAt.Sub(e.at) > longest:
 		return core.Errorf(core.Invalid, "a token for %s %s is valid for at most %d days", t.Role, t.Name, int(longest.Hours())/24)
 	case e.token(t.ID) != nil:
-		return core.Errorf(core.Conflict, "there is a token %.80s already", t.ID)
+		return core.Errorf(core.Conflict, "token %.80s already exists", t.ID)
 	}
 	n := 0
 	for _, known := range collect[core.Token](e.txn, tableTokens, indexID, nil) {
@@ -36,7 +36,7 @@ func (e *entry) createToken(t core.Token) error {
 		must(e.txn.Delete(tableTokens, known))
 	}
 	if n >= core.MaxTokens {
-		return core.Errorf(core.Exhausted, "there are %d tokens already, which is the limit: revoke some", n)
+		return core.Errorf(core.Exhausted, "too many tokens: the limit is %d; revoke some", n)
 	}
 	t.CreatedAt = e.at
 	t.Name, t.Comment, t.CreatedBy = shorten(t.Name, core.MaxNameBytes), shorten(t.Comment, core.MaxNameBytes), shorten(t.CreatedBy, core.MaxNameBytes)
@@ -47,7 +47,7 @@ func (e *entry) createToken(t core.Token) error {
 func (e *entry) revokeToken(c core.RevokeToken) error {
 	known := e.token(c.ID)
 	if known == nil || c.Owner != "" && !standsFor(known, c.Owner) {
-		return core.Errorf(core.NotFound, "there is no token %.80q of yours: rowel token list shows those that are", c.ID)
+		return core.Errorf(core.NotFound, "token %.80q not found among yours: see rowel token list", c.ID)
 	}
 	must(e.txn.Delete(tableTokens, known))
 	return nil

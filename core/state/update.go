@@ -46,10 +46,10 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 
 func validateChanges(c *core.JobChanges) error {
 	if c.Empty() {
-		return core.Errorf(core.Invalid, "nothing is to be changed")
+		return core.Errorf(core.Invalid, "no changes specified")
 	}
 	if c.Priority != nil && *c.Priority == 0 {
-		return core.Errorf(core.Invalid, "a priority is at least 1: hold a job to keep it from starting")
+		return core.Errorf(core.Invalid, "invalid priority: the minimum is 1; hold a job to keep it from starting")
 	}
 	return nil
 }
@@ -58,13 +58,13 @@ func validateChanges(c *core.JobChanges) error {
 func updatable(job *core.Job, c *core.UpdateJobs) error {
 	switch {
 	case job.State.Terminal():
-		return core.Errorf(core.Conflict, "job %s is %s: nothing of it can be changed any more", job.DisplayID(), job.State)
+		return core.Errorf(core.Conflict, "job %s is %s and can no longer be updated", job.DisplayID(), job.State)
 	case job.State != core.JobPending:
 		return updatableWhileRunning(job, c)
 	case c.Changes.MaxAtOnce != nil && !job.ArrayMaster():
-		return core.Errorf(core.Conflict, "job %s has no elements that wait, so no limit to how many run at once", job.DisplayID())
+		return core.Errorf(core.Conflict, "job %s has no pending array elements, so its array limit cannot be changed", job.DisplayID())
 	case c.Changes.Priority != nil && *c.Changes.Priority > job.Priority && c.Owner != nil:
-		return core.Errorf(core.Denied, "job %s has priority %d: only operators may raise it", job.DisplayID(), job.Priority)
+		return core.Errorf(core.Denied, "permission denied: job %s has priority %d; raising it requires the operator role", job.DisplayID(), job.Priority)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 			return err
 		}
 		if e.leadsTo(next.On().Dependencies, job, map[core.JobID]bool{}) {
-			return core.Errorf(core.Conflict, "job %s would wait for itself", job.DisplayID())
+			return core.Errorf(core.Conflict, "circular dependency: job %s would depend on itself", job.DisplayID())
 		}
 	}
 	return e.revise(job, next)

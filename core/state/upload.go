@@ -48,7 +48,7 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		if known.sha256 == c.SHA256 && known.packed == c.Packed && known.snapshot == c.Snapshot && known.feed == c.Feed {
 			return nil
 		}
-		return core.Errorf(core.Conflict, "upload %s has begun already, of something else", c.Upload)
+		return core.Errorf(core.Conflict, "upload %s already exists with different content", c.Upload)
 	}
 	if c.Snapshot {
 		return e.beginSnapshot(c)
@@ -57,7 +57,7 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		return e.beginFeed(c)
 	}
 	if c.Packed == 0 || c.Packed > 2*core.MaxPluginBytes {
-		return core.Errorf(core.Exhausted, "a module is kept in 1 to %d bytes, not %d", 2*core.MaxPluginBytes, c.Packed)
+		return core.Errorf(core.Exhausted, "a stored module must have 1 to %d bytes, not %d", 2*core.MaxPluginBytes, c.Packed)
 	}
 	uploads, bytes := 0, c.Packed
 	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
@@ -67,7 +67,7 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		}
 	}
 	if uploads >= core.MaxUploads {
-		return core.Errorf(core.Exhausted, "%d plugins are being installed already: try again when they are done", uploads)
+		return core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress: try again later", uploads)
 	}
 	for _, piece := range collect[storedPiece](e.txn, tablePieces, indexID, []byte(moduleOwner(""))) {
 		bytes += uint64(len(piece.data))
@@ -86,15 +86,15 @@ func (e *entry) uploadPiece(c core.UploadPiece) error {
 	end := c.Offset + uint64(len(c.Data))
 	switch {
 	case known == nil:
-		return core.Errorf(core.NotFound, "upload %.80q has not begun, or came to nothing long ago", c.Upload)
+		return core.Errorf(core.NotFound, "upload %.80q not found: it never started or has expired", c.Upload)
 	case len(c.Data) == 0 || len(c.Data) > core.MaxPieceBytes:
-		return core.Errorf(core.Invalid, "a piece has 1 to %d bytes, not %d", core.MaxPieceBytes, len(c.Data))
+		return core.Errorf(core.Invalid, "an upload chunk must have 1 to %d bytes, not %d", core.MaxPieceBytes, len(c.Data))
 	case end <= known.received:
 		return nil
 	case c.Offset != known.received:
-		return core.Errorf(core.Conflict, "upload %s has %d bytes so far, the piece begins at %d", c.Upload, known.received, c.Offset)
+		return core.Errorf(core.Conflict, "upload %s has %d bytes so far, but the chunk begins at %d", c.Upload, known.received, c.Offset)
 	case end > known.packed:
-		return core.Errorf(core.Invalid, "upload %s was to have %d bytes, the piece ends at %d", c.Upload, known.packed, end)
+		return core.Errorf(core.Invalid, "upload %s declared %d bytes, but the chunk ends at %d", c.Upload, known.packed, end)
 	}
 	next := *known
 	next.received, next.at = end, e.at

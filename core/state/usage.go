@@ -135,6 +135,6 @@ func (e *entry) queuedOf(job *core.Job) []cluster.Take {
 
 func (e *entry) giveBack(takes []cluster.Take) {
 	if broken := e.account.giveBack(takes); broken != nil {
-		e.breaks("a job gives back more than there was of %v", broken)
+		e.breaks("a job releases more of %v than was in use", broken)
 	}
 }

@@ -129,7 +129,7 @@ func TestResolveSaysWhatIsMissing(t *testing.T) {
 	plain := r.submit(job())[0]
 	_, err := r.View().Resolve(element(plain, 3))
 	want(t, "kind", core.KindOf(err), core.NotFound)
-	want(t, "sentence", err.Error(), "job 1 is no array and has no element 3")
+	want(t, "sentence", err.Error(), "job 1 is not an array and has no element 3")
 	_, err = r.View().Resolve(whole(7))
 	want(t, "kind", core.KindOf(err), core.NotFound)
 }

@@ -79,5 +79,5 @@ func nameReason(lines []string) []string {
 		}
 	}
 	where := lines[:min(2, len(lines))]
-	return append([]string{"fatal error of the Go runtime, which standard error names"}, where...)
+	return append([]string{"fatal error in the Go runtime: see standard error"}, where...)
 }

@@ -13,7 +13,7 @@ func TestFirstParagraphIsTheReason(t *testing.T) {
 		"panic: one\n\ngoroutine 1 [running]:": "panic: one",
 		"panic: nil pointer\n[signal SIGSEGV: code=1]\n\ngoroutine 5:": "panic: nil pointer; [signal SIGSEGV: code=1]",
 		"SIGABRT: abort\nPC=0x1\n\ngoroutine":                          "SIGABRT: abort; PC=0x1",
-		"\ngoroutine 3 [running]:\nmain.write()\n\t/x.go:3":            "fatal error of the Go runtime, which standard error names; goroutine 3 [running]:; main.write()",
+		"\ngoroutine 3 [running]:\nmain.write()\n\t/x.go:3":            "fatal error in the Go runtime: see standard error; goroutine 3 [running]:; main.write()",
 		"panic: \xff": "panic: ?",
 	} {
 		if got := firstParagraph(bufio.NewReader(strings.NewReader(text))); got != want {

@@ -15,7 +15,7 @@ const (
 
 // deathMessage is the one line that is logged when a process ends because of its core,
 // by the process itself or by its Guard.
-const deathMessage = "the core is dead"
+const deathMessage = "the core has failed"
 
 // Death says why the core can never work again in this process.
 type Death struct {

@@ -43,7 +43,7 @@ func TestDeathFailsProbesThenRequestsThenLogsThenExits(t *testing.T) {
 		if diff := cmp.Diff([]string{"probes", "requests: no space left", "facts"}, order); diff != "" {
 			t.Error(diff)
 		}
-		want := `[ERROR] the core is dead: kind=log-store error="no space left" noticed_after=250ms term=7` + "\n"
+		want := `[ERROR] the core has failed: kind=log-store error="no space left" noticed_after=250ms term=7` + "\n"
 		if diff := cmp.Diff(want, text.String()); diff != "" {
 			t.Error(diff)
 		}

@@ -85,7 +85,7 @@ func watchOver(logger hclog.Logger, crashCode int, prepare func(io.Reader) error
 	}
 	child, crash, late, err := startChild(reporter)
 	if err != nil {
-		return 0, fmt.Errorf("start the guarded process: %w", err)
+		return 0, fmt.Errorf("start the supervised process: %w", err)
 	}
 	takePrecedence() // after the child was made, which shall have none
 	stopForwarding := forward(signals, child.Process)
@@ -98,7 +98,7 @@ func watchOver(logger hclog.Logger, crashCode int, prepare func(io.Reader) error
 	case err = <-ended:
 	}
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
-		return 0, fmt.Errorf("wait for the guarded process: %w", err)
+		return 0, fmt.Errorf("wait for the supervised process: %w", err)
 	}
 	code, crashed := judge(child.ProcessState.Sys().(syscall.WaitStatus), crash.headline())
 	if crashed != "" {
@@ -117,7 +117,7 @@ func becomeChild() (Guarded, error) {
 	for _, fd := range []int{crashFD, farewellFD, reportsFD} {
 		var status syscall.Stat_t
 		if err := syscall.Fstat(fd, &status); err != nil || status.Mode&syscall.S_IFMT != syscall.S_IFIFO {
-			return Guarded{}, errors.New(guardEnv + " is set, but nobody guards this process: unset it")
+			return Guarded{}, errors.New(guardEnv + " is set, but this process has no supervisor: unset it")
 		}
 	}
 	// SetCrashOutput keeps a duplicate that jobs and other children do not inherit.

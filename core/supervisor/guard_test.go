@@ -160,7 +160,7 @@ func guardLine(t *testing.T, stderr string) string {
 	t.Helper()
 	var found string
 	for line := range strings.Lines(stderr) {
-		if strings.Contains(line, "the core is dead") {
+		if strings.Contains(line, "the core has failed") {
 			if found != "" {
 				t.Errorf("two lines: %q and %q", found, line)
 			}
@@ -188,7 +188,7 @@ func TestGuardReturnsTheCodeOfItsChild(t *testing.T) {
 func TestGuardTurnsACrashIntoOneLineAndItsCode(t *testing.T) {
 	for behaviour, reason := range map[string]string{
 		"panic":           "panic: raft: failed to save term",
-		"fatal error":     "fatal error of the Go runtime, which standard error names; goroutine 1 [running]",
+		"fatal error":     "fatal error in the Go runtime: see standard error; goroutine 1 [running]",
 		"bus error":       "signal SIGBUS",
 		"crash with core": "SIGABRT: abort",
 	} {
@@ -326,7 +326,7 @@ func TestGuardVariableWithoutAGuardIsAnError(t *testing.T) {
 	cmd, _, stderr := guarded(t, "exit 0")
 	cmd.Env = append(cmd.Env, "ROWEL_GUARDED=1")
 	_ = cmd.Run()
-	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(stderr.String(), "nobody guards this process") {
+	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(stderr.String(), "this process has no supervisor") {
 		t.Errorf("exit %d, %q", cmd.ProcessState.ExitCode(), stderr)
 	}
 }

@@ -98,7 +98,7 @@ func (s *Supervisor) start(ctx context.Context, failed chan<- error) (started in
 			}
 			return i, fmt.Errorf("start %s: %w", e.name, err)
 		}
-		s.logger.Debug("part started", "part", e.name)
+		s.logger.Debug("component started", "part", e.name)
 	}
 	return len(s.entries), nil
 }
@@ -112,7 +112,7 @@ func (s *Supervisor) stop(ctx context.Context, started int) error {
 			problems = append(problems, fmt.Errorf("stop %s: %w", e.name, err))
 		}
 		e.cancel()
-		s.logger.Debug("part stopped", "part", e.name)
+		s.logger.Debug("component stopped", "part", e.name)
 	}
 	return errors.Join(problems...)
 }
@@ -137,7 +137,7 @@ func (s *Supervisor) stopOne(ctx context.Context, e entry) error {
 	}
 }
 
-var errEndedEarly = errors.New("ended without being asked to")
+var errEndedEarly = errors.New("exited unexpectedly")
 
 // task makes a Part of a function.
 type task struct {

@@ -117,7 +117,7 @@ func TestRunEndsWhenATaskFails(t *testing.T) {
 func TestRunTakesATaskThatReturnsEarlyForAFailure(t *testing.T) {
 	s := supervisor.New(hclog.NewNullLogger())
 	s.AddTask("scheduler", func(context.Context) error { return nil })
-	if err := s.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "scheduler: ended without being asked to") {
+	if err := s.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "scheduler: exited unexpectedly") {
 		t.Errorf("Run gave %v", err)
 	}
 }

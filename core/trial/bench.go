@@ -45,7 +45,7 @@ func Bench(ctx context.Context, name string, module []byte, config Config) ([]Co
 	}
 	defer mine.close(ctx)
 	if m := mine.report.Manifest; m.Kind != abi.KindPolicy {
-		return nil, core.Errorf(core.Invalid, "%s %s is of kind %s: there is an embedded policy only to compare with", m.Name, m.Version, m.Kind)
+		return nil, core.Errorf(core.Invalid, "%s %s is of kind %s: only policies can be compared with the embedded policy", m.Name, m.Version, m.Kind)
 	}
 	config.Config, config.Feeds, config.Grant = nil, nil, false
 	baseline, err := plugin.Shipped{}.Module(ctx, plugin.DefaultPolicy) // native code would be no fair comparison
@@ -93,7 +93,7 @@ func (t *trial) cycle(ctx context.Context, picture *abi.Picture, f *Figures, too
 		return err
 	}
 	if err := plancheck.Check(picture, plan); err != nil {
-		return fmt.Errorf("the core would refuse the plan of %s: %w", f.Policy, err)
+		return fmt.Errorf("the controller would reject the plan of %s: %w", f.Policy, err)
 	}
 	f.Fuel = max(f.Fuel, t.plugin.Stats().LastFuel)
 	f.Starts, f.CPUs = started(picture, plan)

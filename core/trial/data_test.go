@@ -118,7 +118,7 @@ func TestReplayGivesAnEndlessLoopItsRecordedTime(t *testing.T) {
 	must(t, writer.Write(call))
 	must(t, writer.Close())
 	r := replay(t, module, "", bytes.NewReader(file.Bytes()))
-	if len(r.Differences) > 0 || r.EqualFaults != 1 || r.Faults[1].Message != "no answer within 1s" {
+	if len(r.Differences) > 0 || r.EqualFaults != 1 || r.Faults[1].Message != "timed out after 1s" {
 		t.Errorf("the replay is %+v", r)
 	}
 }

@@ -66,7 +66,7 @@ func inWords(picture *abi.Picture, plan *abi.Plan, proposal abi.Proposal) string
 	case proposal.Kind == abi.Reserve:
 		return fmt.Sprintf("waits for %s in %v", on, time.Duration(proposal.At-picture.Now)*time.Millisecond)
 	case proposal.Kind == abi.Preempt:
-		return fmt.Sprintf("has %d jobs make way on %s", proposal.VictimCount, on)
+		return fmt.Sprintf("preempts %d jobs on %s", proposal.VictimCount, on)
 	case proposal.Reason == abi.BecausePolicy:
 		return "is deferred: " + plan.ReasonOf(proposal)
 	case proposal.Reason == abi.BecauseLimit:

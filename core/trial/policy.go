@@ -39,7 +39,7 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 			return nil, "", err
 		}
 		if err := plancheck.Check(picture, plan); err != nil {
-			return nil, "", fmt.Errorf("the core would refuse its plan: %w", err)
+			return nil, "", fmt.Errorf("the controller would reject its plan: %w", err)
 		}
 		answer := make([]byte, plan.Size())
 		plan.Encode(answer)

@@ -87,7 +87,7 @@ func (r *replayer) run(ctx context.Context, from io.ReadSeeker) (*Replay, error)
 		return nil, err
 	}
 	if len(r.report.Recorded) == 0 {
-		return nil, core.Errorf(core.Invalid, "no policy was called while this was recorded")
+		return nil, core.Errorf(core.Invalid, "the recording has no policy calls")
 	}
 	defer r.close(ctx)
 	if err := r.identify(ctx); err != nil {
@@ -153,7 +153,7 @@ type replayer struct {
 func (r *replayer) survey(call *wire.RecordedCycle) error {
 	picture, err := abi.OpenPicture(call.GetPicture())
 	if err != nil {
-		return core.Errorf(core.Invalid, "the recording has a picture that this version cannot read: %w", err)
+		return core.Errorf(core.Invalid, "the recording has a scheduling input that this version cannot read: %w", err)
 	}
 	all := &r.report.Recorded
 	at := slices.IndexFunc(*all, func(known Recorded) bool { return known.SHA256 == call.GetSha256() })
@@ -180,7 +180,7 @@ func (r *replayer) identify(ctx context.Context) error {
 	manifest := r.plugin.Manifest()
 	r.report.Policy, r.report.SHA256 = core.PluginRef{Name: manifest.Name, Version: manifest.Version}, r.plugin.SHA256()
 	if manifest.Kind != abi.KindPolicy {
-		return core.Errorf(core.Invalid, "%s is of kind %s, and recordings are of policies", r.report.Policy, manifest.Kind)
+		return core.Errorf(core.Invalid, "%s is of kind %s: only policies can replay a recording", r.report.Policy, manifest.Kind)
 	}
 	r.report.Same = slices.ContainsFunc(r.report.Recorded, func(known Recorded) bool { return known.SHA256 == r.report.SHA256 })
 	r.report.Exact = r.report.Same && len(r.config) == 0
@@ -249,7 +249,7 @@ func (r *replayer) hasSameName(call *wire.RecordedCycle) bool {
 func (r *replayer) repeat(ctx context.Context, call *wire.RecordedCycle, data *abi.Data) error {
 	picture, err := abi.OpenPicture(call.GetPicture())
 	if err != nil {
-		return core.Errorf(core.Invalid, "read a recorded picture: %w", err)
+		return core.Errorf(core.Invalid, "read a recorded scheduling input: %w", err)
 	}
 	if !r.wants(call, picture.Cycle) {
 		return nil

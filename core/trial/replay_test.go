@@ -124,7 +124,7 @@ func TestReplayUsesWhatIsLeftOfARecording(t *testing.T) {
 	}
 	for name, file := range map[string][]byte{"another file": []byte("#!/bin/sh\n"), "nothing": nil} {
 		_, err := Replayed(t.Context(), config(t).Host, "x.wasm", plugin.Embedded(), nil, bytes.NewReader(file))
-		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "no recording of cycles") {
+		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "not a recording") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

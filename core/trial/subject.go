@@ -44,7 +44,7 @@ type testRequest struct {
 func (s *Subject) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var q testRequest
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
-		http.Error(w, "this is no question: "+err.Error(), http.StatusBadRequest)
+		http.Error(w, "invalid request: "+err.Error(), http.StatusBadRequest)
 		return
 	}
 	answer, err := s.answerWithData(r.Context(), q)

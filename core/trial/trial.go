@@ -144,7 +144,7 @@ func (t *trial) try(ctx context.Context, q question) {
 	for round := range rounds {
 		if round == rounds-1 {
 			if err := t.renew(ctx); err != nil {
-				t.problem(q.name, "it does not start a second time: %w", err)
+				t.problem(q.name, "it failed to start a second time: %w", err)
 				break
 			}
 		}
@@ -169,7 +169,7 @@ func (t *trial) try(ctx context.Context, q question) {
 			if round == rounds-1 {
 				where = "in another instance"
 			}
-			t.problem(q.name, "it answers the same question differently %s: keep nothing between calls, and range over no map", where)
+			t.problem(q.name, "nondeterministic result for the same input %s: keep no state between calls, and do not range over maps", where)
 			break
 		}
 	}

@@ -56,8 +56,8 @@ func TestEachBrokenRuleIsTold(t *testing.T) {
 	module := testguest.Module(t, "core/trial/testdata/wrong")
 	for way, want := range map[string]string{
 		"trap":     "wrong on purpose",
-		"fill":     "the core would refuse its plan: job",
-		"remember": "answers the same question differently in the same instance",
+		"fill":     "the controller would reject its plan: job",
+		"remember": "nondeterministic result for the same input in the same instance",
 		"loop":     "guest fault deadline",
 	} {
 		t.Run(way, func(t *testing.T) {
@@ -81,7 +81,7 @@ func TestEachBrokenRuleIsTold(t *testing.T) {
 	t.Run("bench", func(t *testing.T) {
 		c := config(t)
 		c.Config = []byte(`{"way":"fill"}`)
-		if _, err := Bench(t.Context(), "wrong.wasm", module, c); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "would refuse the plan of wrong@0.0.1") {
+		if _, err := Bench(t.Context(), "wrong.wasm", module, c); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "would reject the plan of wrong@0.0.1") {
 			t.Errorf("got %v", err)
 		}
 	})

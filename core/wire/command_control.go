@@ -118,7 +118,7 @@ func FromJobFilter(f *core.JobFilter) (*JobFilter, error) {
 	}
 	for _, s := range f.States {
 		if !s.Known() {
-			return nil, core.Errorf(core.Invalid, "job state %d is not known", s)
+			return nil, core.Errorf(core.Invalid, "unknown job state %d", s)
 		}
 		m.States = append(m.States, FromState(s))
 	}

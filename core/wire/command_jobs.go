@@ -131,7 +131,7 @@ func fromReportJobs(c core.ReportJobs) (*ReportJobs, error) {
 	m := &ReportJobs{}
 	for _, r := range c.Reports {
 		if !r.State.Known() {
-			return nil, core.Errorf(core.Invalid, "report of job %d: state %d is not known", r.Job, r.State)
+			return nil, core.Errorf(core.Invalid, "report of job %d: unknown state %d", r.Job, r.State)
 		}
 		m.Reports = append(m.Reports, FromReport(r))
 	}

@@ -127,5 +127,5 @@ func checkConfigSize(size int) error {
 func valueNotKnown(name, value string) error { return notKnown(fmt.Sprintf("%s = %.80q", name, value)) }
 
 func notKnown(name string) error {
-	return core.Errorf(core.Conflict, "not every controller of this cluster knows %s yet: upgrade all of them first", strings.TrimPrefix(name, "rowel.v1."))
+	return core.Errorf(core.Conflict, "not all controllers support %s yet: upgrade all of them first", strings.TrimPrefix(name, "rowel.v1."))
 }

@@ -100,9 +100,9 @@ func TestEnumerationsMatchSpecValidation(t *testing.T) {
 	})
 	found := 0
 	for _, problem := range spec.Check() {
-		if path, valid, ok := strings.Cut(problem.Text, " is not known: valid are "); ok {
+		if path, valid, ok := strings.Cut(problem.Text, ": valid values are "); ok {
 			found++
-			if listed := enumerations()[strings.Trim(path, `"`)]; !slices.Equal(listed, strings.Split(valid, ", ")) {
+			if listed := enumerations()[strings.Trim(strings.TrimPrefix(path, "invalid value "), `"`)]; !slices.Equal(listed, strings.Split(valid, ", ")) {
 				t.Errorf("%s takes %s, but enumerations lists %v", path, valid, listed)
 			}
 		}

@@ -19,7 +19,7 @@ type UnknownFieldError struct {
 // Error returns the sentence for the operator.
 func (e *UnknownFieldError) Error() string {
 	if e.Field == 0 {
-		return fmt.Sprintf("%s is empty: it names nothing that this version knows", e.Message)
+		return fmt.Sprintf("%s is empty or has only fields that this version does not know", e.Message)
 	}
 	return fmt.Sprintf("%s has field %d, which this version does not know: run the version that wrote it, or a newer one",
 		e.Message, e.Field)

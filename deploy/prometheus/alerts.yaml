@@ -8,56 +8,56 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No Rowel controller leads
-          description: Nothing can be submitted and no job starts; those that run go on. See why with `rowel status` and `rowel member list`.
+          summary: The Rowel cluster has no leader
+          description: No job can be submitted or started; running jobs continue. Check `rowel status` and `rowel member list`.
       - alert: RowelTwoLeaders
         expr: sum(rowel_raft_leader) > 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} controllers say that they lead"
-          description: Either Prometheus scrapes two clusters under one job name, or they do not reach each other.
+          summary: "{{ $value }} controllers report that they are the leader"
+          description: Either Prometheus scrapes two clusters under one job name, or the controllers cannot reach each other.
       - alert: RowelControllerNotReady
         expr: rowel_ready == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Controller {{ $labels.instance }} takes no traffic"
-          description: "Its /readyz says why in one word, and its log has a line for each change."
+          summary: "Controller {{ $labels.instance }} is not ready"
+          description: "Its /readyz gives the reason, and its log has a line for each readiness change."
       - alert: RowelControllerGone
         expr: up{job="rowel"} == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Controller {{ $labels.instance }} does not answer"
-          description: "If it ended with code 70 its log has the reason in its last lines: docs/recovery.md."
+          summary: "Controller {{ $labels.instance }} is unreachable"
+          description: "If it exited with code 70, the last lines of its log give the reason: see docs/recovery.md."
       - alert: RowelNoFailureTolerance
         expr: rowel_failure_tolerance < 1 and rowel_raft_leader == 1 and on (instance) sum by (instance) (rowel_members{role=~"leader|voter"}) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: One more failure stops the cluster
-          description: "`rowel member list` shows which controller does not answer or lags."
+          description: "`rowel member list` shows which controller is unreachable or lagging."
       - alert: RowelStatesDiffer
         expr: rowel_state_dissenters > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} controllers hold another state than the others"
-          description: "They end themselves and keep their stores: docs/recovery.md says how to look at them."
+          summary: "State divergence on {{ $value }} controllers"
+          description: "They exit and quarantine their stores: see docs/recovery.md."
       - alert: RowelDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(rowel_raft_append_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The disk of controller {{ $labels.instance }} takes more than 100 ms for a log entry"
-          description: Submissions wait for it, and elections become likely. Give raft.db a disk of its own.
+          description: Submissions are delayed, and elections become likely. Give raft.db a disk of its own.
       - alert: RowelDiskFillsUp
         expr: rowel_disk_free_bytes < 1e9
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Controller {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
-          description: Below raft.disk_reserve no job is taken in.
+          description: Submissions are rejected when free space falls below raft.disk_reserve.
   - name: rowel-certificates
     rules:
       - alert: RowelAgentCertificatesExpiring
@@ -81,27 +81,27 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Job history of {{ $labels.instance }} does not keep up"
+          summary: "Job history of {{ $labels.instance }} is lagging"
           description: Its log says why; nothing is lost, but the state grows until the history has caught up.
       - alert: RowelArchiveBehind
         expr: rowel_archive_ok == 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: Job history does not reach PostgreSQL
+          summary: Job history cannot be copied to PostgreSQL
           description: "`rowel status` says why. Nothing is lost: the controllers keep what the database lacks."
       - alert: RowelPolicyFails
         expr: increase(rowel_scheduler_fallbacks_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The scheduling policy failed and the embedded one decided {{ $value | humanize }} times"
+          summary: "The scheduling policy failed and the embedded policy was used {{ $value | humanize }} times"
           description: "`rowel plugin show NAME` has the last fault."
       - alert: RowelPolicyCircuitOpen
         expr: max by (policy) (rowel_policy_circuit_open) == 1
         labels: {severity: warning}
         annotations:
-          summary: "Policy {{ $labels.policy }} is not called any more"
-          description: "Mend it, then `rowel plugin reset NAME`."
+          summary: "The circuit breaker of policy {{ $labels.policy }} is open"
+          description: "Fix the policy, then run `rowel plugin reset NAME`."
       - alert: RowelNothingStarts
         expr: |
           sum(max by (partition) (rowel_queue_jobs{state="PENDING"})) > 0
@@ -109,12 +109,12 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: Jobs wait, and none runs
-          description: "`rowel explain JOB` says what keeps a job; `rowel nodes` whether nodes are down or drained."
+          summary: Jobs are pending, and none is running
+          description: "`rowel explain JOB` shows why a job is pending, and `rowel nodes` whether nodes are down or drained."
       - alert: RowelNodesDown
         expr: max(rowel_nodes{state="DOWN"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes are down"
-          description: "`rowel nodes` names them and says since when."
+          description: "`rowel nodes` lists them and since when they are down."

@@ -42,8 +42,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: No Rowel controller leads
-              description: Nothing can be submitted and no job starts; those that run go on. See why with `rowel status` and `rowel member list`.
+              summary: The Rowel cluster has no leader
+              description: No job can be submitted or started; running jobs continue. Check `rowel status` and `rowel member list`.
 
   - name: a dead controller is named, and what that leaves
     interval: 15s

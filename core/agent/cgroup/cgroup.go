@@ -110,7 +110,7 @@ func (h *Host) Create(name string, limits Limits) (*Group, error) {
 	}
 	g, err := h.hierarchy.create(h.prefix+name, limits)
 	if err != nil {
-		return nil, fmt.Errorf("make a control group: %w", err)
+		return nil, fmt.Errorf("create cgroup: %w", err)
 	}
 	return &Group{g}, nil
 }
@@ -119,7 +119,7 @@ func (h *Host) Create(name string, limits Limits) (*Group, error) {
 func (h *Host) Sweep(held func(name string) bool) error {
 	names, err := h.hierarchy.names()
 	if err != nil {
-		return fmt.Errorf("list control groups: %w", err)
+		return fmt.Errorf("list cgroups: %w", err)
 	}
 	var problems []error
 	for _, full := range names {
@@ -180,7 +180,7 @@ func patiently(remove func() error) error {
 			return nil
 		}
 		if time.Now().After(late) {
-			return fmt.Errorf("remove a control group: %w", err)
+			return fmt.Errorf("remove cgroup: %w", err)
 		}
 		time.Sleep(backoff.Next())
 	}

@@ -33,7 +33,7 @@ func newLauncher(group, home cgroup1.Cgroup) (*launcher, error) {
 		l.closed <- home.AddTask(thread)
 	})
 	if err := <-ready; err != nil {
-		return nil, fmt.Errorf("move a thread into a control group: %w", err)
+		return nil, fmt.Errorf("move thread into cgroup: %w", err)
 	}
 	return l, nil
 }

@@ -41,7 +41,7 @@ type placed interface{ Path(string) string }
 func openLegacy() (*legacy, error) {
 	all, err := cgroup1.Default()
 	if err != nil {
-		return nil, fmt.Errorf("this machine has no control groups: %w", err)
+		return nil, fmt.Errorf("cgroups are not available: %w", err)
 	}
 	l := &legacy{own: cgroup1.NestedPath("")}
 	for _, s := range all {
@@ -50,7 +50,7 @@ func openLegacy() (*legacy, error) {
 		}
 	}
 	if len(l.subsystems) == 0 {
-		return nil, fmt.Errorf("this machine has none of the control groups %v", controllers)
+		return nil, fmt.Errorf("none of the cgroup controllers %v is mounted", controllers)
 	}
 	if dir, err := l.dir(cgroup1.Memory); err == nil {
 		_, err := os.Stat(filepath.Join(dir, "memory.memsw.limit_in_bytes"))
@@ -59,7 +59,7 @@ func openLegacy() (*legacy, error) {
 	if dir, err := l.dir(cgroup1.Cpuset); err == nil {
 		cpus, err := os.ReadFile(filepath.Join(dir, "cpuset.effective_cpus"))
 		if err != nil {
-			return nil, fmt.Errorf("own control group: %w", err)
+			return nil, fmt.Errorf("find own cgroup: %w", err)
 		}
 		l.cpus = strings.TrimSpace(string(cpus))
 	}

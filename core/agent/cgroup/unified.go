@@ -29,7 +29,7 @@ type unified struct {
 func openUnified(mount string) (*unified, error) {
 	text, err := os.ReadFile(filepath.Join(mount, "cgroup.controllers"))
 	if err != nil {
-		return nil, fmt.Errorf("this machine has no control groups: %w", err)
+		return nil, fmt.Errorf("cgroups are not available: %w", err)
 	}
 	return &unified{mount, strings.Fields(string(text))}, nil
 }
@@ -98,7 +98,7 @@ type unifiedGroup struct {
 func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error {
 	fd, err := unix.Open(g.dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return fmt.Errorf("control group: %w", &os.PathError{Op: "open", Path: g.dir, Err: err})
+		return fmt.Errorf("cgroup: %w", &os.PathError{Op: "open", Path: g.dir, Err: err})
 	}
 	defer unix.Close(fd)
 	attr.UseCgroupFD, attr.CgroupFD = true, fd

@@ -158,7 +158,7 @@ func TestCheckThatFailsHasItsOnFailureUntilItIsReset(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			n.kernel.Store(fault)
 			n.Use([]Order{order(7)})
-			got := n.says("not asked any more", func(r core.CheckReport) bool { return strings.Contains(r.Fault, "circuit is open") })
+			got := n.says("not asked any more", func(r core.CheckReport) bool { return strings.Contains(r.Fault, "circuit breaker open") })
 			if got.Verdict != core.VerdictUnfit || !strings.Contains(got.Reason, "the check itself failed") {
 				t.Errorf("it says %+v", got)
 			}
@@ -192,9 +192,9 @@ func TestOnlyTheModuleThatWasActivatedIsRun(t *testing.T) {
 		order   Order
 		says    string
 	}{
-		"other bytes":          {nil, order(7, func(o *Order) { o.SHA256 = digest([]byte("other")) }), "not those that were activated"},
+		"other bytes":          {nil, order(7, func(o *Order) { o.SHA256 = digest([]byte("other")) }), "checksum mismatch"},
 		"unsigned":             {plugin.Trust{trusted}, order(7), "not signed"},
-		"signed by a stranger": {plugin.Trust{trusted}, order(7, func(o *Order) { o.Signature = string(minisign.Sign(stranger, moody)) }), "trusted_keys does not have"},
+		"signed by a stranger": {plugin.Trust{trusted}, order(7, func(o *Order) { o.Signature = string(minisign.Sign(stranger, moody)) }), "not in plugins.trusted_keys"},
 		"a grant too many":     {nil, order(7, func(o *Order) { o.Grants = []string{"command:nhc"} }), "requires the input"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -106,13 +106,13 @@ func (e *examiner) start(ctx context.Context, order *Order) *plugin.Plugin {
 		return nil
 	}
 	if err == nil {
-		e.config.Logger.Info("check is active", "plugin", order.Name, "plugin_version", order.Version, "duration", time.Since(began))
+		e.config.Logger.Info("health check activated", "plugin", order.Name, "plugin_version", order.Version, "duration", time.Since(began))
 		return guest
 	}
-	e.config.Logger.Error("check cannot be asked", "plugin", order.Name, "plugin_version", order.Version, "error", err)
+	e.config.Logger.Error("health check cannot run", "plugin", order.Name, "plugin_version", order.Version, "error", err)
 	report := core.CheckReport{Check: order.Name, Index: order.Index, Fault: err.Error(), At: time.Now(), Took: time.Since(began), Claim: order.Claim}
 	if onFailure == abi.OnFailureDrain {
-		report.Verdict, report.Reason = core.VerdictUnfit, "the check does not start: "+err.Error()
+		report.Verdict, report.Reason = core.VerdictUnfit, "the check failed to start: "+err.Error()
 	}
 	e.note(report, order)
 	return nil
@@ -186,7 +186,7 @@ func (e *examiner) ask(ctx context.Context, guest *plugin.Plugin, order *Order) 
 	report.Claim, report.Fault = order.Claim, cmp.Or(report.Fault, undefined)
 	var fault *plugin.Fault
 	if errors.As(found.Fault, &fault) && fault.Kind != plugin.FaultOpen {
-		e.config.Logger.Warn("check failed, its on_failure decides", "plugin", order.Name, "plugin_version", order.Version,
+		e.config.Logger.Warn("health check failed, applying its on_failure", "plugin", order.Name, "plugin_version", order.Version,
 			"kind", fault.Kind, "verdict", report.Verdict, "error", fault.Cause)
 	}
 	e.note(report, order)

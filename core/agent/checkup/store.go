@@ -30,7 +30,7 @@ const codeDir = "code"
 
 func openStore(config Config) (*store, error) {
 	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the directory of checks: %w", err)
+		return nil, fmt.Errorf("create the health check directory: %w", err)
 	}
 	host, err := plugin.Open(context.Background(), plugin.Config{
 		CacheDir: filepath.Join(config.Dir, codeDir), Logger: config.Logger,
@@ -58,7 +58,7 @@ func (s *store) module(ctx context.Context, order *Order, spread time.Duration) 
 		return nil, fmt.Errorf("fetch plugin %s: %w", order.PluginRef, err)
 	}
 	if digest(module) != order.SHA256 {
-		return nil, fmt.Errorf("fetch plugin %s: its bytes are not those that were activated", order.PluginRef)
+		return nil, fmt.Errorf("fetch plugin %s: checksum mismatch", order.PluginRef)
 	}
 	// What cannot be kept is fetched again next time.
 	_ = renameio.WriteFile(path, module, 0o600, renameio.WithTempDir(s.dir))

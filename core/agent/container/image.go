@@ -108,9 +108,9 @@ func choose(index v1.ImageIndex, tag string) (v1.Image, error) {
 	}
 	switch {
 	case len(fit) == 0:
-		return nil, fmt.Errorf("it has no image %q for linux/%s; it has %q", tag, runtime.GOARCH, names)
+		return nil, fmt.Errorf("image %q not found for linux/%s; available: %q", tag, runtime.GOARCH, names)
 	case len(fit) > 1:
-		return nil, fmt.Errorf("it has %d images: name one behind a colon, of %q", len(fit), names)
+		return nil, fmt.Errorf("it contains %d images: append :TAG with one of %q", len(fit), names)
 	case fit[0].MediaType.IsIndex():
 		inner, err := index.ImageIndex(fit[0].Digest)
 		if err != nil {

@@ -94,7 +94,7 @@ func mountsOf(asked map[string]string, tmp string) ([]specs.Mount, error) {
 			parts = append(parts, parts[0])
 		}
 		if len(parts) > 3 || !filepath.IsAbs(parts[0]) || !filepath.IsAbs(parts[1]) || len(parts) == 3 && parts[2] != "ro" && parts[2] != "rw" {
-			return nil, fmt.Errorf("container mount %q is not SRC[:DST[:ro]] with paths from the root on", mount)
+			return nil, fmt.Errorf("invalid container mount %q: use SRC[:DST[:ro]] with absolute paths", mount)
 		}
 		mounts = append(mounts, bind(parts[0], parts[1], parts[2:]...))
 	}

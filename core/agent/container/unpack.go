@@ -41,7 +41,7 @@ func decompress(archive io.Reader) (io.Reader, error) {
 	magic, err := buffered.Peek(4)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("it is no tar archive: %w", err)
+		return nil, fmt.Errorf("not a tar archive: %w", err)
 	case bytes.HasPrefix(magic, []byte{0x1f, 0x8b}):
 		return gzip.NewReader(buffered)
 	case bytes.Equal(magic, []byte{0x28, 0xb5, 0x2f, 0xfd}):

@@ -35,7 +35,7 @@ func Verdict(status unix.WaitStatus, output string) error {
 	}
 	switch {
 	case status.Signaled():
-		return errors.New("ended by " + unix.SignalName(status.Signal()) + last)
+		return errors.New("killed by " + unix.SignalName(status.Signal()) + last)
 	case status.ExitStatus() != 0:
 		return fmt.Errorf("exit code %d%s", status.ExitStatus(), last)
 	}

@@ -81,7 +81,7 @@ func (t Tasks) run(moment, path string, environment []string, directory string) 
 	// A file, not a pipe: what the hook leaves running cannot hold it open.
 	fd, err := unix.MemfdCreate("hook", unix.MFD_CLOEXEC)
 	if err != nil {
-		return "", fmt.Errorf("file for its output: %w", err)
+		return "", fmt.Errorf("create output file: %w", err)
 	}
 	output := os.NewFile(uintptr(fd), "output")
 	defer output.Close()
@@ -92,7 +92,7 @@ func (t Tasks) run(moment, path string, environment []string, directory string) 
 	program.Stdout, program.Stderr = output, output
 	err = program.Run()
 	if ctx.Err() != nil {
-		return "", fmt.Errorf("not over after %v", t.Timeout)
+		return "", fmt.Errorf("timed out after %v", t.Timeout)
 	}
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
@@ -100,7 +100,7 @@ func (t Tasks) run(moment, path string, environment []string, directory string) 
 	}
 	text, err := io.ReadAll(io.NewSectionReader(output, 0, MaxOutput))
 	if err != nil {
-		return "", fmt.Errorf("its output: %w", err)
+		return "", fmt.Errorf("read output: %w", err)
 	}
 	return string(text), Verdict(unix.WaitStatus(program.ProcessState.Sys().(syscall.WaitStatus)), string(text))
 }

@@ -36,8 +36,8 @@ func TestTaskHooksThatFailSayWhy(t *testing.T) {
 		want    string
 	}{
 		"exit code": {program(t, "echo no scratch disk >&2; exit 4"), time.Minute, "exit code 4: no scratch disk"},
-		"signal":    {program(t, "kill -9 $$"), time.Minute, "ended by SIGKILL"},
-		"too slow":  {program(t, "exec sleep 300"), 100 * time.Millisecond, "not over after 100ms"},
+		"signal":    {program(t, "kill -9 $$"), time.Minute, "killed by SIGKILL"},
+		"too slow":  {program(t, "exec sleep 300"), 100 * time.Millisecond, "timed out after 100ms"},
 		"missing":   {"/no/such/hook", time.Minute, "no such file or directory"},
 	} {
 		_, err := Tasks{Prolog: test.hook, Timeout: test.timeout}.Before(nil, "/", &bytes.Buffer{})

@@ -40,11 +40,11 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 	case int64(self) == int64(spec.UID):
 		return acc, nil
 	case self != 0:
-		return account{}, fmt.Errorf("the agent runs as uid %d and cannot start a job of uid %d: only an agent that is root can", self, spec.UID)
+		return account{}, fmt.Errorf("permission denied: the agent runs as uid %d and cannot start a job as uid %d; run the agent as root", self, spec.UID)
 	case err != nil && !errors.As(err, new(user.UnknownUserIdError)):
 		return account{}, nodeError{fmt.Errorf("look up user %s: %w", spec.User, err)}
 	case err != nil:
-		return account{}, fmt.Errorf("user %s (uid %d) is not known on this node: %w", spec.User, spec.UID, err)
+		return account{}, fmt.Errorf("user %s (uid %d) not found on this node: %w", spec.User, spec.UID, err)
 	}
 	groups, err := groupsOf(known)
 	if err != nil {
@@ -106,7 +106,7 @@ func (a account) do(f func() error) error {
 			err = takeFileRights(a.credential)
 		}
 		if err != nil {
-			result <- fmt.Errorf("act as uid %d: %w", a.credential.Uid, err)
+			result <- fmt.Errorf("switch to uid %d: %w", a.credential.Uid, err)
 			return
 		}
 		err = f()
@@ -144,7 +144,7 @@ func takeFileRights(c *syscall.Credential) error {
 	gid, _ := unix.SetfsgidRetGid(-1)
 	uid, _ := unix.SetfsuidRetUid(-1)
 	if uint32(gid) != c.Gid || uint32(uid) != c.Uid {
-		return errors.New("the kernel refused: the agent lacks CAP_SETUID or CAP_SETGID")
+		return errors.New("permission denied: the agent lacks CAP_SETUID or CAP_SETGID")
 	}
 	return nil
 }

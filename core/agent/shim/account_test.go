@@ -21,7 +21,7 @@ func TestAccountIsRefusedWhenItCannotBeTakenOn(t *testing.T) {
 		want string
 	}{
 		{"agent is not root", 1000, 1001, "the agent runs as uid 1000"},
-		{"user unknown here", 0, 3_999_999_999, "is not known on this node"},
+		{"user unknown here", 0, 3_999_999_999, "not found on this node"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

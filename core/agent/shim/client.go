@@ -46,17 +46,17 @@ type Client struct {
 func Start(command []string, s *spool.Spool, name string) (*Client, error) {
 	listener, err := localsock.Listen(filepath.Join(s.ShimDir(), name))
 	if err != nil {
-		return nil, fmt.Errorf("socket for a shim: %w", err)
+		return nil, fmt.Errorf("create shim socket: %w", err)
 	}
 	defer listener.Close()
 	file, err := listener.File()
 	if err != nil {
-		return nil, fmt.Errorf("socket for a shim: %w", err)
+		return nil, fmt.Errorf("create shim socket: %w", err)
 	}
 	defer file.Close()
 	log, err := os.OpenFile(filepath.Join(s.ShimDir(), "log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("log of shims: %w", err)
+		return nil, fmt.Errorf("open shim log: %w", err)
 	}
 	defer log.Close()
 	cmd := exec.Command(command[0], append(command[1:len(command):len(command)], s.Dir(), name)...)
@@ -82,14 +82,14 @@ func Start(command []string, s *spool.Spool, name string) (*Client, error) {
 func Call(s *spool.Spool, name string) (*Client, error) {
 	conn, err := localsock.Dial(filepath.Join(s.ShimDir(), name))
 	if err != nil {
-		return nil, fmt.Errorf("call shim %s: %w", name, err)
+		return nil, fmt.Errorf("connect to shim %s: %w", name, err)
 	}
 	c := &Client{spool: s, name: name, conn: conn, in: bufio.NewReader(conn)}
 	_ = conn.SetReadDeadline(time.Now().Add(helloTimeout))
 	news, err := c.next()
 	if err != nil || news.GetHello() == nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("shim %s does not say hello: %w", name, err)
+		return nil, fmt.Errorf("handshake with shim %s: %w", name, err)
 	}
 	_ = conn.SetReadDeadline(time.Time{})
 	c.setsTimeLimit = news.GetHello().GetSetsTimeLimit()
@@ -183,7 +183,7 @@ func (c *Client) Follow(each func(*wire.ShimNews)) (core.JobReport, error) {
 	for {
 		news, err := c.next()
 		if err != nil {
-			return core.JobReport{}, fmt.Errorf("the shim was lost: %w", err)
+			return core.JobReport{}, fmt.Errorf("connection to the shim lost: %w", err)
 		}
 		if ended := news.GetEnded(); ended != nil {
 			return wire.ToReport(ended)

@@ -43,7 +43,7 @@ type command struct {
 // child, so nobody else may wait for one: there is one family in a process.
 func newFamily() (*family, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return nil, fmt.Errorf("become the parent of orphans: %w", err)
+		return nil, fmt.Errorf("become child subreaper: %w", err)
 	}
 	f := &family{awaited: map[int]chan unix.WaitStatus{}, empty: make(chan struct{})}
 	close(f.empty)

@@ -39,7 +39,7 @@ func (j *job) capture(c command, limit time.Duration, most int64) (output string
 	// A file, not a pipe: what the hook leaves running cannot hold it open.
 	fd, err := unix.MemfdCreate("hook", unix.MFD_CLOEXEC)
 	if err != nil {
-		return "", fmt.Errorf("file for its output: %w", err)
+		return "", fmt.Errorf("create output file: %w", err)
 	}
 	c.stdout = os.NewFile(uintptr(fd), "output")
 	defer c.stdout.Close()
@@ -53,11 +53,11 @@ func (j *job) capture(c command, limit time.Duration, most int64) (output string
 	case status = <-ended:
 	case <-time.After(limit):
 		j.family.kill(killPatience)
-		return "", fmt.Errorf("not over after %v", limit)
+		return "", fmt.Errorf("timed out after %v", limit)
 	}
 	text, err := io.ReadAll(io.NewSectionReader(c.stdout, 0, most))
 	if err != nil {
-		return "", fmt.Errorf("its output: %w", err)
+		return "", fmt.Errorf("read output: %w", err)
 	}
 	return string(text), hook.Verdict(status, string(text))
 }
@@ -126,7 +126,7 @@ func (j *job) runTaskProlog(c *command) error {
 	var printed string
 	c.environment, printed = hook.Amend(c.environment, said)
 	if _, err := c.stdout.WriteString(printed); err != nil {
-		return fmt.Errorf("what the task prolog prints: %w", err)
+		return fmt.Errorf("task prolog output: %w", err)
 	}
 	return nil
 }

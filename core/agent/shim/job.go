@@ -82,7 +82,7 @@ func (j *job) run() core.JobReport {
 	j.steps.close()
 	report.EndedAt, report.Ran = time.Now(), time.Since(began)
 	if err := record.Ended(report); err != nil {
-		j.logger.Error("end not kept in the spool", "job", j.attempt, "error", err)
+		j.logger.Error("cannot write the job's result to the spool", "job", j.attempt, "error", err)
 	}
 	return report
 }
@@ -121,7 +121,7 @@ func (j *job) work(acc account) core.JobReport {
 		if group, err = j.makeGroup(); err != nil {
 			return NodeFault(j.node, err)
 		}
-		defer j.clear("control group", j.removeGroup)
+		defer j.clear("cgroup", j.removeGroup)
 	}
 	c, err := j.prepare(acc, tmp, group)
 	if err != nil {
@@ -220,7 +220,7 @@ func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 			info, err := os.Stat(j.spool.OutputPath(j.attempt, stream))
 			if err == nil && most > 0 && uint64(info.Size()) > most {
 				j.stop(core.JobReport{State: core.JobFailed, Message: fmt.Sprintf(
-					"it wrote more than the %d MiB that %s keeps for a job: submit it with --output FILE", most>>20, j.node)})
+					"output exceeded the %d MiB that %s keeps for a job: submit it with --output FILE", most>>20, j.node)})
 			}
 		}
 	}
@@ -257,7 +257,7 @@ func (j *job) ending(status unix.WaitStatus, outOfMemory bool) core.JobReport {
 	case status.Signaled():
 		report = core.JobReport{
 			State: core.JobFailed, Reason: core.ReasonRaisedSignal,
-			Message: "ended by " + unix.SignalName(status.Signal()),
+			Message: "killed by " + unix.SignalName(status.Signal()),
 		}
 	case status.ExitStatus() != 0:
 		report = core.JobReport{State: core.JobFailed, Reason: core.ReasonNonZeroExitCode}
@@ -273,9 +273,9 @@ func (j *job) ending(status unix.WaitStatus, outOfMemory bool) core.JobReport {
 
 func (j *job) outOfMemory() string {
 	if limit := j.memoryLimitMiB(); limit > 0 {
-		return fmt.Sprintf("it used up its %d MiB of memory on %s, and the kernel killed a process of it", limit, j.node)
+		return fmt.Sprintf("out of memory: the job exceeded its %d MiB on %s, and the kernel killed one of its processes", limit, j.node)
 	}
-	return fmt.Sprintf("%s had no memory left, and the kernel killed a process of the job", j.node)
+	return fmt.Sprintf("out of memory: %s ran out, and the kernel killed one of the job's processes", j.node)
 }
 
 func exitOf(status unix.WaitStatus) (code, signal int32) {

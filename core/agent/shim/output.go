@@ -121,7 +121,7 @@ func (f outputFile) open(acc account) (*os.File, error) {
 	}
 	if !info.Mode().IsRegular() {
 		_ = file.Close()
-		return nil, fmt.Errorf("%s is not a regular file: what the job wrote there was not kept", f.path)
+		return nil, fmt.Errorf("%s is not a regular file: the job's output was not stored", f.path)
 	}
 	return file, nil
 }
@@ -155,7 +155,7 @@ func fullDisk(files ...*os.File) string {
 		var disk unix.Statfs_t
 		err := unix.Fstatfs(int(file.Fd()), &disk)
 		if err == nil && disk.Blocks > 0 && disk.Bavail == 0 {
-			return fmt.Sprintf("the disk of its output file %s is full", file.Name())
+			return fmt.Sprintf("no space left for the output file %s", file.Name())
 		}
 	}
 	return ""

@@ -47,7 +47,7 @@ type server struct {
 // connected and no job is left.
 func Serve(words []string) error {
 	if len(words) != 2 {
-		return fmt.Errorf("a shim is started by an agent, with a spool and a name")
+		return fmt.Errorf("a shim needs a spool and a name: only an agent starts one")
 	}
 	s := &server{name: words[1], spool: spool.At(words[0]), logger: hclog.New(&hclog.LoggerOptions{Name: "shim", Output: os.Stderr})}
 	defer s.leave()
@@ -85,7 +85,7 @@ func Serve(words []string) error {
 func (s *server) leave() {
 	if s.groups != nil {
 		if err := s.groups.Close(); err != nil {
-			s.logger.Error("control group not removed", "error", err)
+			s.logger.Error("cgroup not removed", "error", err)
 		}
 	}
 	if err := s.spool.DropShim(s.name); err != nil {
@@ -102,7 +102,7 @@ func (s *server) obeySignals() {
 		j := s.job
 		s.mu.Unlock()
 		if j != nil {
-			j.stop(core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "its node told all processes to end"})
+			j.stop(core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "terminated by a signal to all processes on its node"})
 		}
 	}
 }
@@ -164,7 +164,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 	switch kind := request.GetKind().(type) {
 	case *wire.ShimRequest_Run:
 		if s.job != nil {
-			return fmt.Errorf("job %s runs, it takes no other", s.job.attempt)
+			return fmt.Errorf("the shim already runs job %s", s.job.attempt)
 		}
 		j, err := newJob(kind.Run)
 		if err != nil {

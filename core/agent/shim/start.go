@@ -34,7 +34,7 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	}
 	err = acc.do(func() error {
 		if err := checkWay(j.spool.Dir(), filepath.Dir(tmp)); err != nil {
-			return nodeError{fmt.Errorf("users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
+			return nodeError{fmt.Errorf("non-root users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
 		}
 		return checkDirectory(c.directory)
 	})
@@ -147,7 +147,7 @@ func findProgram(name string, environment []string, directory string) (string, e
 			return candidate, nil
 		}
 	}
-	return "", fmt.Errorf("command %q is not in the job's PATH %q", name, path)
+	return "", fmt.Errorf("command %q not found in the job's PATH %q", name, path)
 }
 
 // openFiles opens the job's streams: input and output where it asks for them, no input if it

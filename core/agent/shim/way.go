@@ -32,7 +32,7 @@ func checkWay(spoolDir, tmpDir string) error {
 		for parent := filepath.Dir(closed); parent != closed && !mayPass(parent); parent = filepath.Dir(closed) {
 			closed = parent
 		}
-		return fmt.Errorf("%[1]s is closed to them, and jobs need %[2]s: chmod o+x %[1]s, or set %[3]s in the agent's configuration", closed, way.to, way.key)
+		return fmt.Errorf("%[1]s is not accessible to them, and jobs need %[2]s: chmod o+x %[1]s, or set %[3]s in the agent's configuration", closed, way.to, way.key)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func ParseAttempt(text string) (Attempt, error) {
 	}
 	parsed := Attempt{Job: core.JobID(number), Number: uint32(run)}
 	if number == 0 || parsed.String() != text {
-		return Attempt{}, fmt.Errorf("%q is not a job and an attempt", text)
+		return Attempt{}, fmt.Errorf("invalid job attempt %q", text)
 	}
 	return parsed, nil
 }

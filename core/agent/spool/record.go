@@ -85,16 +85,16 @@ func decodeRecord(attempt Attempt, data []byte) (Record, error) {
 			r.Process = line.Process
 		case line.End != nil:
 			if !line.End.State.Terminal() {
-				return Record{}, fmt.Errorf("line %d: %s is not an end", number, line.End.State)
+				return Record{}, fmt.Errorf("line %d: %s is not a final state", number, line.End.State)
 			}
 			r.End = line.End.report(attempt)
 		}
 	}
 	if begun == nil {
-		return Record{}, fmt.Errorf("%d bytes and no whole first line", len(data))
+		return Record{}, fmt.Errorf("truncated: %d bytes without a complete first line", len(data))
 	}
 	if *begun != (recordBegun{Job: uint64(attempt.Job), Attempt: attempt.Number}) {
-		return Record{}, fmt.Errorf("it is about %d.%d", begun.Job, begun.Attempt)
+		return Record{}, fmt.Errorf("the record belongs to job attempt %d.%d", begun.Job, begun.Attempt)
 	}
 	return r, nil
 }

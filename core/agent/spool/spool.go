@@ -44,19 +44,19 @@ func At(dir string) *Spool { return &Spool{dir: dir} }
 // Open makes the directories and checks that this process may write to them.
 func Open(dir string) (*Spool, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, fmt.Errorf("make the spool directory: %w", err)
+		return nil, fmt.Errorf("create the spool directory: %w", err)
 	}
 	// Users pass through to their scripts and outputs but cannot list them.
 	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "tmp": 0o711} {
 		path := filepath.Join(dir, name)
 		if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
-			return nil, fmt.Errorf("make the spool directory: %w", err)
+			return nil, fmt.Errorf("create the spool directory: %w", err)
 		}
 		if err := os.Chmod(path, mode); err != nil {
 			return nil, fmt.Errorf("spool directory: %w", err)
 		}
 		if err := unix.Access(path, unix.R_OK|unix.W_OK|unix.X_OK); err != nil {
-			return nil, fmt.Errorf("spool directory %s cannot be written to: %w", path, err)
+			return nil, fmt.Errorf("spool directory %s is not writable: %w", path, err)
 		}
 	}
 	return At(dir), nil

@@ -169,7 +169,7 @@ func (d *DirectLinks) receive(node string, p *frame.Packet) {
 	if w := d.way(m.GetCaller()); w != nil {
 		w.take(m)
 	} else if m.GetUndelivered() == "" {
-		answer := &wire.StepMessage{Node: node, Caller: m.GetCaller(), Manager: m.GetManager(), Undelivered: "nobody follows"}
+		answer := &wire.StepMessage{Node: node, Caller: m.GetCaller(), Manager: m.GetManager(), Undelivered: "the caller has disconnected"}
 		d.routes[node].Notify(answer)
 	}
 }

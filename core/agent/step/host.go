@@ -102,7 +102,7 @@ func (h *Host) Take(m *wire.StepMessage) {
 	switch {
 	case g == nil && m.GetUndelivered() == "":
 		answer := steplink.Reply(m)
-		answer.Undelivered = "the process that kept the tasks on node " + m.GetNode() + " was lost, and they with it"
+		answer.Undelivered = "the step host on node " + m.GetNode() + " was lost, along with its tasks"
 		h.way.Post(answer)
 	case g == nil:
 	case m.GetUndelivered() != "":
@@ -150,10 +150,10 @@ func (h *Host) miss(g *guest, now time.Time, exited bool) {
 		g.lostAt = now
 	case !exited && now.Sub(g.lostAt) < steplink.CallerTimeout:
 	case g.holds:
-		h.logger.Warn("whoever holds the job is gone: it ends")
+		h.logger.Warn("allocation holder disconnected, ending the job")
 		h.end(core.ExitFailure)
 	default:
-		h.logger.Warn("caller is gone: its tasks end", "tasks", g.left)
+		h.logger.Warn("caller disconnected, ending its tasks", "tasks", g.left)
 		g.link.Close()
 		if g.crew != nil {
 			g.crew.end()

@@ -23,7 +23,7 @@ func TestHostRepeatsTheEndOfTasksToACallerThatWasAbsent(t *testing.T) {
 		g := &guest{link: steplink.New(way, steplink.Reply(&wire.StepMessage{Caller: "c"})), started: true, left: 1}
 		host.guests["c"] = g
 		g.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: &wire.TaskEnd{ExitCode: 3}}})
-		host.Take(&wire.StepMessage{Caller: "c", Undelivered: "nobody is there", Final: exited})
+		host.Take(&wire.StepMessage{Caller: "c", Undelivered: "no step host is running", Final: exited})
 
 		*way = nil
 		host.tend(time.Now().Add(time.Second), false)

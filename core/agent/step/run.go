@@ -181,7 +181,7 @@ func (r *run) tend(now time.Time) {
 		m.link.Tend(now)
 		was := m.silent
 		if m.silent = m.link.Silent(now); m.silent && !was {
-			r.print("rowel: nothing was heard of the tasks on node %s for %v: still waiting", m.node, steplink.Silence)
+			r.print("rowel: no response from the tasks on node %s for %v: still waiting", m.node, steplink.Silence)
 		}
 	}
 	r.mu.Lock()

@@ -76,7 +76,7 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 	for known := false; ctx.Err() == nil; {
 		conn, err := w.connect()
 		if errors.Is(err, fs.ErrPermission) && !known {
-			return core.Errorf(core.Invalid, "reach this node's agent: %w. Users must be able to pass to its spool", err)
+			return core.Errorf(core.Invalid, "connect to this node's agent: %w; users need search permission (x) on the path to its spool", err)
 		}
 		if err == nil {
 			known = true

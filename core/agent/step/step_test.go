@@ -158,7 +158,7 @@ func TestTaskHasATerminalOfTheSizeOfTheCallers(t *testing.T) {
 
 func TestTaskThatCannotStartEndsTheStep(t *testing.T) {
 	for _, test := range []struct{ program, directory, want string }{
-		{"no-such-program", "/", `start task 0 on node n1: command "no-such-program" is not in the PATH`},
+		{"no-such-program", "/", `start task 0 on node n1: command "no-such-program" not found in PATH`},
 		{"true", "/no/such", "start task 0 on node n1: working directory /no/such: no such file or directory"},
 	} {
 		call, _ := shell("", 1)
@@ -174,10 +174,10 @@ func TestCallerHearsThatItsHostIsLost(t *testing.T) {
 	call, stdout := shell("echo ready; sleep 300", 1)
 	n := newAir(t, 0, call, "n1")
 	call.Stdout = &counter{to: stdout, want: 1, reached: func() {
-		n.Post(&wire.StepMessage{Job: 7, Attempt: 1, Node: "n1", Caller: call.Name, ToCaller: true, Undelivered: "node n1: nobody is there"})
+		n.Post(&wire.StepMessage{Job: 7, Attempt: 1, Node: "n1", Caller: call.Name, ToCaller: true, Undelivered: "node n1: no step host is running"})
 	}}
-	if _, err := call.Run(t.Context()); err == nil || err.Error() != "node n1: nobody is there" {
-		t.Errorf("error %v, want that nobody is there", err)
+	if _, err := call.Run(t.Context()); err == nil || err.Error() != "node n1: no step host is running" {
+		t.Errorf("error %v, want that no step host is running", err)
 	}
 }
 
@@ -190,7 +190,7 @@ func TestHostEndsTheTasksOfALostCaller(t *testing.T) {
 		defer answers.Wait()
 		answers.Go(func() {
 			for range 10 {
-				host.Take(&wire.StepMessage{Caller: "c", Undelivered: "nobody follows"})
+				host.Take(&wire.StepMessage{Caller: "c", Undelivered: "the caller has disconnected"})
 				time.Sleep(steplink.Keepalive)
 			}
 		})
@@ -208,7 +208,7 @@ func TestCallerIsToldOfANodeThatDoesNotAnswer(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*steplink.Silence)
 		defer cancel()
 		_, err := call.Run(ctx)
-		if want := "rowel: nothing was heard of the tasks on node n1 for 25s: still waiting\n"; err == nil || output.String() != want {
+		if want := "rowel: no response from the tasks on node n1 for 25s: still waiting\n"; err == nil || output.String() != want {
 			t.Errorf("told %q (%v), want once %q", output, err, want)
 		}
 	})

@@ -126,7 +126,7 @@ func findProgram(name string, environment []string, directory string) (string, e
 			return found, nil
 		}
 	}
-	return "", execError{fmt.Errorf("command %q is not in the PATH %q", name, path), unix.ENOENT}
+	return "", execError{fmt.Errorf("command %q not found in PATH %q", name, path), unix.ENOENT}
 }
 
 // discard undoes start, for a step that cannot run.

@@ -53,7 +53,7 @@ type endpoint struct {
 // first use.
 func New(addresses []string, options ...Option) (*Client, error) {
 	if len(addresses) == 0 {
-		return nil, core.Errorf(core.Invalid, "no controller address is given")
+		return nil, core.Errorf(core.Invalid, "no controller address specified")
 	}
 	o := rpc.Options{FastFailover: len(addresses) > 1}
 	for _, option := range options {
@@ -166,14 +166,14 @@ func (c *Client) finalError(err error, unreachable, maybeApplied bool) error {
 			strings.Join(addresses, ", "), rpc.FromStatus(err))
 	}
 	if unreachable && core.KindOf(err) == core.Denied {
-		return core.Errorf(core.Unavailable, "what answers at %s is no controller to trust: %s. Compare the address with the cluster that the certificates or the token are of",
+		return core.Errorf(core.Unavailable, "TLS verification of the controller at %s failed: %s; check that the address and the certificates or token belong to the same cluster",
 			strings.Join(addresses, ", "), rootCause(err))
 	}
 	if unreachable {
-		return core.Errorf(core.Unavailable, "no controller answers at %s (%s): is one running? Set --address or ROWEL_ADDR to reach another",
+		return core.Errorf(core.Unavailable, "cannot connect to a controller at %s (%s): check that one is running, or set --address or ROWEL_ADDR",
 			strings.Join(addresses, ", "), rootCause(err))
 	}
-	return core.Errorf(core.Unavailable, "no controller at %s can serve now: %w", strings.Join(addresses, ", "), rpc.FromStatus(err))
+	return core.Errorf(core.Unavailable, "no controller at %s is available: %w", strings.Join(addresses, ", "), rpc.FromStatus(err))
 }
 
 func rootCause(err error) string {

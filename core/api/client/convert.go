@@ -65,5 +65,5 @@ func message[M any](response *connect.Response[M], err error) (*M, error) {
 }
 
 func decodeError(err error) error {
-	return core.Errorf(core.Internal, "the controller's answer cannot be read: %w", err)
+	return core.Errorf(core.Internal, "invalid response from the controller: %w", err)
 }

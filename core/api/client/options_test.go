@@ -33,7 +33,7 @@ func TestOnlyTheExpectedClusterIsTrusted(t *testing.T) {
 		c := must(client.New([]string{server.address}, append(tc.options, client.WithRetryTimeout(time.Millisecond))...))
 		_, err := c.Tokens(t.Context())
 		c.Close()
-		if (err == nil) != tc.trusted || err != nil && !strings.Contains(err.Error(), "no controller to trust") {
+		if (err == nil) != tc.trusted || err != nil && !strings.Contains(err.Error(), "TLS verification of the controller") {
 			t.Errorf("%s: error %v, want trusted = %v", tc.name, err, tc.trusted)
 		}
 	}

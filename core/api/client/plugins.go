@@ -205,7 +205,7 @@ func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, 
 	}
 	module, err := io.ReadAll(io.LimitReader(flate.NewReader(&packed), core.MaxPluginBytes+1))
 	if err != nil || fmt.Sprintf("%x", sha256.Sum256(module)) != plugin.SHA256 {
-		return nil, core.Errorf(core.Internal, "the controller sent other bytes than those of plugin %s", plugin.Ref())
+		return nil, core.Errorf(core.Internal, "checksum mismatch in the download of plugin %s", plugin.Ref())
 	}
 	return module, nil
 }

@@ -49,7 +49,7 @@ func receiveSnapshot(from *connect.ServerStreamForClient[wire.SaveSnapshotRespon
 		return err
 	}
 	if received != size {
-		return core.Errorf(core.Unavailable, "the snapshot was cut short: %d bytes of %d came", received, size)
+		return core.Errorf(core.Unavailable, "truncated snapshot: received %d of %d bytes", received, size)
 	}
 	return nil
 }

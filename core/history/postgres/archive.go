@@ -88,7 +88,7 @@ func (a *Archive) Mark(ctx context.Context, clusterID string) (history.Mark, err
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read how far the database is: %w", err)
+		return nil, fmt.Errorf("read the position of the job archive: %w", err)
 	}
 	return mark, nil
 }

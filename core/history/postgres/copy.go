@@ -48,7 +48,7 @@ func (a *Archive) Run(ctx context.Context, clusterID string, source Source) erro
 		}
 		text := strings.Join(strings.Fields(err.Error()), " ") // pgx has a line for each address
 		if said := a.trouble.Swap(&text); said == nil {
-			a.logger.Warn("job history does not reach the database, trying again", "error", err)
+			a.logger.Warn("cannot copy job history to the database, retrying", "error", err)
 			backoff.Reset()
 		}
 		if !retry.Sleep(ctx, backoff.Next()) {
@@ -85,7 +85,7 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 			}
 		}
 		if a.trouble.Swap(nil) != nil {
-			a.logger.Info("job history reaches the database again")
+			a.logger.Info("copying job history to the database resumed")
 		}
 		mark = next
 		if len(jobs) < batchRows && !retry.Sleep(ctx, copyEvery) {

@@ -44,7 +44,7 @@ func (a *Archive) migrate(ctx context.Context, target int) error {
 			return err
 		}
 		if version > schemaVersion {
-			return core.Errorf(core.Conflict, "the tables in the database have version %d, and this version of Rowel knows %d: upgrade this controller", version, schemaVersion)
+			return core.Errorf(core.Conflict, "the database schema has version %d, and this version of Rowel supports %d: upgrade this controller", version, schemaVersion)
 		}
 		for next := version + 1; next <= target; next++ {
 			script, err := migrations.ReadFile(fmt.Sprintf("migrations/%d.sql", next))

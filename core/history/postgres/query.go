@@ -37,7 +37,7 @@ func (a *Archive) read(ctx context.Context, filter history.Filter, limit string,
 	conditions, values := where(a.cluster, filter)
 	rows, err := a.pool.Query(ctx, "SELECT record FROM rowel_jobs WHERE "+conditions+" ORDER BY ended_at DESC, job DESC, attempt DESC"+limit, values)
 	if err != nil {
-		return core.Errorf(core.Unavailable, "ask the database for jobs: %w", err)
+		return core.Errorf(core.Unavailable, "query the database for jobs: %w", err)
 	}
 	var record []byte
 	_, err = pgx.ForEachRow(rows, []any{&record}, func() error {

@@ -152,7 +152,7 @@ func TestSpecificationsOwnModulesAgree(t *testing.T) {
 		}
 	}
 	for err, n := range refusals {
-		if !strings.Contains(err, "may not use") {
+		if !strings.Contains(err, "unsupported") {
 			t.Errorf("%d valid modules are refused: %s", n, err)
 		}
 	}

@@ -49,7 +49,7 @@ func (w *rewriter) function() error {
 		w.r.u32()
 		// A type of more than this byte would have what follows read as other code than wazero runs.
 		if typ := w.r.byte(); !w.r.short && (typ < v128 || typ > i32) && typ != funcref && typ != externref {
-			return fmt.Errorf("it has variables of type %#02x, which a plugin may not use", typ)
+			return fmt.Errorf("it has locals of the unsupported type %#02x", typ)
 		}
 	}
 	if w.r.short {
@@ -73,7 +73,7 @@ func (w *rewriter) function() error {
 		}
 	}
 	if w.r.more() {
-		return fmt.Errorf("it goes on behind its end")
+		return fmt.Errorf("trailing code after its end")
 	}
 	for _, region := range w.regions {
 		price := 1 + region.instructions/InstructionsPerUnit

@@ -113,7 +113,7 @@ func (m *module) elements() ([]byte, error) {
 	for ; n > 0; n-- {
 		flags := r.u32()
 		if flags > 7 {
-			return nil, fmt.Errorf("the module fills a table in the unknown form %d", flags)
+			return nil, fmt.Errorf("the module has an element segment of unknown form %d", flags)
 		}
 		out = appendU32(out, flags)
 		var err error
@@ -162,7 +162,7 @@ func (m *module) checkData() error {
 	for r, n := m.count(sectionData); n > 0; n-- {
 		flags := r.u32()
 		if flags > 2 {
-			return fmt.Errorf("the module has data of the unknown form %d", flags)
+			return fmt.Errorf("the module has a data segment of unknown form %d", flags)
 		}
 		if flags == 2 {
 			r.u32() // memory
@@ -218,7 +218,7 @@ func (m *module) constant(out []byte, r *reader) ([]byte, error) {
 			if r.short {
 				return nil, errCutOff
 			}
-			return nil, fmt.Errorf("the module has opcode %#02x in a constant expression, which a plugin may not use", op)
+			return nil, fmt.Errorf("the module has the unsupported opcode %#02x in a constant expression", op)
 		}
 		out = append(out, r.src[from:r.at]...)
 		if r.short {

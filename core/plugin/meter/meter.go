@@ -51,10 +51,10 @@ func Instrument(module []byte) ([]byte, error) {
 		return nil, err
 	}
 	if most := maxSwelling*len(module) + slack; len(out) > most {
-		return nil, fmt.Errorf("the module becomes %d bytes with a fuel counter in it, the most is %d: it is hardly more than loops", len(out), most)
+		return nil, fmt.Errorf("module too large after fuel metering: %d bytes, the limit is %d; it consists mostly of loops", len(out), most)
 	}
 	return out, nil
 }
 
 // errCutOff is what a reader says that is short of bytes.
-var errCutOff = errors.New("the module is cut off or has a number that is none")
+var errCutOff = errors.New("the module is truncated or has an invalid number")

@@ -217,16 +217,16 @@ func TestModuleThatReachesForTheCounterIsRefused(t *testing.T) {
 		module []byte
 		want   string
 	}{
-		"writes it":               {withGlobal(refill...), "mentions global 1, it has 1"},
-		"reads it":                {withGlobal(opGlobalGet, 1, opDrop), "mentions global 1, it has 1"},
-		"writes it as dead code":  {withGlobal(join([]byte{opUnreachable}, refill)...), "mentions global 1, it has 1"},
-		"exports it":              {assemble(section(sectionExport, export("fuel", 3, 0))), "mentions global 0, it has 0"},
-		"begins a global with it": {assemble(section(sectionGlobal, []byte{i64, 0, opGlobalGet, 1, opEnd})), "mentions global 1, it has 1"},
-		"calls tick":              {withGlobal(opI64Const, 0, opCall, 2, opDrop), "mentions function 2, it has 2"},
-		"calls a helper":          {withGlobal(opCall, 3), "mentions function 3, it has 2"},
-		"exports tick":            {assemble(section(sectionExport, export("tick", 0, 0))), "mentions function 0, it has 0"},
-		"puts it in a table":      {assemble(section(sectionElement, []byte{0, opI32Const, 0, opEnd, 1, 0})), "mentions function 0, it has 0"},
-		"starts with it":          {assemble([]byte{sectionStart, 1, 0}), "mentions function 0, it has 0"},
+		"writes it":               {withGlobal(refill...), "refers to global 1 but has only 1"},
+		"reads it":                {withGlobal(opGlobalGet, 1, opDrop), "refers to global 1 but has only 1"},
+		"writes it as dead code":  {withGlobal(join([]byte{opUnreachable}, refill)...), "refers to global 1 but has only 1"},
+		"exports it":              {assemble(section(sectionExport, export("fuel", 3, 0))), "refers to global 0 but has only 0"},
+		"begins a global with it": {assemble(section(sectionGlobal, []byte{i64, 0, opGlobalGet, 1, opEnd})), "refers to global 1 but has only 1"},
+		"calls tick":              {withGlobal(opI64Const, 0, opCall, 2, opDrop), "refers to function 2 but has only 2"},
+		"calls a helper":          {withGlobal(opCall, 3), "refers to function 3 but has only 2"},
+		"exports tick":            {assemble(section(sectionExport, export("tick", 0, 0))), "refers to function 0 but has only 0"},
+		"puts it in a table":      {assemble(section(sectionElement, []byte{0, opI32Const, 0, opEnd, 1, 0})), "refers to function 0 but has only 0"},
+		"starts with it":          {assemble([]byte{sectionStart, 1, 0}), "refers to function 0 but has only 0"},
 		"imports the meter":       {assemble(section(sectionType, functionType("", "")), section(sectionImport, importFunction(ImportModule, "x", 0))), "imports from rowel_meter"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -251,7 +251,7 @@ func TestWhatTheRewriterDoesNotKnowIsRefusedByName(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Instrument(function("", "", 0, test.code...))
-			if err == nil || !strings.Contains(err.Error(), "function 0: the module has "+test.want) {
+			if err == nil || !strings.Contains(err.Error(), "function 0: the module has the unsupported "+test.want) {
 				t.Errorf("got %v, want %q", err, test.want)
 			}
 		})
@@ -260,7 +260,7 @@ func TestWhatTheRewriterDoesNotKnowIsRefusedByName(t *testing.T) {
 
 func TestModuleOfLittleButLoopsIsRefused(t *testing.T) {
 	_, err := Instrument(function("", "", 0, bytes.Repeat([]byte{opLoop, blockEmpty, opEnd}, 100_000)...))
-	if err == nil || !strings.Contains(err.Error(), "hardly more than loops") {
+	if err == nil || !strings.Contains(err.Error(), "consists mostly of loops") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -61,10 +61,10 @@ func parse(src []byte) (*module, error) {
 		}
 		at := slices.Index(order, id)
 		if at < 0 {
-			return nil, fmt.Errorf("the module has a section %d, which a plugin may not have", id)
+			return nil, fmt.Errorf("the module has the unsupported section %d", id)
 		}
 		if at <= last {
-			return nil, fmt.Errorf("the module's section %d is twice there or in the wrong place", id)
+			return nil, fmt.Errorf("the module's section %d is duplicated or out of order", id)
 		}
 		last = at
 		m.body[id], m.has[id] = body, true
@@ -92,7 +92,7 @@ func (m *module) count(section byte) (r *reader, items uint32) {
 func (m *module) readTypes() error {
 	for r, n := m.count(sectionType); n > 0; n-- {
 		if form := r.byte(); form != 0x60 && !r.short {
-			return fmt.Errorf("the module declares a type of form %#x, a plugin has function types only", form)
+			return fmt.Errorf("the module declares a type of form %#x, but a plugin can have only function types", form)
 		}
 		m.params = append(m.params, uint32(len(r.vector())))
 		r.vector() // results
@@ -106,7 +106,7 @@ func (m *module) readTypes() error {
 func (m *module) readImports() error {
 	for r, n := m.count(sectionImport); n > 0; n-- {
 		if from := string(r.vector()); from == ImportModule {
-			return fmt.Errorf("the module imports from %s, which is the host's own", ImportModule)
+			return fmt.Errorf("the module imports from %s, which is reserved for the host", ImportModule)
 		}
 		r.vector() // name
 		switch kind := r.byte(); kind {
@@ -121,7 +121,7 @@ func (m *module) readImports() error {
 			r.take(2)
 			m.importedGlobals++
 		default:
-			return fmt.Errorf("the module imports something of the unknown kind %d", kind)
+			return fmt.Errorf("the module has an import of unknown kind %d", kind)
 		}
 		if r.short {
 			return errCutOff
@@ -129,7 +129,7 @@ func (m *module) readImports() error {
 	}
 	for _, index := range m.imports {
 		if int(index) >= len(m.params) {
-			return fmt.Errorf("the module imports a function of type %d, which it does not have", index)
+			return fmt.Errorf("the module imports a function of the undefined type %d", index)
 		}
 	}
 	return nil
@@ -162,7 +162,7 @@ func (m *module) readGlobals() error {
 // An imported function is replaced by the helper that calls it.
 func (m *module) function(index uint32) (uint32, error) {
 	if uint64(index) >= uint64(len(m.imports)+len(m.defined)) {
-		return 0, fmt.Errorf("the module mentions function %d, it has %d", index, len(m.imports)+len(m.defined))
+		return 0, fmt.Errorf("the module refers to function %d but has only %d", index, len(m.imports)+len(m.defined))
 	}
 	if int(index) < len(m.imports) {
 		return m.helpers.hostCall(index), nil
@@ -173,7 +173,7 @@ func (m *module) function(index uint32) (uint32, error) {
 // global refuses an index that is not the module's.
 func (m *module) global(index uint32) error {
 	if index >= m.globals {
-		return fmt.Errorf("the module mentions global %d, it has %d", index, m.globals)
+		return fmt.Errorf("the module refers to global %d but has only %d", index, m.globals)
 	}
 	return nil
 }

@@ -96,11 +96,11 @@ var strangers = map[byte]string{
 func refuse(op byte, sub uint32) error {
 	switch {
 	case op == opBulk || op == opSIMD:
-		return fmt.Errorf("the module has opcode %#02x %d, which a plugin may not use", op, sub)
+		return fmt.Errorf("the module has the unsupported opcode %#02x %d", op, sub)
 	case strangers[op] != "":
-		return fmt.Errorf("the module has opcode %#02x (%s), which a plugin may not use", op, strangers[op])
+		return fmt.Errorf("the module has the unsupported opcode %#02x (%s)", op, strangers[op])
 	}
-	return fmt.Errorf("the module has opcode %#02x, which a plugin may not use", op)
+	return fmt.Errorf("the module has the unsupported opcode %#02x", op)
 }
 
 // skipImmediates reads over what stands behind an opcode that is copied as it is.

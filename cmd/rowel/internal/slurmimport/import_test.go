@@ -100,17 +100,17 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 	}{
 		{core.JobSpec{User: "ann"}, ""},
 		{core.JobSpec{User: "dora"}, "has no account"},
-		{core.JobSpec{User: "cy"}, "takes no jobs of account guests"},
+		{core.JobSpec{User: "cy"}, "does not allow account guests"},
 		{core.JobSpec{User: "cy", Partition: "lab"}, ""},
-		{core.JobSpec{User: "cy", Partition: "lab", QOS: "normal"}, "may not ask for QOS normal"},
-		{core.JobSpec{User: "cy", Partition: "gpu"}, "it is for physics"},
+		{core.JobSpec{User: "cy", Partition: "lab", QOS: "normal"}, "is not allowed to use QOS normal"},
+		{core.JobSpec{User: "cy", Partition: "gpu"}, "allowed: physics"},
 		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 7 * day}, ""}, // her own limit replaces her account's
-		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 8 * day}, "at most 168h"},
+		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 8 * day}, "maximum time limit of 168h"},
 		{core.JobSpec{User: "ann", Partition: "staff"}, "inactive"},
-		{core.JobSpec{User: "ann", Partition: "admin"}, "it is for root"},
+		{core.JobSpec{User: "ann", Partition: "admin"}, "allowed: root"},
 		{core.JobSpec{User: "ann", Nodes: 5}, "at most 4 nodes"},
 		{core.JobSpec{User: "bob"}, ""},
-		{core.JobSpec{User: "bob", Partition: "gpu"}, "takes no jobs of user bob"},
+		{core.JobSpec{User: "bob", Partition: "gpu"}, "does not allow user bob"},
 	} {
 		job := test.job
 		job.Nodes, job.Tasks, job.CPUsPerTask = max(job.Nodes, 1), max(job.Nodes, 1), 1

@@ -75,11 +75,11 @@ func (l *Limiter) Begin(name string, limits Limits, admit func(closed func())) (
 func (c *caller) exceeded(newConn bool) error {
 	switch {
 	case !c.bucket.Allow():
-		return core.Errorf(core.Exhausted, "%s asks more than %v times a second: ask less often, or for more at once", c.name, c.limits.Rate)
+		return core.Errorf(core.Exhausted, "rate limit exceeded for %s (%v requests/s): slow down or batch requests", c.name, c.limits.Rate)
 	case c.used.Requests > c.limits.Requests:
-		return core.Errorf(core.Exhausted, "%s has %d requests under way already: wait for some of them", c.name, c.limits.Requests)
+		return core.Errorf(core.Exhausted, "concurrent request limit exceeded for %s (%d): wait for some to finish", c.name, c.limits.Requests)
 	case newConn && c.used.Connections >= c.limits.Connections:
-		return core.Errorf(core.Exhausted, "%s has %d connections already: close some, or use them for more than one request", c.name, c.limits.Connections)
+		return core.Errorf(core.Exhausted, "connection limit exceeded for %s (%d): close or reuse connections", c.name, c.limits.Connections)
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (q *Request) addBytes(n int) error {
 	q.bytes += n
 	q.caller.used.Bytes += n
 	if q.caller.used.Bytes > q.caller.limits.Bytes {
-		return rpc.ToStatus(core.Errorf(core.Exhausted, "the requests of %s that are under way have more than %d MiB: send less at once", q.caller.name, q.caller.limits.Bytes>>20))
+		return rpc.ToStatus(core.Errorf(core.Exhausted, "in-flight request size limit exceeded for %s (%d MiB): send less at once", q.caller.name, q.caller.limits.Bytes>>20))
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (s Token) Hash() string {
 func ParseToken(text string) (Token, error) {
 	parts := strings.Split(strings.TrimSpace(text), "_")
 	if len(parts) != 4 || parts[0] != TokenPrefix || parts[1] == "" || len(parts[2]) < 26 || len(parts[3]) < 32 {
-		return Token{}, core.Errorf(core.Denied, "that is no token: one begins with %s_ and has four parts", TokenPrefix)
+		return Token{}, core.Errorf(core.Denied, "invalid token: a token starts with %s_ and has four parts", TokenPrefix)
 	}
 	return Token{ID: parts[1], key: parts[2], Pin: parts[3]}, nil
 }

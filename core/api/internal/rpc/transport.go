@@ -81,7 +81,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 		o.TLS = (&pki.Trust{Pin: token.Pin}).Client(nil)
 	}
 	if _, _, err := net.SplitHostPort(host); err != nil {
-		return nil, core.Errorf(core.Invalid, "address %q is neither host:port nor unix:/path", address)
+		return nil, core.Errorf(core.Invalid, "invalid address %q: use host:port or unix:/path", address)
 	}
 	dial := dialer((&net.Dialer{Timeout: dialTimeout}).DialContext)
 	if o.TLS != nil {

@@ -93,7 +93,7 @@ func (u Upload[H, Q, A]) Receive(stream *connect.ClientStream[Q]) (header *H, da
 		chunk := u.getChunk(stream.Msg())
 		if len(data)+len(chunk) > u.maxBytes {
 			return nil, nil, core.Errorf(core.Exhausted,
-				"the %s has more than %d MiB, which is the limit", u.noun, u.maxBytes>>20)
+				"%s too large: the limit is %d MiB", u.noun, u.maxBytes>>20)
 		}
 		data = append(data, chunk...)
 	}

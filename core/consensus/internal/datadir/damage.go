@@ -11,7 +11,7 @@ import (
 var ErrCorrupt = errors.New("corrupt")
 
 // ErrMissing reports that a required file does not exist. It wraps ErrCorrupt.
-var ErrMissing = fmt.Errorf("%w: the file is gone", ErrCorrupt)
+var ErrMissing = fmt.Errorf("%w: the file is missing", ErrCorrupt)
 
 // Damage describes one corrupt or missing part of a data directory.
 type Damage struct {

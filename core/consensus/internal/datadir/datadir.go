@@ -14,7 +14,7 @@ import (
 )
 
 // ErrLocked reports that another process uses the data directory.
-var ErrLocked = errors.New("another process holds it")
+var ErrLocked = errors.New("locked by another process")
 
 // Names within a data directory.
 const (

@@ -69,11 +69,11 @@ func openVerified(dir, name, backend string) (*boltStore, Contents, error) {
 		return nil, contents, fmt.Errorf("open %s: %w", dir, err)
 	}
 	if owner := contents.Identity.Name; owner != name {
-		return nil, contents, fmt.Errorf("%s belongs to server %q, this one is %q: "+
+		return nil, contents, fmt.Errorf("%s belongs to controller %q, this one is %q: "+
 			"use another data directory, or the old name", path, owner, name)
 	}
 	if stored := contents.backend(); stored != "" && stored != backend {
-		return nil, contents, core.Errorf(core.Invalid, "%s keeps its log by %s, the configuration says %s: "+
+		return nil, contents, core.Errorf(core.Invalid, "%s uses the log store %s, but the configuration says %s: "+
 			"set raft.log_store back, or start with an empty directory and let this controller join the others again",
 			dir, stored, backend)
 	}
@@ -139,7 +139,7 @@ func createStore(dir, path string, id identity.Record) error {
 	if found, err := findLeftovers(dir); err != nil {
 		return err
 	} else if found != "" {
-		return fmt.Errorf("%w: %s there but %s is gone: restore it, or move %s away to start as a new server",
+		return fmt.Errorf("%w: %s present, but %s is missing: restore it, or move %s away to start as a new controller",
 			datadir.ErrCorrupt, found, datadir.StoreFile, dir)
 	}
 	tmp := path + ".new"
@@ -219,7 +219,7 @@ func (s *boltStore) init(readOnly bool) (err error) {
 // checkLength rejects a truncated file. Reading it through the memory map would raise SIGBUS.
 func (s *boltStore) checkLength(tx *bolt.Tx) error {
 	if size := tx.Size(); size > s.info.Size() {
-		return fmt.Errorf("%w: the file was cut short: %d bytes of %d", datadir.ErrCorrupt, s.info.Size(), size)
+		return fmt.Errorf("%w: the file is truncated to %d of %d bytes", datadir.ErrCorrupt, s.info.Size(), size)
 	}
 	return nil
 }
@@ -262,7 +262,7 @@ func checkSameFile(path string, before fs.FileInfo) (fs.FileInfo, error) {
 	case !os.SameFile(info, before):
 		return nil, fmt.Errorf("%s was replaced by another file", path)
 	case info.Size() < before.Size():
-		return nil, fmt.Errorf("%s was cut short: %d bytes of %d", path, info.Size(), before.Size())
+		return nil, fmt.Errorf("%s is truncated to %d of %d bytes", path, info.Size(), before.Size())
 	}
 	return info, nil
 }

@@ -160,7 +160,7 @@ func TestMissingStoreBesideSnapshotsIsRefused(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, datadir.SnapshotsDir, "1-2-3"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openBoltStore(dir, "a"); !errors.Is(err, datadir.ErrCorrupt) || !strings.Contains(err.Error(), "is gone") {
+	if _, err := openBoltStore(dir, "a"); !errors.Is(err, datadir.ErrCorrupt) || !strings.Contains(err.Error(), "is missing") {
 		t.Fatalf("error %v", err)
 	}
 }

@@ -49,10 +49,10 @@ func encodeRecord(entry *raft.Log) []byte {
 // decodeRecord verifies the record stored under index and copies it into entry.
 func decodeRecord(index uint64, b []byte, entry *raft.Log) error {
 	if len(b) < recordHeaderSize {
-		return fmt.Errorf("%w: record of %d bytes is cut short", datadir.ErrCorrupt, len(b))
+		return fmt.Errorf("%w: truncated record of %d bytes", datadir.ErrCorrupt, len(b))
 	}
 	if sum := recordChecksum(index, b); sum != binary.LittleEndian.Uint32(b) {
-		return fmt.Errorf("%w: checksum does not match", datadir.ErrCorrupt)
+		return fmt.Errorf("%w: checksum mismatch", datadir.ErrCorrupt)
 	}
 	if b[4] != recordVersion {
 		return fmt.Errorf("record version %d, this rowel reads %d", b[4], recordVersion)
@@ -60,7 +60,7 @@ func decodeRecord(index uint64, b []byte, entry *raft.Log) error {
 	body := b[recordHeaderSize:]
 	size := binary.LittleEndian.Uint32(b[22:])
 	if uint64(size) > uint64(len(body)) {
-		return fmt.Errorf("%w: %d bytes of data claimed, %d there", datadir.ErrCorrupt, size, len(body))
+		return fmt.Errorf("%w: %d bytes of data declared, %d present", datadir.ErrCorrupt, size, len(body))
 	}
 	*entry = raft.Log{Index: index, Type: raft.LogType(b[5]), Term: binary.LittleEndian.Uint64(b[6:])}
 	if appended := binary.LittleEndian.Uint64(b[14:]); appended != 0 {
@@ -88,7 +88,7 @@ func addChecksum(value []byte) []byte {
 // stripChecksum verifies the output of addChecksum and returns a copy of the value. name is used in errors.
 func stripChecksum(name string, b []byte) ([]byte, error) {
 	if len(b) < 4 || binary.LittleEndian.Uint32(b) != crc32.Checksum(b[4:], castagnoli) {
-		return nil, fmt.Errorf("%s: %w: checksum does not match", name, datadir.ErrCorrupt)
+		return nil, fmt.Errorf("%s: %w: checksum mismatch", name, datadir.ErrCorrupt)
 	}
 	return append([]byte{}, b[4:]...), nil
 }

@@ -111,7 +111,7 @@ func scanBolt(file io.ReaderAt, size int64, report *datadir.Report, visit func(R
 			}
 		default:
 			report.AddAt(datadir.StoreFile, offset, 0,
-				fmt.Errorf("%w: key %x in bucket %q is none of a store's", datadir.ErrCorrupt, key, bucket))
+				fmt.Errorf("%w: unknown key %x in bucket %q", datadir.ErrCorrupt, key, bucket))
 		}
 	})
 	c.Pages = scan.pages

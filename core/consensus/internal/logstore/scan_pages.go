@@ -72,7 +72,7 @@ func (s *pageScan) run() {
 		return
 	}
 	if length := int64(s.end) * s.pageSize; length > s.size {
-		s.corrupt(s.size, "the file was cut short: %d bytes of %d", s.size, length)
+		s.corrupt(s.size, "the file is truncated to %d of %d bytes", s.size, length)
 	}
 	s.referenced = make([]bool, min(s.end, uint64(s.size/s.pageSize)+1))
 	s.walk(root, keyRange{}, "", 0)
@@ -94,21 +94,21 @@ type meta struct {
 // silently fall back to an older state.
 func (s *pageScan) readMetas() (root uint64, ok bool) {
 	first, err0 := s.readMeta(0, 0)
-	second, err1 := first, errors.New("no page size to find it by")
+	second, err1 := first, errors.New("page size unknown")
 	at := first.pageSize
 	if err0 == nil {
 		second, err1 = s.readMeta(at, 1)
 	} else {
 		for at = minPageSize; at <= maxPageSize && err1 != nil; at *= 2 {
 			if second, err1 = s.readMeta(at, 1); err1 == nil && second.pageSize != at {
-				err1 = errors.New("page size does not match its place")
+				err1 = errors.New("page size does not match its offset")
 			}
 		}
 		at /= 2
 	}
 	switch {
 	case err0 != nil && err1 != nil:
-		s.corrupt(0, "this is no store: its first page is none (%w), and neither is its second", err0)
+		s.corrupt(0, "not a Raft store: both meta pages are invalid (%w)", err0)
 		return 0, false
 	case err0 != nil:
 		s.corrupt(0, "first meta page: %w: the newest write may be missing", err0)
@@ -137,17 +137,17 @@ func (s *pageScan) readMeta(at int64, id uint64) (m meta, err error) {
 	}
 	switch {
 	case native.Uint32(b) != boltMagic:
-		return m, errors.New("no bbolt file begins like this")
+		return m, errors.New("invalid bbolt magic number")
 	case native.Uint64(b[56:]) != sum.Sum64():
-		return m, errors.New("checksum does not match")
+		return m, errors.New("checksum mismatch")
 	case native.Uint32(b[4:]) != boltVersion:
 		return m, fmt.Errorf("bbolt file version %d, this rowel reads %d", native.Uint32(b[4:]), boltVersion)
 	case m.pageSize < minPageSize || m.pageSize > maxPageSize || m.pageSize&(m.pageSize-1) != 0:
 		return m, fmt.Errorf("page size %d", m.pageSize)
 	case native.Uint64(page[:]) != id || native.Uint16(page[8:]) != metaPage || m.txid%2 != id:
-		return m, errors.New("it stands in the place of the other, or of another page")
+		return m, errors.New("wrong page ID, type or transaction ID")
 	case native.Uint64(b[32:]) != noFreelist:
-		return m, errors.New("it has a list of free pages, which Rowel's stores have not")
+		return m, errors.New("it has a freelist, which Rowel's stores do not use")
 	}
 	return m, nil
 }
@@ -162,7 +162,7 @@ func (s *pageScan) walk(id uint64, keys keyRange, bucket string, depth int) {
 	at := int64(id) * s.pageSize
 	switch {
 	case id < 2 || id >= s.end:
-		s.corrupt(-1, "a page refers to page %d, which is none of %d", id, s.end)
+		s.corrupt(-1, "reference to page %d is out of range (%d pages)", id, s.end)
 		return
 	case id >= uint64(len(s.referenced)):
 		return // beyond the end of a truncated file, which is already reported
@@ -189,18 +189,18 @@ func (s *pageScan) readPage(id uint64, at int64) ([]byte, error) {
 		return nil, datadir.StripPath(err)
 	}
 	if other := native.Uint64(page); other != id {
-		return nil, fmt.Errorf("it says that it is page %d", other)
+		return nil, fmt.Errorf("its header has page ID %d", other)
 	}
 	overflow := uint64(native.Uint32(page[12:]))
 	if overflow == 0 {
 		return page, nil
 	}
 	if id+overflow >= uint64(len(s.referenced)) {
-		return nil, fmt.Errorf("it claims %d more pages than the file has", id+overflow+1-s.end)
+		return nil, fmt.Errorf("it extends %d pages beyond the end of the file", id+overflow+1-s.end)
 	}
 	for i := id + 1; i <= id+overflow; i++ {
 		if s.referenced[i] {
-			return nil, fmt.Errorf("it claims page %d, which is another's", i)
+			return nil, fmt.Errorf("it overlaps page %d", i)
 		}
 		s.referenced[i] = true
 	}
@@ -229,7 +229,7 @@ func (s *pageScan) readElements(page pageData, bucket string, depth int) {
 		return
 	}
 	if count == 0 && len(bytes.Trim(b[pageHeaderSize:min(len(b), pageHeaderSize+pageElementSize)], "\x00")) > 0 {
-		s.corrupt(page.at, "%s: no element, but something is where the first would be", page.name)
+		s.corrupt(page.at, "%s: the element count is 0, but the page is not empty", page.name)
 	}
 	previous, start := page.keys.low, pageHeaderSize+count*pageElementSize
 	for i := range count {
@@ -323,7 +323,7 @@ func (s *pageScan) readBucket(page pageData, e element, at int64, depth int) {
 	}
 	inside := e.value[bucketHeader:]
 	if len(inside) < pageHeaderSize || native.Uint16(inside[8:]) != leafPage {
-		s.corrupt(at, "%s: bucket %q is cut short", page.name, name)
+		s.corrupt(at, "%s: bucket %q is truncated", page.name, name)
 		return
 	}
 	s.readElements(pageData{bytes: inside, at: at + bucketHeader, name: fmt.Sprintf("bucket %q", name)}, name, depth+1)

@@ -97,7 +97,7 @@ func (s *segmentStore) init(dir string, id identity.Record) error {
 	})
 	if err == nil && last < s.highWater {
 		err = datadir.Damage{File: segmentsDir, Offset: -1}.Wrap(
-			fmt.Errorf("%w: it ends at entry %d, it had come to entry %d", datadir.ErrCorrupt, last, s.highWater))
+			fmt.Errorf("%w: it ends at entry %d, but had reached entry %d", datadir.ErrCorrupt, last, s.highWater))
 	}
 	return err
 }

@@ -138,9 +138,9 @@ func decodeWALHeader(b []byte) (h walHeader, err error) {
 	sum := binary.LittleEndian.Uint32(b[walHeaderBytes-4:])
 	switch {
 	case string(b[:8]) != walMagic:
-		return h, fmt.Errorf("%w: no write-ahead log begins like this", datadir.ErrCorrupt)
+		return h, fmt.Errorf("%w: invalid write-ahead log header", datadir.ErrCorrupt)
 	case sum != crc32.Checksum(b[:walHeaderBytes-4], castagnoli):
-		return h, fmt.Errorf("%w: checksum does not match", datadir.ErrCorrupt)
+		return h, fmt.Errorf("%w: checksum mismatch", datadir.ErrCorrupt)
 	}
 	return walHeader{
 		generation: binary.LittleEndian.Uint64(b[8:]), salt: binary.LittleEndian.Uint64(b[16:]), owner: string(b[24:56]),

@@ -136,16 +136,16 @@ func TestDamagedWriteAheadLogIsRefusedAndNotChanged(t *testing.T) {
 		damage func(*testing.T, string)
 		want   string
 	}{
-		"gone":                {storetest.Remove(walFile), "raft.wal: corrupt: the file is gone"},
+		"gone":                {storetest.Remove(walFile), "raft.wal: corrupt: the file is missing"},
 		"cut short":           {storetest.Rewrite(walFile, func(b []byte) []byte { return b[:walPage] }), "raft.wal: corrupt: it has 4096 bytes"},
-		"first header":        {storetest.FlipAt(walFile, 10), "raft.wal at byte 0: corrupt: checksum does not match"},
-		"second header":       {storetest.FlipAt(walFile, walPage+30), "raft.wal at byte 4096: corrupt: checksum does not match"},
+		"first header":        {storetest.FlipAt(walFile, 10), "raft.wal at byte 0: corrupt: checksum mismatch"},
+		"second header":       {storetest.FlipAt(walFile, walPage+30), "raft.wal at byte 4096: corrupt: checksum mismatch"},
 		"first batch":         {storetest.FlipAt(walFile, walStart+9), "raft.wal at byte 8192: corrupt: the entries before entry 3 cannot be read"},
 		"entry in the middle": {storetest.Flip(walFile, "entry 5"), "raft.wal at byte 16384: corrupt: the entries before entry 7 cannot be read"},
 		"of another store": {func(t *testing.T, dir string) {
 			storetest.Must(t, createWAL(dir, identity.RandomID()))
 		}, "it is the write-ahead log of another store"},
-		"store gone": {storetest.Remove(datadir.StoreFile), "a write-ahead log is there but raft.db is gone"},
+		"store gone": {storetest.Remove(datadir.StoreFile), "a write-ahead log is present, but raft.db is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := storetest.CopyDir(t, intact)

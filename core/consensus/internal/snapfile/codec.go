@@ -85,7 +85,7 @@ func (s *SnapshotReader) Read(b []byte) (int, error) {
 		return n, err
 	case err == io.EOF:
 		if _, err := s.compressed.ReadByte(); err == nil {
-			return n, fmt.Errorf("snapshot: %w: bytes follow the state", datadir.ErrCorrupt)
+			return n, fmt.Errorf("snapshot: %w: trailing data after the state", datadir.ErrCorrupt)
 		} else if err != io.EOF {
 			return n, err
 		}
@@ -133,7 +133,7 @@ func (s *checksumReader) Read(b []byte) (int, error) {
 	if n < 0 {
 		s.err = fmt.Errorf("snapshot: %w: %w", datadir.ErrCorrupt, io.ErrUnexpectedEOF)
 	} else if string(window) != string(s.sum.Sum(nil)) {
-		s.err = fmt.Errorf("snapshot: %w: the SHA-256 does not match", datadir.ErrCorrupt)
+		s.err = fmt.Errorf("snapshot: %w: SHA-256 mismatch", datadir.ErrCorrupt)
 	}
 	return 0, s.err
 }

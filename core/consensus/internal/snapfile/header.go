@@ -72,7 +72,7 @@ func readHeader(r io.Reader) (SnapshotHeader, error) {
 		return readHeaderV1(r)
 	}
 	return SnapshotHeader{},
-		fmt.Errorf("snapshot header: starts with %q: it is no snapshot, or of a newer version than this one", magic)
+		fmt.Errorf("snapshot header: starts with %q: not a snapshot, or written by a newer version", magic)
 }
 
 func readHeaderV2(r io.Reader) (SnapshotHeader, error) {
@@ -92,7 +92,7 @@ func readHeaderV2(r io.Reader) (SnapshotHeader, error) {
 	sum := crc32.Checksum([]byte(magicV2), crcTable)
 	sum = crc32.Update(crc32.Update(sum, crcTable, length[:]), crcTable, encoded)
 	if sum != stored {
-		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: checksum does not match", datadir.ErrCorrupt)
+		return SnapshotHeader{}, fmt.Errorf("snapshot header: %w: checksum mismatch", datadir.ErrCorrupt)
 	}
 	var label wire.SnapshotLabel
 	if err := proto.Unmarshal(encoded, &label); err != nil {

@@ -148,7 +148,7 @@ func readMeta(dir, name string) (meta metadata, err error) {
 		return meta, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err)
 	}
 	if meta.ID != name {
-		return meta, fmt.Errorf("%w: it is of snapshot %q", datadir.ErrCorrupt, meta.ID)
+		return meta, fmt.Errorf("%w: it belongs to snapshot %q", datadir.ErrCorrupt, meta.ID)
 	}
 	if meta.Version < raft.SnapshotVersionMin || meta.Version > raft.SnapshotVersionMax {
 		return meta,

@@ -48,7 +48,7 @@ func checkSnapshots(dir string, logger hclog.Logger) error {
 		case err != nil && i == 0:
 			return fmt.Errorf("open %s: %w", dir, err)
 		case err != nil:
-			logger.Warn("an old snapshot is damaged, nothing depends on it", "error", err)
+			logger.Warn("an old snapshot is corrupt but no longer needed", "error", err)
 		}
 	}
 	return nil

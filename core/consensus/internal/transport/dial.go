@@ -63,7 +63,7 @@ func (s *Stream) dialServer(id, address string, timeout time.Duration) (net.Conn
 	}
 	if reply.Cluster != h.Cluster || reply.ServerID != id {
 		_ = conn.Close()
-		return nil, fmt.Errorf("%s is server %s of cluster %q, not %s of cluster %q",
+		return nil, fmt.Errorf("%s is controller %s of cluster %q, not %s of cluster %q",
 			address, reply.ServerID, reply.Cluster, id, h.Cluster)
 	}
 	return conn, nil
@@ -108,7 +108,7 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, reply, fmt.Errorf("introduce to %s: %w", address, err)
+		return nil, reply, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	_ = conn.SetDeadline(time.Time{})
 	return conn, reply, nil

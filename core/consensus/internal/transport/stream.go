@@ -131,7 +131,7 @@ func (s *Stream) handleConn(pending *lobby.Guest) {
 	var h Hello
 	p, err := readFrame(conn, &h)
 	if err != nil {
-		s.cfg.Logger.Debug("closing connection that does not introduce itself",
+		s.cfg.Logger.Debug("closing connection without a valid handshake",
 			"addr", raw.RemoteAddr().String(), "error", err)
 		_ = conn.Close()
 		return
@@ -165,7 +165,7 @@ func (s *Stream) handleConn(pending *lobby.Guest) {
 // checkName returns an error if the peer's certificate names a different server than its handshake.
 func (s *Stream) checkName(conn net.Conn, serverID string) error {
 	if name := s.cfg.PeerName(conn); name != "" && name != identity.NameOf(serverID) {
-		return fmt.Errorf("server %s speaks with the certificate of %s", serverID, name)
+		return fmt.Errorf("controller %s presented the certificate of %s", serverID, name)
 	}
 	return nil
 }
