@@ -59,6 +59,10 @@ type JobSpec struct {
 	Origin *Origin `json:"-"` // nil: unknown; read it with From. It is stored from feature level 4
 }
 
+// DelegatedUID, as the UID of a submission, asks to submit the job for the user that User names. It requires the admin
+// role. The controller replaces it with that user's UID, or with 65534 if the user has no account there.
+const DelegatedUID = 1<<32 - 1
+
 // Origin is how a job was submitted. The client reports it, so it is for display only.
 type Origin struct {
 	Command string // the batch script's absolute path, or srun's program; empty for --wrap and standard input

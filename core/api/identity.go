@@ -267,6 +267,8 @@ func toID(text string) uint32 {
 func (s *Server) sign(id identity, job *core.JobSpec) error {
 	inCluster := id.local || id.Node != "" // the job's IDs are from a machine with the cluster's accounts
 	switch {
+	case job.UID == core.DelegatedUID:
+		return s.delegate(id, job)
 	case id.Anybody && !(inCluster && job.UID == id.UID):
 		return nil
 	case id.UID == noID:
@@ -282,6 +284,22 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 		return core.Errorf(core.Denied, "permission denied: user %s is not a member of the job's group %d", id.User, job.GID)
 	}
 	job.GID = id.GID // it named a group of the machine where it was written
+	return nil
+}
+
+// delegate makes a job that of the user whom it names, for an admin such as the Kubernetes operator.
+func (s *Server) delegate(id identity, job *core.JobSpec) error {
+	const nobody = 65534
+	if id.Role < core.RoleAdmin {
+		return core.Errorf(core.Denied, "permission denied: user %s needs the admin role to submit jobs for user %.80q; see rights.admins in the specification", id.User, job.User)
+	}
+	job.UID, job.GID = s.accounts.find(job.User)
+	switch {
+	case job.UID == 0 || job.User == "root":
+		return core.Errorf(core.Denied, "permission denied: jobs cannot be submitted for %s, a superuser; name another user", job.User)
+	case job.UID == noID:
+		job.UID, job.GID = nobody, nobody
+	}
 	return nil
 }
 

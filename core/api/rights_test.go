@@ -290,6 +290,8 @@ func TestJobsRunAsWhoSubmitsThem(t *testing.T) {
 		{"a user from elsewhere, who is another one there", remote, 501, 20, "7001:7001"},
 		{"root for a user", identity{User: "root", Role: core.RoleAdmin, local: true, Anybody: true}, 7001, 7001, "7001:7001"},
 		{"an admin without an account on the controller", identity{User: "eve", UID: noID, GID: noID, Role: core.RoleAdmin}, 0, 0, "not found on controller ctl-1"},
+		{"a user for another", remote, core.DelegatedUID, 0, "needs the admin role"},
+		{"an admin for a user without an account", identity{User: "eve", UID: noID, GID: noID, Role: core.RoleAdmin}, core.DelegatedUID, 0, "65534:65534"},
 	} {
 		spec := core.JobSpec{User: "anna", UID: tc.uid, GID: tc.gid}
 		got := fmt.Sprint(r.server.sign(tc.id, &spec))
