@@ -179,6 +179,9 @@ proto: ## generate core/wire and docs/api.md from the .proto files, and the Rowe
 	go run mvdan.cc/gofumpt@$(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
 	cd kubernetes && go run sigs.k8s.io/controller-tools/cmd/controller-gen@$(CONTROLLER) object \
 		crd:maxDescLen=200 paths=./api/... output:crd:dir=../deploy/kubernetes/operator
+	@# The generated schema admits exponents and integers that Go cannot decode.
+	sed -i -e 's/(\[eE\].*\$$$$/([eE][-+]?[0-9]{1,2}))?$$/' -e 's/^\( *\)format: int32$$/&\n\1maximum: 2147483647/' \
+		deploy/kubernetes/operator/rowel.dev_roweljobs.yaml
 
 plugins: $(SHIPPED) $(EMBEDDED) $(CHECKSUMS) ## build the shipped plugins to WebAssembly
 

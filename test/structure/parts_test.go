@@ -39,10 +39,10 @@ var parts = []part{
 		"core/scaffold":   3,
 		"core/simulation": 5, "core/trial": 5,
 		"cmd/rowel":                     7,
-		"kubernetes/api":                7,
-		"kubernetes/node":               8,
-		"kubernetes/operator":           9,
-		"kubernetes/cmd/rowel-operator": 10,
+		"kubernetes/api":                8,
+		"kubernetes/node":               9,
+		"kubernetes/operator":           10,
+		"kubernetes/cmd/rowel-operator": 11,
 	}},
 }
 

@@ -37,9 +37,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: |-
-          RowelJob is a job that a Rowel cluster schedules and that runs as pods, one on each of
-          its nodes. Deleting it cancels the job.
+        description: RowelJob is a job that Rowel schedules and that runs as one pod
+          on each of its nodes. Deleting it cancels the job.
         properties:
           apiVersion:
             description: |-
@@ -57,48 +56,50 @@ spec:
           metadata:
             type: object
           spec:
-            description: RowelJobSpec is what is asked for. It cannot be changed once
-              it was submitted.
+            description: RowelJobSpec describes the job and its pods. It is immutable.
             properties:
               account:
-                description: Account that pays; without it the submitter's default.
+                description: Account is charged for the job. The default is the namespace's
+                  first account, or else its user's default account.
                 type: string
               args:
-                description: Args of the command.
+                description: Args are the arguments of the command.
                 items:
                   type: string
                 type: array
               array:
-                description: 'Array of indices as sbatch has them, such as "0-15%4":
-                  so many jobs, told apart by ROWEL_ARRAY_TASK_ID.'
+                description: Array lists the indices of a job array as sbatch --array
+                  does, such as "0-15%4". ROWEL_ARRAY_TASK_ID holds an element's index.
                 type: string
               command:
-                description: Command in place of the image's own.
+                description: Command replaces the image's entrypoint.
                 items:
                   type: string
                 type: array
               cpus:
                 default: 1
-                description: CPUs of one task.
+                description: CPUs is the number of CPUs per task.
                 format: int32
+                maximum: 2147483647
                 minimum: 1
                 type: integer
               dependencies:
-                description: Dependencies that have to be met before the job starts.
+                description: Dependencies must be satisfied before the job starts.
                 items:
-                  description: |-
-                    Dependency is what a job waits for: another RowelJob of its namespace, or a job of the
-                    cluster by its number.
+                  description: Dependency names a RowelJob in the same namespace,
+                    or any Rowel job by its ID.
                   properties:
                     jobID:
-                      description: JobID of any job of the cluster.
+                      description: JobID is the ID of a Rowel job.
                       format: int64
+                      minimum: 1
                       type: integer
                     name:
-                      description: Name of a RowelJob in the same namespace.
+                      description: Name is the name of a RowelJob in the same namespace.
+                      minLength: 1
                       type: string
                     type:
-                      description: Type as sbatch --dependency has it.
+                      description: Type is the dependency type, as in sbatch --dependency.
                       enum:
                       - after
                       - afterany
@@ -110,12 +111,12 @@ spec:
                   - type
                   type: object
                   x-kubernetes-validations:
-                  - message: name a RowelJob or give a job's number, one of them
+                  - message: set exactly one of name and jobID
                     rule: has(self.name) != has(self.jobID)
                 type: array
               env:
-                description: 'Env is added to what describes the job: ROWEL_JOB_ID,
-                  ROWEL_NODEID, ROWEL_PEERS and Slurm''s names for the same.'
+                description: Env is added to the job's variables, such as ROWEL_JOB_ID,
+                  ROWEL_NODEID, ROWEL_PEERS and SLURM_JOB_ID.
                 items:
                   description: EnvVar represents an environment variable present in
                     a Container.
@@ -222,7 +223,7 @@ spec:
                               - type: string
                               description: Specifies the output format of the exposed
                                 resources, defaults to "1"
-                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                               x-kubernetes-int-or-string: true
                             resource:
                               description: 'Required: resource to select'
@@ -260,16 +261,18 @@ spec:
                   type: object
                 type: array
               gpus:
-                description: GPUs on each node.
+                description: GPUs is the number of GPUs per node.
                 format: int32
+                maximum: 2147483647
                 minimum: 0
                 type: integer
               image:
-                description: Image of every pod.
+                description: Image is the container image of every pod.
                 minLength: 1
                 type: string
               imagePullSecrets:
-                description: ImagePullSecrets of every pod.
+                description: ImagePullSecrets are the image pull secrets of every
+                  pod.
                 items:
                   description: |-
                     LocalObjectReference contains enough information to let you locate the
@@ -290,42 +293,385 @@ spec:
                 anyOf:
                 - type: integer
                 - type: string
-                description: Memory on each node, such as 4Gi.
-                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                description: Memory is the memory per node, such as 4Gi.
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                 x-kubernetes-int-or-string: true
               nodeSelector:
                 additionalProperties:
                   type: string
-                description: NodeSelector names labels that the job's nodes must have.
+                description: NodeSelector lists labels that the job's nodes must have.
                 type: object
               nodes:
                 default: 1
-                description: Nodes that the job takes at once, each with one pod.
+                description: Nodes is the number of nodes. Each runs one pod, and
+                  all are allocated together.
                 format: int32
+                maximum: 2147483647
                 minimum: 1
                 type: integer
               partition:
-                description: Partition of the Rowel cluster; without it the default
-                  one.
+                description: Partition is the Rowel partition. The default is the
+                  cluster's default partition.
                 type: string
+              podSecurityContext:
+                description: PodSecurityContext is the security context of every pod.
+                properties:
+                  appArmorProfile:
+                    description: |-
+                      appArmorProfile is the AppArmor options to use by the containers in this pod.
+                      Note that this field cannot be set when spec.os.name is windows.
+                    properties:
+                      localhostProfile:
+                        description: |-
+                          localhostProfile indicates a profile loaded on the node that should be used.
+                          The profile must be preconfigured on the node to work.
+                          Must match the loaded name of the profile.
+                        type: string
+                      type:
+                        description: |-
+                          type indicates which kind of AppArmor profile will be applied.
+                          Valid options are:
+                            Localhost - a profile pre-loaded on the node.
+                            RuntimeDefault - the container runtime's default profile.
+                        type: string
+                    required:
+                    - type
+                    type: object
+                  fsGroup:
+                    description: |-
+                      A special supplemental group that applies to all containers in a pod.
+                      Some volume types allow the Kubelet to change the ownership of that volume
+                      to be owned by the pod:
+
+                      1.
+                    format: int64
+                    type: integer
+                  fsGroupChangePolicy:
+                    description: |-
+                      fsGroupChangePolicy defines behavior of changing ownership and permission of the volume
+                      before being exposed inside Pod.
+                    type: string
+                  runAsGroup:
+                    description: |-
+                      The GID to run the entrypoint of the container process.
+                      Uses runtime default if unset.
+                      May also be set in SecurityContext.
+                    format: int64
+                    type: integer
+                  runAsNonRoot:
+                    description: Indicates that the container must run as a non-root
+                      user.
+                    type: boolean
+                  runAsUser:
+                    description: |-
+                      The UID to run the entrypoint of the container process.
+                      Defaults to user specified in image metadata if unspecified.
+                      May also be set in SecurityContext.
+                    format: int64
+                    type: integer
+                  seLinuxChangePolicy:
+                    description: |-
+                      seLinuxChangePolicy defines how the container's SELinux label is applied to all volumes used by the Pod.
+                      It has no effect on nodes that do not support SELinux or to volumes does not support SELinux.
+                    type: string
+                  seLinuxOptions:
+                    description: |-
+                      The SELinux context to be applied to all containers.
+                      If unspecified, the container runtime will allocate a random SELinux context for each
+                      container.  May also be set in SecurityContext.
+                    properties:
+                      level:
+                        description: Level is SELinux level label that applies to
+                          the container.
+                        type: string
+                      role:
+                        description: Role is a SELinux role label that applies to
+                          the container.
+                        type: string
+                      type:
+                        description: Type is a SELinux type label that applies to
+                          the container.
+                        type: string
+                      user:
+                        description: User is a SELinux user label that applies to
+                          the container.
+                        type: string
+                    type: object
+                  seccompProfile:
+                    description: |-
+                      The seccomp options to use by the containers in this pod.
+                      Note that this field cannot be set when spec.os.name is windows.
+                    properties:
+                      localhostProfile:
+                        description: |-
+                          localhostProfile indicates a profile defined in a file on the node should be used.
+                          The profile must be preconfigured on the node to work.
+                        type: string
+                      type:
+                        description: |-
+                          type indicates which kind of seccomp profile will be applied.
+                          Valid options are:
+
+                          Localhost - a profile defined in a file on the node should be used.
+                        type: string
+                    required:
+                    - type
+                    type: object
+                  supplementalGroups:
+                    description: |-
+                      A list of groups applied to the first process run in each container, in
+                      addition to the container's primary GID and fsGroup (if specified).
+                    items:
+                      format: int64
+                      type: integer
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  supplementalGroupsPolicy:
+                    description: |-
+                      Defines how supplemental groups of the first container processes are calculated.
+                      Valid values are "Merge" and "Strict". If not specified, "Merge" is used.
+                    type: string
+                  sysctls:
+                    description: |-
+                      Sysctls hold a list of namespaced sysctls used for the pod. Pods with unsupported
+                      sysctls (by the container runtime) might fail to launch.
+                      Note that this field cannot be set when spec.os.
+                    items:
+                      description: Sysctl defines a kernel parameter to be set
+                      properties:
+                        name:
+                          description: Name of a property to set
+                          type: string
+                        value:
+                          description: Value of a property to set
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  windowsOptions:
+                    description: |-
+                      The Windows specific settings applied to all containers.
+                      If unspecified, the options within a container's SecurityContext will be used.
+                    properties:
+                      gmsaCredentialSpec:
+                        description: |-
+                          GMSACredentialSpec is where the GMSA admission webhook
+                          (https://github.com/kubernetes-sigs/windows-gmsa) inlines the contents of the
+                          GMSA credential spec named by the GMSACredentialSpecName field.
+                        type: string
+                      gmsaCredentialSpecName:
+                        description: GMSACredentialSpecName is the name of the GMSA
+                          credential spec to use.
+                        type: string
+                      hostProcess:
+                        description: HostProcess determines if a container should
+                          be run as a 'Host Process' container.
+                        type: boolean
+                      runAsUserName:
+                        description: |-
+                          The UserName in Windows to run the entrypoint of the container process.
+                          Defaults to the user specified in image metadata if unspecified.
+                          May also be set in PodSecurityContext.
+                        type: string
+                    type: object
+                type: object
               qos:
-                description: QOS, whose limits and priority hold; without it the account's
-                  default.
+                description: QOS sets the job's limits and priority. The default is
+                  the account's default QOS.
                 type: string
+              requeue:
+                description: Requeue true requeues the job after a node failure or
+                  an eviction. False forbids every requeue, also by preemption.
+                type: boolean
+              runtimeClassName:
+                description: RuntimeClassName is the runtime class of every pod.
+                type: string
+              securityContext:
+                description: SecurityContext is the security context of the job's
+                  container.
+                properties:
+                  allowPrivilegeEscalation:
+                    description: |-
+                      AllowPrivilegeEscalation controls whether a process can gain more
+                      privileges than its parent process. This bool directly controls if
+                      the no_new_privs flag will be set on the container process.
+                    type: boolean
+                  appArmorProfile:
+                    description: |-
+                      appArmorProfile is the AppArmor options to use by this container. If set, this profile
+                      overrides the pod's appArmorProfile.
+                      Note that this field cannot be set when spec.os.name is windows.
+                    properties:
+                      localhostProfile:
+                        description: |-
+                          localhostProfile indicates a profile loaded on the node that should be used.
+                          The profile must be preconfigured on the node to work.
+                          Must match the loaded name of the profile.
+                        type: string
+                      type:
+                        description: |-
+                          type indicates which kind of AppArmor profile will be applied.
+                          Valid options are:
+                            Localhost - a profile pre-loaded on the node.
+                            RuntimeDefault - the container runtime's default profile.
+                        type: string
+                    required:
+                    - type
+                    type: object
+                  capabilities:
+                    description: |-
+                      The capabilities to add/drop when running containers.
+                      Defaults to the default set of capabilities granted by the container runtime.
+                      Note that this field cannot be set when spec.os.name is windows.
+                    properties:
+                      add:
+                        description: Added capabilities
+                        items:
+                          description: Capability represent POSIX capabilities type
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      drop:
+                        description: Removed capabilities
+                        items:
+                          description: Capability represent POSIX capabilities type
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  privileged:
+                    description: |-
+                      Run container in privileged mode.
+                      Processes in privileged containers are essentially equivalent to root on the host.
+                      Defaults to false.
+                      Note that this field cannot be set when spec.os.name is windows.
+                    type: boolean
+                  procMount:
+                    description: |-
+                      procMount denotes the type of proc mount to use for the containers.
+                      The default value is Default which uses the container runtime defaults for
+                      readonly paths and masked paths.
+                    type: string
+                  readOnlyRootFilesystem:
+                    description: |-
+                      Whether this container has a read-only root filesystem.
+                      Default is false.
+                      Note that this field cannot be set when spec.os.name is windows.
+                    type: boolean
+                  runAsGroup:
+                    description: |-
+                      The GID to run the entrypoint of the container process.
+                      Uses runtime default if unset.
+                      May also be set in PodSecurityContext.
+                    format: int64
+                    type: integer
+                  runAsNonRoot:
+                    description: Indicates that the container must run as a non-root
+                      user.
+                    type: boolean
+                  runAsUser:
+                    description: |-
+                      The UID to run the entrypoint of the container process.
+                      Defaults to user specified in image metadata if unspecified.
+                      May also be set in PodSecurityContext.
+                    format: int64
+                    type: integer
+                  seLinuxOptions:
+                    description: |-
+                      The SELinux context to be applied to the container.
+                      If unspecified, the container runtime will allocate a random SELinux context for each
+                      container.  May also be set in PodSecurityContext.
+                    properties:
+                      level:
+                        description: Level is SELinux level label that applies to
+                          the container.
+                        type: string
+                      role:
+                        description: Role is a SELinux role label that applies to
+                          the container.
+                        type: string
+                      type:
+                        description: Type is a SELinux type label that applies to
+                          the container.
+                        type: string
+                      user:
+                        description: User is a SELinux user label that applies to
+                          the container.
+                        type: string
+                    type: object
+                  seccompProfile:
+                    description: |-
+                      The seccomp options to use by this container. If seccomp options are
+                      provided at both the pod & container level, the container options
+                      override the pod options.
+                    properties:
+                      localhostProfile:
+                        description: |-
+                          localhostProfile indicates a profile defined in a file on the node should be used.
+                          The profile must be preconfigured on the node to work.
+                        type: string
+                      type:
+                        description: |-
+                          type indicates which kind of seccomp profile will be applied.
+                          Valid options are:
+
+                          Localhost - a profile defined in a file on the node should be used.
+                        type: string
+                    required:
+                    - type
+                    type: object
+                  windowsOptions:
+                    description: |-
+                      The Windows specific settings applied to all containers.
+                      If unspecified, the options from the PodSecurityContext will be used.
+                    properties:
+                      gmsaCredentialSpec:
+                        description: |-
+                          GMSACredentialSpec is where the GMSA admission webhook
+                          (https://github.com/kubernetes-sigs/windows-gmsa) inlines the contents of the
+                          GMSA credential spec named by the GMSACredentialSpecName field.
+                        type: string
+                      gmsaCredentialSpecName:
+                        description: GMSACredentialSpecName is the name of the GMSA
+                          credential spec to use.
+                        type: string
+                      hostProcess:
+                        description: HostProcess determines if a container should
+                          be run as a 'Host Process' container.
+                        type: boolean
+                      runAsUserName:
+                        description: |-
+                          The UserName in Windows to run the entrypoint of the container process.
+                          Defaults to the user specified in image metadata if unspecified.
+                          May also be set in PodSecurityContext.
+                        type: string
+                    type: object
+                type: object
               serviceAccountName:
-                description: ServiceAccountName of every pod.
+                description: ServiceAccountName is the service account of every pod.
                 type: string
               tasks:
-                description: Tasks over all nodes, each with its CPUs; without it
-                  one for each node.
+                description: Tasks is the number of tasks on all nodes. The default
+                  is one per node.
                 format: int32
+                maximum: 2147483647
                 minimum: 1
                 type: integer
               timeLimit:
-                description: TimeLimit, such as 1h30m; without it that of the partition.
-                type: string
+                description: TimeLimit has units (90m, 1h30m, 2d) or one of Slurm's
+                  forms (minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S, UNLIMITED). The
+                  default is the partition's.
+                maxLength: 64
+                x-kubernetes-int-or-string: true
+                x-kubernetes-validations:
+                - message: 'invalid time limit: use units (90m, 1h30m, 2d) or one
+                    of Slurm''s forms (minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S, UNLIMITED)'
+                  rule: 'type(self) == int ? self >= 0 : self.matches(''^(([0-9]+-)?[0-9]+(:[0-9]+){0,2}|[+]?([0-9]+d)?(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+|[+]?[0-9]+d|(?i:unlimited|infinite))$'')'
               tolerations:
-                description: Tolerations of every pod.
+                description: Tolerations are the tolerations of every pod.
                 items:
                   description: |-
                     The pod this Toleration is attached to tolerates any taint that matches
@@ -360,7 +706,7 @@ spec:
                   type: object
                 type: array
               volumeMounts:
-                description: VolumeMounts says where.
+                description: VolumeMounts are the mounts of the job's container.
                 items:
                   description: VolumeMount describes a mounting of a Volume within
                     a container.
@@ -415,7 +761,7 @@ spec:
                   type: object
                 type: array
               volumes:
-                description: Volumes that pods can mount.
+                description: Volumes are the volumes of every pod.
                 items:
                   description: Volume represents a named volume in a pod that may
                     be accessed by any container in the pod.
@@ -438,6 +784,7 @@ spec:
                             If omitted, the default is to mount by volume name.
                             Examples: For volume /dev/sda1, you specify the partition as "1".
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         readOnly:
                           description: |-
@@ -616,6 +963,7 @@ spec:
                             defaultMode is optional: mode bits used to set permissions on created files by default.
                             Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         defaultUser:
                           description: |-
@@ -639,6 +987,7 @@ spec:
                                   mode is Optional: mode bits used to set permissions on this file.
                                   Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                                 format: int32
+                                maximum: 2147483647
                                 type: integer
                               path:
                                 description: |-
@@ -728,6 +1077,7 @@ spec:
                             Optional: mode bits to use on created files by default. Must be a
                             Optional: mode bits used to set permissions on created files by default.
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         defaultUser:
                           description: |-
@@ -763,6 +1113,7 @@ spec:
                                   Optional: mode bits used to set permissions on this file, must be an octal value
                                   between 0000 and 0777 or a decimal value between 0 and 511.
                                 format: int32
+                                maximum: 2147483647
                                 type: integer
                               path:
                                 description: 'Required: Path is  the relative path
@@ -786,7 +1137,7 @@ spec:
                                     - type: string
                                     description: Specifies the output format of the
                                       exposed resources, defaults to "1"
-                                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                                     x-kubernetes-int-or-string: true
                                   resource:
                                     description: 'Required: resource to select'
@@ -824,6 +1175,7 @@ spec:
                             notation (e.g., 0755, 01777). Must be a value between 0000 and 01777.
                             If not specified, defaults to 0777.
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         sizeLimit:
                           anyOf:
@@ -832,7 +1184,7 @@ spec:
                           description: |-
                             sizeLimit is the total amount of local storage required for this EmptyDir volume.
                             The size limit is also applicable for memory medium.
-                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                           x-kubernetes-int-or-string: true
                       type: object
                     ephemeral:
@@ -926,7 +1278,7 @@ spec:
                                         anyOf:
                                         - type: integer
                                         - type: string
-                                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                                         x-kubernetes-int-or-string: true
                                       description: |-
                                         Limits describes the maximum amount of compute resources allowed.
@@ -937,7 +1289,7 @@ spec:
                                         anyOf:
                                         - type: integer
                                         - type: string
-                                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                                         x-kubernetes-int-or-string: true
                                       description: Requests describes the minimum
                                         amount of compute resources required.
@@ -1026,6 +1378,7 @@ spec:
                         lun:
                           description: 'lun is Optional: FC target lun number'
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         readOnly:
                           description: |-
@@ -1127,6 +1480,7 @@ spec:
                             If omitted, the default is to mount by volume name.
                             Examples: For volume /dev/sda1, you specify the partition as "1".
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         pdName:
                           description: |-
@@ -1258,6 +1612,7 @@ spec:
                         lun:
                           description: lun represents iSCSI Target Lun number.
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         portals:
                           description: |-
@@ -1394,6 +1749,7 @@ spec:
                             defaultMode are the mode bits used to set permissions on created files by default.
                             Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         defaultUser:
                           description: |-
@@ -1515,6 +1871,7 @@ spec:
                                             mode is Optional: mode bits used to set permissions on this file.
                                             Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                                           format: int32
+                                          maximum: 2147483647
                                           type: integer
                                         path:
                                           description: |-
@@ -1584,6 +1941,7 @@ spec:
                                             Optional: mode bits used to set permissions on this file, must be an octal value
                                             between 0000 and 0777 or a decimal value between 0 and 511.
                                           format: int32
+                                          maximum: 2147483647
                                           type: integer
                                         path:
                                           description: 'Required: Path is  the relative
@@ -1609,7 +1967,7 @@ spec:
                                               description: Specifies the output format
                                                 of the exposed resources, defaults
                                                 to "1"
-                                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE][-+]?[0-9]{1,2}))?$
                                               x-kubernetes-int-or-string: true
                                             resource:
                                               description: 'Required: resource to
@@ -1669,6 +2027,7 @@ spec:
                                       Kubelet copies this value verbatim into the PodCertificateRequests it
                                       generates for this projection.
                                     format: int32
+                                    maximum: 2147483647
                                     type: integer
                                   signerName:
                                     description: Kubelet's generated CSRs will be
@@ -1713,6 +2072,7 @@ spec:
                                             mode is Optional: mode bits used to set permissions on this file.
                                             Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                                           format: int32
+                                          maximum: 2147483647
                                           type: integer
                                         path:
                                           description: |-
@@ -1972,6 +2332,7 @@ spec:
                             defaultMode is Optional: mode bits used to set permissions on created files by default.
                             Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                           format: int32
+                          maximum: 2147483647
                           type: integer
                         defaultUser:
                           description: |-
@@ -1995,6 +2356,7 @@ spec:
                                   mode is Optional: mode bits used to set permissions on this file.
                                   Must be an octal value between 0000 and 0777 or a decimal value between 0 and 511.
                                 format: int32
+                                maximum: 2147483647
                                 type: integer
                               path:
                                 description: |-
@@ -2098,21 +2460,21 @@ spec:
                   type: object
                 type: array
               workingDir:
-                description: WorkingDir in place of the image's own.
+                description: WorkingDir replaces the image's working directory.
                 type: string
             required:
             - image
             type: object
             x-kubernetes-validations:
-            - message: 'a job that was submitted cannot be changed: delete it and
-                make another'
+            - message: 'the spec of a RowelJob is immutable: delete the RowelJob and
+                create it again'
               rule: self == oldSelf
           status:
-            description: RowelJobStatus is what the cluster says of the job.
+            description: RowelJobStatus is the job's state in the Rowel cluster.
             properties:
               conditions:
-                description: Conditions are Submitted, and Complete or Failed once
-                  the job is over.
+                description: Conditions are Submitted, and Complete or Failed when
+                  the job has finished.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2167,37 +2529,39 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               endedAt:
-                description: EndedAt is when it was over.
+                description: EndedAt is when the job finished.
                 format: date-time
                 type: string
               exitCode:
-                description: ExitCode once it is over.
+                description: ExitCode is set when the job has finished.
                 format: int32
+                maximum: 2147483647
                 type: integer
               jobID:
-                description: JobID is the job's number in the Rowel cluster.
+                description: JobID is the job's ID in the Rowel cluster.
                 format: int64
                 type: integer
               message:
-                description: Message says why it waits, or how it ended.
+                description: Message is the reason for the state.
                 type: string
               nodes:
-                description: Nodes that it has or had, in rank order.
+                description: Nodes are the job's nodes, in rank order.
                 items:
                   type: string
                 type: array
               pods:
-                description: Pods that run it or ran it last.
+                description: Pods are the names of the job's pods, 1,000 at most.
                 items:
                   type: string
                 type: array
               startedAt:
-                description: StartedAt is when it was given its nodes.
+                description: StartedAt is when the job's nodes were allocated.
                 format: date-time
                 type: string
               state:
-                description: State is Slurm's, such as PENDING, RUNNING, COMPLETED.
-                  Of an array it is that of the element with the most to tell.
+                description: State is the job state, such as PENDING, RUNNING or COMPLETED.
+                  An array shows a failed element, or else a running one, or else
+                  a pending one.
                 type: string
             type: object
         required:

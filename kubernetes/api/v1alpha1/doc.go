@@ -1,5 +1,5 @@
-// Package v1alpha1 is Rowel's API in Kubernetes: a RowelJob is a job of a Rowel cluster
-// that runs as pods. Its custom resource definition is generated from here: make proto.
+// Package v1alpha1 defines RowelJob, the custom resource for a Rowel job that runs as pods.
+// `make proto` generates the CRD from this package.
 //
 // +kubebuilder:object:generate=true
 // +groupName=rowel.dev
@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// GroupVersion is what every object of this package belongs to.
+// GroupVersion is the API group and version of this package.
 var GroupVersion = schema.GroupVersion{Group: "rowel.dev", Version: "v1alpha1"}
 
-// AddToScheme tells a scheme the types of this package.
+// AddToScheme registers the types of this package.
 func AddToScheme(scheme *runtime.Scheme) error {
 	scheme.AddKnownTypes(GroupVersion, &RowelJob{}, &RowelJobList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)

@@ -6,8 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// RowelJob is a job that a Rowel cluster schedules and that runs as pods, one on each of
-// its nodes. Deleting it cancels the job.
+// RowelJob is a job that Rowel schedules and that runs as one pod on each of its nodes. Deleting it cancels the job.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -25,116 +24,137 @@ type RowelJob struct {
 	Status RowelJobStatus `json:"status,omitempty"`
 }
 
-// RowelJobSpec is what is asked for. It cannot be changed once it was submitted.
+// RowelJobSpec describes the job and its pods. It is immutable.
 //
-// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="a job that was submitted cannot be changed: delete it and make another"
+// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="the spec of a RowelJob is immutable: delete the RowelJob and create it again"
 type RowelJobSpec struct {
-	// Image of every pod.
+	// Image is the container image of every pod.
 	// +kubebuilder:validation:MinLength=1
 	Image string `json:"image"`
-	// Command in place of the image's own.
+	// Command replaces the image's entrypoint.
 	Command []string `json:"command,omitempty"`
-	// Args of the command.
+	// Args are the arguments of the command.
 	Args []string `json:"args,omitempty"`
-	// Env is added to what describes the job: ROWEL_JOB_ID, ROWEL_NODEID, ROWEL_PEERS and Slurm's names for the same.
+	// Env is added to the job's variables, such as ROWEL_JOB_ID, ROWEL_NODEID, ROWEL_PEERS and SLURM_JOB_ID.
 	Env []corev1.EnvVar `json:"env,omitempty"`
-	// WorkingDir in place of the image's own.
+	// WorkingDir replaces the image's working directory.
 	WorkingDir string `json:"workingDir,omitempty"`
 
-	// Nodes that the job takes at once, each with one pod.
+	// Nodes is the number of nodes. Each runs one pod, and all are allocated together.
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
 	Nodes int32 `json:"nodes,omitempty"`
-	// Tasks over all nodes, each with its CPUs; without it one for each node.
+	// Tasks is the number of tasks on all nodes. The default is one per node.
 	// +kubebuilder:validation:Minimum=1
 	Tasks int32 `json:"tasks,omitempty"`
-	// CPUs of one task.
+	// CPUs is the number of CPUs per task.
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
 	CPUs int32 `json:"cpus,omitempty"`
-	// Memory on each node, such as 4Gi.
+	// Memory is the memory per node, such as 4Gi.
 	Memory *resource.Quantity `json:"memory,omitempty"`
-	// GPUs on each node.
+	// GPUs is the number of GPUs per node.
 	// +kubebuilder:validation:Minimum=0
 	GPUs int32 `json:"gpus,omitempty"`
-	// TimeLimit, such as 1h30m; without it that of the partition.
+	// TimeLimit has units (90m, 1h30m, 2d) or one of Slurm's forms (minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S, UNLIMITED). The default is the partition's.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:validation:XIntOrString
+	// +kubebuilder:validation:XValidation:rule=`type(self) == int ? self >= 0 : self.matches('^(([0-9]+-)?[0-9]+(:[0-9]+){0,2}|[+]?([0-9]+d)?(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+|[+]?[0-9]+d|(?i:unlimited|infinite))$')`,message="invalid time limit: use units (90m, 1h30m, 2d) or one of Slurm's forms (minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S, UNLIMITED)"
+	// +kubebuilder:validation:MaxLength=64
 	TimeLimit *metav1.Duration `json:"timeLimit,omitempty"`
+	// Requeue true requeues the job after a node failure or an eviction. False forbids every requeue, also by preemption.
+	Requeue *bool `json:"requeue,omitempty"`
 
-	// Partition of the Rowel cluster; without it the default one.
+	// Partition is the Rowel partition. The default is the cluster's default partition.
 	Partition string `json:"partition,omitempty"`
-	// Account that pays; without it the submitter's default.
+	// Account is charged for the job. The default is the namespace's first account, or else its user's default account.
 	Account string `json:"account,omitempty"`
-	// QOS, whose limits and priority hold; without it the account's default.
+	// QOS sets the job's limits and priority. The default is the account's default QOS.
 	QOS string `json:"qos,omitempty"`
-	// Array of indices as sbatch has them, such as "0-15%4": so many jobs, told apart by ROWEL_ARRAY_TASK_ID.
+	// Array lists the indices of a job array as sbatch --array does, such as "0-15%4". ROWEL_ARRAY_TASK_ID holds an element's index.
 	Array string `json:"array,omitempty"`
-	// Dependencies that have to be met before the job starts.
+	// Dependencies must be satisfied before the job starts.
 	Dependencies []Dependency `json:"dependencies,omitempty"`
 
-	// Volumes that pods can mount.
+	// Volumes are the volumes of every pod.
 	Volumes []corev1.Volume `json:"volumes,omitempty"`
-	// VolumeMounts says where.
+	// VolumeMounts are the mounts of the job's container.
 	VolumeMounts []corev1.VolumeMount `json:"volumeMounts,omitempty"`
-	// NodeSelector names labels that the job's nodes must have.
+	// NodeSelector lists labels that the job's nodes must have.
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
-	// Tolerations of every pod.
+	// Tolerations are the tolerations of every pod.
 	Tolerations []corev1.Toleration `json:"tolerations,omitempty"`
-	// ServiceAccountName of every pod.
+	// ServiceAccountName is the service account of every pod.
 	ServiceAccountName string `json:"serviceAccountName,omitempty"`
-	// ImagePullSecrets of every pod.
+	// ImagePullSecrets are the image pull secrets of every pod.
 	ImagePullSecrets []corev1.LocalObjectReference `json:"imagePullSecrets,omitempty"`
+	// RuntimeClassName is the runtime class of every pod.
+	RuntimeClassName *string `json:"runtimeClassName,omitempty"`
+	// SecurityContext is the security context of the job's container.
+	SecurityContext *corev1.SecurityContext `json:"securityContext,omitempty"`
+	// PodSecurityContext is the security context of every pod.
+	PodSecurityContext *corev1.PodSecurityContext `json:"podSecurityContext,omitempty"`
+
+	// DecodeError is set, and no other field is, if the stored spec could not be decoded. It is never stored.
+	DecodeError string `json:"-"`
 }
 
-// Dependency is what a job waits for: another RowelJob of its namespace, or a job of the
-// cluster by its number.
+// Dependency names a RowelJob in the same namespace, or any Rowel job by its ID.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.jobID)",message="name a RowelJob or give a job's number, one of them"
+// +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.jobID)",message="set exactly one of name and jobID"
 type Dependency struct {
-	// Type as sbatch --dependency has it.
+	// Type is the dependency type, as in sbatch --dependency.
 	// +kubebuilder:validation:Enum=after;afterany;afterok;afternotok;aftercorr
 	Type string `json:"type"`
-	// Name of a RowelJob in the same namespace.
+	// Name is the name of a RowelJob in the same namespace.
+	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name,omitempty"`
-	// JobID of any job of the cluster.
+	// JobID is the ID of a Rowel job.
+	// +kubebuilder:validation:Minimum=1
 	JobID int64 `json:"jobID,omitempty"`
 }
 
-// RowelJobStatus is what the cluster says of the job.
+// RowelJobStatus is the job's state in the Rowel cluster.
 type RowelJobStatus struct {
-	// JobID is the job's number in the Rowel cluster.
+	// JobID is the job's ID in the Rowel cluster.
 	JobID int64 `json:"jobID,omitempty"`
-	// State is Slurm's, such as PENDING, RUNNING, COMPLETED. Of an array it is that of the element with the most to tell.
+	// State is the job state, such as PENDING, RUNNING or COMPLETED. An array shows a failed element, or else a running one, or else a pending one.
 	State string `json:"state,omitempty"`
-	// Message says why it waits, or how it ended.
+	// Message is the reason for the state.
 	Message string `json:"message,omitempty"`
-	// Nodes that it has or had, in rank order.
+	// Nodes are the job's nodes, in rank order.
 	Nodes []string `json:"nodes,omitempty"`
-	// Pods that run it or ran it last.
+	// Pods are the names of the job's pods, 1,000 at most.
 	Pods []string `json:"pods,omitempty"`
-	// ExitCode once it is over.
+	// ExitCode is set when the job has finished.
 	ExitCode *int32 `json:"exitCode,omitempty"`
-	// StartedAt is when it was given its nodes.
+	// StartedAt is when the job's nodes were allocated.
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`
-	// EndedAt is when it was over.
+	// EndedAt is when the job finished.
 	EndedAt *metav1.Time `json:"endedAt,omitempty"`
-	// Conditions are Submitted, and Complete or Failed once the job is over.
+	// Conditions are Submitted, and Complete or Failed when the job has finished.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// Comment begins the comment of jobs that were submitted for a RowelJob; its namespace and
-// name follow.
+// Comment is the prefix of the comment of a RowelJob's job. NAMESPACE/NAME follows it.
 const Comment = "RowelJob "
 
-// The conditions of a RowelJob.
+// The condition types of a RowelJob.
 const (
-	Submitted = "Submitted" // the cluster has the job, or why not
-	Complete  = "Complete"  // it is over, and did what it should
-	Failed    = "Failed"    // it is over otherwise
+	Submitted = "Submitted" // Rowel accepted the job; if false, the message gives the reason
+	Complete  = "Complete"  // the job succeeded
+	Failed    = "Failed"    // the job failed, was cancelled or was rejected
 )
 
-// RowelJobList is a list of them.
+// The annotations that map a namespace to a tenant.
+const (
+	UserAnnotation     = "rowel.dev/user"     // the Rowel user who owns the namespace's jobs
+	AccountsAnnotation = "rowel.dev/accounts" // comma-separated accounts that they may use; the first is the default
+)
+
+// RowelJobList is a list of RowelJobs.
 //
 // +kubebuilder:object:root=true
 type RowelJobList struct {

@@ -114,6 +114,11 @@ func (in *RowelJobSpec) DeepCopyInto(out *RowelJobSpec) {
 		*out = new(metav1.Duration)
 		**out = **in
 	}
+	if in.Requeue != nil {
+		in, out := &in.Requeue, &out.Requeue
+		*out = new(bool)
+		**out = **in
+	}
 	if in.Dependencies != nil {
 		in, out := &in.Dependencies, &out.Dependencies
 		*out = make([]Dependency, len(*in))
@@ -151,6 +156,21 @@ func (in *RowelJobSpec) DeepCopyInto(out *RowelJobSpec) {
 		in, out := &in.ImagePullSecrets, &out.ImagePullSecrets
 		*out = make([]v1.LocalObjectReference, len(*in))
 		copy(*out, *in)
+	}
+	if in.RuntimeClassName != nil {
+		in, out := &in.RuntimeClassName, &out.RuntimeClassName
+		*out = new(string)
+		**out = **in
+	}
+	if in.SecurityContext != nil {
+		in, out := &in.SecurityContext, &out.SecurityContext
+		*out = new(v1.SecurityContext)
+		(*in).DeepCopyInto(*out)
+	}
+	if in.PodSecurityContext != nil {
+		in, out := &in.PodSecurityContext, &out.PodSecurityContext
+		*out = new(v1.PodSecurityContext)
+		(*in).DeepCopyInto(*out)
 	}
 }
 
