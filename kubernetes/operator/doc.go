@@ -1,3 +1,3 @@
-// Package operator keeps RowelJobs and the jobs of a Rowel cluster the same: what is made in
-// Kubernetes is submitted, what becomes of it is shown, what is deleted is cancelled.
+// Package operator reconciles RowelJobs: it submits each to the Rowel cluster as its namespace's tenant, copies the
+// job's state to the status, and cancels the job when the RowelJob is deleted. Package node runs the pods.
 package operator

@@ -8,10 +8,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/api/meta"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -25,11 +27,17 @@ import (
 const finalizer = "rowel.dev/cancel"
 
 const (
-	askAgain  = 5 * time.Second // nobody can answer, or nothing has changed
-	lookAgain = time.Second     // something is about to
+	slowPoll = 5 * time.Second // no change is expected
+	fastPoll = time.Second     // a change is expected
+
+	// No RowelJob can occupy more than one of the workers, or that one for longer than the timeout.
+	workers          = 8
+	reconcileTimeout = time.Minute
+
+	maxStatusPods = 1000 // an array can have more names than fit in an object
 )
 
-// Cluster is what the operator needs of a Rowel cluster. *api.Client has it.
+// Cluster is what the operator needs of a Rowel cluster. *api.Client implements it.
 type Cluster interface {
 	Submit(ctx context.Context, key string, jobs []core.Submission) (api.Submitted, error)
 	Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.Job, *core.Payload, error)
@@ -41,108 +49,102 @@ type Cluster interface {
 type Jobs struct {
 	client.Client
 	Cluster Cluster
+
+	// Events receives an Event for each change of a condition; nil: none are recorded.
+	Events events.EventRecorder
+	// DefaultUser owns the jobs of namespaces that name no user; empty: the user that Cluster authenticates as.
+	DefaultUser string
+	// RequireTenant instead keeps those jobs unsubmitted.
+	RequireTenant bool
 }
 
-// SetupWithManager has a manager call Reconcile whenever a RowelJob or one of its pods has
-// changed.
+// SetupWithManager has a manager call Reconcile whenever a RowelJob or one of its pods changes.
 func (r *Jobs) SetupWithManager(manager ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(manager).For(&v1alpha1.RowelJob{}).Owns(&corev1.Pod{}).Complete(r)
+	return ctrl.NewControllerManagedBy(manager).For(&v1alpha1.RowelJob{}).Owns(&corev1.Pod{}).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers, ReconciliationTimeout: reconcileTimeout}).Complete(r)
 }
 
-// Reconcile brings one RowelJob a step further.
+// Reconcile advances one RowelJob. It only patches: an update would rewrite the immutable spec in Go's spelling.
 func (r *Jobs) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	var job v1alpha1.RowelJob
 	if err := r.Get(ctx, request.NamespacedName, &job); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
+	before, step := job.Status.DeepCopy(), r.refresh
 	switch {
 	case !job.DeletionTimestamp.IsZero():
-		return r.release(ctx, &job)
-	case isOver(&job):
+		step = r.release
+	case isFinished(&job):
 		return reconcile.Result{}, nil
-	case controllerutil.AddFinalizer(&job, finalizer): // before anything is submitted that would have to be cancelled
-		return reconcile.Result{}, r.Update(ctx, &job)
+	case job.Status.JobID == 0:
+		step = r.submit
 	}
-	before := job.DeepCopy()
-	again, err := r.advance(ctx, &job)
-	if err != nil {
+	again, err := step(ctx, &job)
+	if err == nil {
+		err = r.writeStatus(ctx, &job, before)
+	}
+	switch {
+	case apierrors.IsConflict(err): // the cache had an old version
+		return reconcile.Result{RequeueAfter: fastPoll}, nil
+	case err != nil:
 		return reconcile.Result{}, err
-	}
-	if !equality.Semantic.DeepEqual(before.Status, job.Status) {
-		if err := r.Status().Patch(ctx, &job, client.MergeFrom(before)); err != nil {
-			return reconcile.Result{}, fmt.Errorf("write the status: %w", err)
-		}
 	}
 	return reconcile.Result{RequeueAfter: again}, nil
 }
 
-func isOver(job *v1alpha1.RowelJob) bool {
-	return meta.IsStatusConditionTrue(job.Status.Conditions, v1alpha1.Complete) || meta.IsStatusConditionTrue(job.Status.Conditions, v1alpha1.Failed)
+func (r *Jobs) writeStatus(ctx context.Context, job *v1alpha1.RowelJob, before *v1alpha1.RowelJobStatus) error {
+	if equality.Semantic.DeepEqual(before, &job.Status) {
+		return nil
+	}
+	old := job.DeepCopy()
+	old.Status = *before
+	if err := r.Status().Patch(ctx, job, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{})); err != nil {
+		return client.IgnoreNotFound(fmt.Errorf("write the status: %w", err))
+	}
+	r.announce(job, before)
+	return nil
 }
 
-// advance submits the job or learns what has become of it, writes that into its status, and
-// returns when to look again; 0: not at all.
-func (r *Jobs) advance(ctx context.Context, job *v1alpha1.RowelJob) (time.Duration, error) {
-	if job.Status.JobID == 0 {
-		return r.submit(ctx, job)
+// patchFinalizer adds or removes the finalizer.
+func (r *Jobs) patchFinalizer(ctx context.Context, job *v1alpha1.RowelJob, change func(client.Object, string) bool) error {
+	before := job.DeepCopy()
+	if !change(job, finalizer) {
+		return nil
 	}
+	return r.Patch(ctx, job, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+}
+
+// refresh copies the job's state to the status. Like every step, it returns when to poll again; 0: never.
+func (r *Jobs) refresh(ctx context.Context, job *v1alpha1.RowelJob) (time.Duration, error) {
 	records, err := r.records(ctx, core.JobID(job.Status.JobID))
 	if err != nil {
-		return askAgain, sparing(err, job)
+		job.Status.Message = clip(err.Error())
+		return slowPoll, nil
 	}
 	if len(records) == 0 {
-		conclude(job, v1alpha1.Failed, "Forgotten", fmt.Sprintf("the cluster does not know job %d any more", job.Status.JobID))
+		job.Status.Message = fmt.Sprintf("job %d not found in the Rowel cluster or its history", job.Status.JobID)
+		set(job, v1alpha1.Failed, metav1.ConditionTrue, "Forgotten", job.Status.Message)
 		return 0, nil
 	}
-	over := show(&job.Status, records)
-	pods, ended, err := r.pods(ctx, job, records)
+	finished := show(&job.Status, records)
+	pods, ended, err := r.pods(ctx, job)
 	job.Status.Pods = pods
 	switch {
 	case err != nil:
 		return 0, err
-	case over && job.Status.State == core.JobCompleted.String():
-		conclude(job, v1alpha1.Complete, "Completed", job.Status.Message)
+	case finished && job.Status.State == core.JobCompleted.String():
+		set(job, v1alpha1.Complete, metav1.ConditionTrue, "Completed", job.Status.Message)
 		return 0, nil
-	case over:
-		conclude(job, v1alpha1.Failed, "Ended", job.Status.State+" "+job.Status.Message)
+	case finished:
+		set(job, v1alpha1.Failed, metav1.ConditionTrue, "Ended", job.Status.State+" "+job.Status.Message)
 		return 0, nil
 	case ended:
-		return lookAgain, nil
+		return fastPoll, nil
 	}
-	return askAgain, nil
+	return slowPoll, nil
 }
 
-// submit queues the job. Its key is the object's own ID, so that however often it is tried
-// there is one job.
-func (r *Jobs) submit(ctx context.Context, job *v1alpha1.RowelJob) (time.Duration, error) {
-	dependencies, missing, err := dependenciesOf(ctx, r, job)
-	if err != nil {
-		return 0, err
-	}
-	if missing != "" {
-		wait(job, "Dependency", fmt.Sprintf("RowelJob %s is not submitted yet", missing))
-		return lookAgain, nil
-	}
-	submission, err := submissionOf(job, dependencies)
-	var submitted api.Submitted
-	if err == nil {
-		submitted, err = r.Cluster.Submit(ctx, string(job.UID), []core.Submission{submission})
-	}
-	switch {
-	case err == nil:
-		job.Status.JobID, job.Status.State, job.Status.Message = int64(submitted.Jobs[0]), core.JobPending.String(), ""
-		set(job, v1alpha1.Submitted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("it is job %d", submitted.Jobs[0]))
-		return lookAgain, nil
-	case temporary(err):
-		return askAgain, sparing(err, job)
-	}
-	set(job, v1alpha1.Submitted, metav1.ConditionFalse, "Refused", err.Error())
-	conclude(job, v1alpha1.Failed, "Refused", err.Error())
-	job.Status.Message = err.Error()
-	return 0, nil
-}
-
-// records returns what the cluster has of a job: nothing if it has forgotten it.
+// records returns a job or the elements of an array; none if the cluster has no record of it.
 func (r *Jobs) records(ctx context.Context, id core.JobID) ([]*core.Job, error) {
 	records, _, err := r.Cluster.Job(ctx, core.JobRef{ID: id}, false)
 	if core.KindOf(err) == core.NotFound {
@@ -151,11 +153,10 @@ func (r *Jobs) records(ctx context.Context, id core.JobID) ([]*core.Job, error) 
 	return records, err
 }
 
-// pods returns the names of the pods that the job has or had last, and whether one of them
-// is over.
-func (r *Jobs) pods(ctx context.Context, job *v1alpha1.RowelJob, records []*core.Job) (names []string, ended bool, err error) {
+// pods returns the names of the job's pods, and whether one of them has ended.
+func (r *Jobs) pods(ctx context.Context, job *v1alpha1.RowelJob) (names []string, ended bool, err error) {
 	var list corev1.PodList
-	if err := r.List(ctx, &list, client.InNamespace(job.Namespace)); err != nil {
+	if err := r.List(ctx, &list, client.InNamespace(job.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, false, fmt.Errorf("list its pods: %w", err)
 	}
 	for i := range list.Items {
@@ -166,38 +167,38 @@ func (r *Jobs) pods(ctx context.Context, job *v1alpha1.RowelJob, records []*core
 		}
 	}
 	slices.Sort(names)
-	return names, ended, nil
+	return names[:min(len(names), maxStatusPods)], ended, nil
 }
 
-// release cancels the job of an object that is being deleted, and lets the object go. It
-// waits for a cluster that does not answer, and for nothing else.
-func (r *Jobs) release(ctx context.Context, job *v1alpha1.RowelJob) (reconcile.Result, error) {
+// release cancels the job of a deleted RowelJob and removes the finalizer. It waits only for an unavailable cluster.
+func (r *Jobs) release(ctx context.Context, job *v1alpha1.RowelJob) (time.Duration, error) {
 	if !controllerutil.ContainsFinalizer(job, finalizer) {
-		return reconcile.Result{}, nil
+		return 0, nil
 	}
 	if err := r.cancel(ctx, job); temporary(err) {
-		before := job.DeepCopy()
-		_ = sparing(err, job)
-		return reconcile.Result{RequeueAfter: askAgain}, r.Status().Patch(ctx, job, client.MergeFrom(before))
+		job.Status.Message = clip(err.Error())
+		return slowPoll, nil
 	} else if err != nil {
-		log.FromContext(ctx).Error(err, "job not cancelled", "job", job.Status.JobID)
+		log.FromContext(ctx).Error(err, "cannot cancel the job of a deleted RowelJob", "job", job.Status.JobID)
 	}
-	controllerutil.RemoveFinalizer(job, finalizer)
-	return reconcile.Result{}, client.IgnoreNotFound(r.Update(ctx, job))
+	return 0, client.IgnoreNotFound(r.patchFinalizer(ctx, job, controllerutil.RemoveFinalizer))
 }
 
-// cancel ends the job, whatever is known of it here: who submitted it may have ended before
-// it could write the number down. Submitted again, held, it is the same job, or one that
-// never starts.
+// cancel cancels the job even if an operator exited before it could store the ID. Submitted again with the same key,
+// and held, it is either the same job or one that never starts.
 func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 	id := core.JobID(job.Status.JobID)
-	if isOver(job) {
+	if isFinished(job) {
 		return nil
 	}
 	if id == 0 {
-		submission, err := submissionOf(job, nil)
+		owner, err := r.tenantOf(ctx, job.Namespace)
 		if err != nil {
-			return nil // it never was one
+			return core.Errorf(core.Unavailable, "%w", err)
+		}
+		submission, err := submissionOf(job, owner, nil)
+		if err != nil {
+			return nil // it cannot have been submitted
 		}
 		submission.Spec.Hold = true
 		submitted, err := r.Cluster.Submit(ctx, string(job.UID), []core.Submission{submission})
@@ -206,42 +207,16 @@ func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 		}
 		id = submitted.Jobs[0]
 	}
-	// What the cluster says of this one job does not matter: that it is over, or not known.
+	// The result for this one job does not matter: it may be finished or unknown.
 	_, err := r.Cluster.Cancel(ctx, core.JobSelection{Refs: []core.JobRef{{ID: id}}})
 	return err
 }
 
-// temporary reports whether it is worth asking again.
+// temporary reports whether a retry can succeed.
 func temporary(err error) bool {
 	switch core.KindOf(err) {
 	case core.Unavailable, core.Unknown, core.NotLeader, core.Exhausted:
 		return err != nil
 	}
 	return false
-}
-
-// sparing shows an error that will pass, and returns any other.
-func sparing(err error, job *v1alpha1.RowelJob) error {
-	if !temporary(err) {
-		return err
-	}
-	wait(job, "Unreachable", err.Error())
-	return nil
-}
-
-func wait(job *v1alpha1.RowelJob, reason, message string) {
-	job.Status.Message = message
-	if job.Status.JobID == 0 {
-		set(job, v1alpha1.Submitted, metav1.ConditionFalse, reason, message)
-	}
-}
-
-func conclude(job *v1alpha1.RowelJob, condition, reason, message string) {
-	set(job, condition, metav1.ConditionTrue, reason, message)
-}
-
-func set(job *v1alpha1.RowelJob, condition string, status metav1.ConditionStatus, reason, message string) {
-	meta.SetStatusCondition(&job.Status.Conditions, metav1.Condition{
-		Type: condition, Status: status, Reason: reason, Message: message, ObservedGeneration: job.Generation,
-	})
 }

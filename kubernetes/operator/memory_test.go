@@ -47,6 +47,7 @@ func newMemory(t *testing.T) client.Client {
 	}
 	builder := fake.NewClientBuilder().WithScheme(newScheme(t)).WithInterceptorFuncs(api).WithStatusSubresource(&v1alpha1.RowelJob{}).
 		WithIndex(&v1alpha1.RowelJob{}, node.JobIndex, node.ByJob).WithIndex(&corev1.Pod{}, node.NodeIndex, node.ByNode)
+	builder.WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "science"}})
 	for _, name := range nodes {
 		node, status := newNode(name)
 		node.UID, node.Status = types.UID(name), status

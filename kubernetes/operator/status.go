@@ -22,7 +22,7 @@ func show(status *v1alpha1.RowelJobStatus, records []*core.Job) (over bool) {
 			tell = record
 		}
 	}
-	status.State, status.Message = tell.State.String(), tell.Message
+	status.State, status.Message = tell.State.String(), clip(tell.Message)
 	if status.Message == "" && tell.Reason != core.ReasonNone {
 		status.Message = tell.Reason.String()
 	}

@@ -8,48 +8,107 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 )
 
-// nobody owns jobs where the cluster does not say who submits them. What runs as whom is
-// for images and pods to say.
+// nobody is the UID of a job without a tenant in a cluster without authentication. Pods do not run with it.
 const nobody = 65534
 
-// submissionOf returns what the cluster is asked for. What runs stays in the RowelJob: the
-// cluster gets no image, environment or secret.
-func submissionOf(job *v1alpha1.RowelJob, dependencies []core.Dependency) (core.Submission, error) {
+const reasonDependency = "Dependency"
+
+// maxMemory is far beyond any node, and converts to bytes without overflow.
+var maxMemory = resource.MustParse("1Ei")
+
+// submit queues the job. The idempotency key is the object's UID, so retries never create a second job.
+func (r *Jobs) submit(ctx context.Context, job *v1alpha1.RowelJob) (time.Duration, error) {
+	if job.Spec.DecodeError != "" {
+		reject(job, "InvalidSpec", job.Spec.DecodeError)
+		return 0, nil
+	}
+	owner, err := r.tenantOf(ctx, job.Namespace)
+	if err != nil {
+		return 0, err
+	}
+	if r.RequireTenant && owner.user == "" {
+		postpone(job, "NoTenant", fmt.Sprintf("namespace %s is not mapped to a Rowel user: ask a cluster administrator to run "+
+			"kubectl annotate namespace %[1]s %s=USER", job.Namespace, v1alpha1.UserAnnotation))
+		return slowPoll, nil
+	}
+	dependencies, obstacle, err := dependenciesOf(ctx, r, job)
+	if err != nil {
+		return 0, err
+	}
+	if obstacle != "" {
+		postpone(job, reasonDependency, obstacle)
+		return fastPoll, nil
+	}
+	submission, err := submissionOf(job, owner, dependencies)
+	if err != nil {
+		reject(job, "Refused", err.Error())
+		return 0, nil
+	}
+	if err := r.patchFinalizer(ctx, job, controllerutil.AddFinalizer); err != nil { // before there is a job to cancel
+		return 0, client.IgnoreNotFound(err)
+	}
+	return r.enqueue(ctx, job, submission), nil
+}
+
+func (r *Jobs) enqueue(ctx context.Context, job *v1alpha1.RowelJob, submission core.Submission) time.Duration {
+	submitted, err := r.Cluster.Submit(ctx, string(job.UID), []core.Submission{submission})
+	switch {
+	case err == nil:
+		job.Status.JobID, job.Status.State, job.Status.Message = int64(submitted.Jobs[0]), core.JobPending.String(), ""
+		set(job, v1alpha1.Submitted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("submitted as job %d", submitted.Jobs[0]))
+		return fastPoll
+	case temporary(err):
+		postpone(job, "Unreachable", err.Error())
+		return slowPoll
+	}
+	reject(job, "Refused", err.Error())
+	return 0
+}
+
+// submissionOf returns the request for resources. The command, environment and secrets stay in Kubernetes.
+func submissionOf(job *v1alpha1.RowelJob, owner tenant, dependencies []core.Dependency) (_ core.Submission, err error) {
 	asked := &job.Spec
 	nodes, cpus := max(1, asked.Nodes), max(1, asked.CPUs)
-	tasks := max(asked.Tasks, nodes)
 	spec := core.JobSpec{
-		Name: job.Name, User: "nobody", UID: nobody, GID: nobody,
+		Name: job.Name[:min(len(job.Name), core.MaxNameBytes)], User: "nobody", UID: nobody, GID: nobody,
 		Comment:   v1alpha1.Comment + job.Namespace + "/" + job.Name,
 		Partition: asked.Partition, Account: asked.Account, QOS: asked.QOS,
-		Nodes: uint32(nodes), Tasks: uint32(tasks), CPUsPerTask: uint32(cpus),
+		Nodes: uint32(nodes), Tasks: uint32(max(asked.Tasks, nodes)), CPUsPerTask: uint32(cpus),
 		WorkDir: "/",
 	}
-	if asked.Memory != nil {
-		spec.MemoryMiB = uint64((asked.Memory.Value() + 1<<20 - 1) >> 20)
+	if err := owner.claim(&spec, job.Namespace); err != nil {
+		return core.Submission{}, err
+	}
+	if asked.Requeue != nil {
+		spec.Requeue, spec.NoRequeue = *asked.Requeue, !*asked.Requeue
+	}
+	if memory := asked.Memory; memory != nil {
+		if memory.Sign() < 0 || memory.Cmp(maxMemory) > 0 {
+			return core.Submission{}, fmt.Errorf("invalid spec.memory %s: use a value from 0 to %s", memory, &maxMemory)
+		}
+		spec.MemoryMiB = uint64((memory.Value() + 1<<20 - 1) >> 20)
 	}
 	if asked.TimeLimit != nil {
-		spec.TimeLimit = asked.TimeLimit.Duration.Round(time.Second)
+		spec.TimeLimit = (asked.TimeLimit.Duration + time.Second - 1).Truncate(time.Second)
 	}
 	if asked.GPUs > 0 {
-		gres, err := core.ParseGres(fmt.Sprintf("gpu:%d", asked.GPUs))
-		if err != nil {
-			return core.Submission{}, err
+		if spec.Gres, err = core.ParseGres(fmt.Sprintf("gpu:%d", asked.GPUs)); err != nil {
+			return core.Submission{}, fmt.Errorf("spec.gpus: %w", err)
 		}
-		spec.Gres = gres
 	}
 	if asked.Array != "" {
-		array, err := core.ParseArray(asked.Array)
-		if err != nil {
-			return core.Submission{}, err
+		if spec.Array, err = core.ParseArray(asked.Array); err != nil {
+			return core.Submission{}, fmt.Errorf("spec.array: %w", err)
 		}
-		spec.Array = array
 	}
 	terms := core.Terms{Dependencies: dependencies, Constraint: constraintOf(asked.NodeSelector)}
 	if !terms.Empty() {
@@ -67,18 +126,22 @@ func constraintOf(selector map[string]string) string {
 	return strings.Join(all, "&")
 }
 
-// dependenciesOf returns what a job waits for by number, or the name of a RowelJob that
-// has none yet.
-func dependenciesOf(ctx context.Context, from client.Reader, job *v1alpha1.RowelJob) (known []core.Dependency, missing string, err error) {
+// dependenciesOf resolves a job's dependencies to job IDs, or describes why one has no ID yet.
+func dependenciesOf(ctx context.Context, from client.Reader, job *v1alpha1.RowelJob) (known []core.Dependency, obstacle string, err error) {
 	for _, on := range job.Spec.Dependencies {
 		id := on.JobID
 		if on.Name != "" {
 			var other v1alpha1.RowelJob
 			if err := from.Get(ctx, client.ObjectKey{Namespace: job.Namespace, Name: on.Name}, &other); client.IgnoreNotFound(err) != nil {
-				return nil, "", fmt.Errorf("look for RowelJob %s: %w", on.Name, err)
+				return nil, "", fmt.Errorf("read RowelJob %s: %w", on.Name, err)
 			}
-			if id = other.Status.JobID; id == 0 {
-				return nil, on.Name, nil
+			switch id = other.Status.JobID; {
+			case other.Name == "":
+				return nil, fmt.Sprintf("waiting for RowelJob %s, which does not exist yet", on.Name), nil
+			case id == 0 && isFinished(&other):
+				return nil, fmt.Sprintf("waiting for RowelJob %s, which was rejected: delete it and create it again", on.Name), nil
+			case id == 0:
+				return nil, fmt.Sprintf("waiting for RowelJob %s, which is not submitted yet", on.Name), nil
 			}
 		}
 		known = append(known, core.Dependency{Kind: on.Type, On: core.JobRef{ID: core.JobID(id)}})

@@ -3,7 +3,7 @@ kind: Deployment
 metadata:
   name: rowel-operator
 spec:
-  replicas: 2 # one works, the other takes over
+  replicas: 2 # one leads, one stands by
   selector:
     matchLabels:
       app.kubernetes.io/name: rowel-operator
@@ -69,7 +69,6 @@ kind: ServiceAccount
 metadata:
   name: rowel-operator
 ---
-# Who may make RowelJobs in a namespace may run pods there: give that right as you would give the other.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -77,7 +76,7 @@ metadata:
 rules:
   - apiGroups: [rowel.dev]
     resources: [roweljobs]
-    verbs: [get, list, watch, update]
+    verbs: [get, list, watch, patch]
   - apiGroups: [rowel.dev]
     resources: [roweljobs/status, roweljobs/finalizers]
     verbs: [get, update, patch]
@@ -85,8 +84,14 @@ rules:
     resources: [pods, services]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
-    resources: [pods/log, nodes]
+    resources: [pods/log, nodes, namespaces, events]
     verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

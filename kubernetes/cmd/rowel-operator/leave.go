@@ -22,24 +22,24 @@ import (
 func leaveCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "leave",
-		Usage: "take a controller that is being scaled away out of its cluster",
-		Description: `The preStop hook of controllers. A pod that comes back, after a restart or on another machine, stays a member;
-one beyond the number that the StatefulSet wants now is removed, so that the others do not count on its vote.`,
+		Usage: "remove a controller from its cluster when its StatefulSet is scaled down",
+		Description: `The preStop hook of controller pods. A pod whose ordinal is beyond the StatefulSet's replica count is removed
+from the Raft configuration, so that the quorum no longer includes it. A pod that is only restarted stays a member.`,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "statefulset", Value: "rowel", Usage: "`NAME` that the controllers have in common"},
-			&cli.StringFlag{Name: "namespace", EnvVars: []string{"POD_NAMESPACE"}, Required: true, Usage: "`NAME` where it is"},
-			&cli.StringFlag{Name: "pod", EnvVars: []string{"POD_NAME"}, Required: true, Usage: "`NAME` of the controller that stops"},
-			&cli.StringFlag{Name: "socket", Value: "/var/lib/rowel/rowel.sock", Usage: "`PATH` of its socket"},
+			&cli.StringFlag{Name: "statefulset", Value: "rowel", Usage: "`NAME` of the controllers' StatefulSet"},
+			&cli.StringFlag{Name: "namespace", EnvVars: []string{"POD_NAMESPACE"}, Required: true, Usage: "`NAMESPACE` of the StatefulSet (required)"},
+			&cli.StringFlag{Name: "pod", EnvVars: []string{"POD_NAME"}, Required: true, Usage: "`NAME` of the pod that is stopping (required)"},
+			&cli.StringFlag{Name: "socket", Value: "/var/lib/rowel/rowel.sock", Usage: "`PATH` of the controller's Unix socket"},
 		},
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
 			config, err := ctrl.GetConfig()
 			if err != nil {
-				return core.Errorf(core.Unavailable, "find Kubernetes: %w", err)
+				return core.Errorf(core.Unavailable, "load the Kubernetes client configuration: %w", err)
 			}
 			objects, err := client.New(config, client.Options{})
 			if err != nil {
-				return core.Errorf(core.Unavailable, "reach Kubernetes: %w", err)
+				return core.Errorf(core.Unavailable, "connect to Kubernetes: %w", err)
 			}
 			members, err := api.NewClient([]string{"unix:" + c.String("socket")}, 0)
 			if err != nil {
@@ -69,15 +69,15 @@ type members interface {
 func leave(ctx context.Context, objects client.SubResourceClientConstructor, cluster members, set client.ObjectKey, pod string) error {
 	ordinal, err := strconv.Atoi(strings.TrimPrefix(pod, set.Name+"-"))
 	if err != nil {
-		return core.Errorf(core.Invalid, "%s is no pod of StatefulSet %s", pod, set.Name)
+		return core.Errorf(core.Invalid, "pod %s does not belong to StatefulSet %s", pod, set.Name)
 	}
 	controllers := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: set.Name}}
 	var scale autoscalingv1.Scale
 	if err := objects.SubResource("scale").Get(ctx, controllers, &scale); err != nil {
-		return fmt.Errorf("ask how many controllers there are to be: %w", err)
+		return fmt.Errorf("read the StatefulSet's replica count: %w", err)
 	}
 	if wanted := int(scale.Spec.Replicas); wanted == 0 || ordinal < wanted {
-		fmt.Fprintf(os.Stderr, "%s comes back: it stays a member\n", pod)
+		fmt.Fprintf(os.Stderr, "%s stays a member: the StatefulSet will restart it\n", pod)
 		return nil
 	}
 	for {
@@ -87,7 +87,7 @@ func leave(ctx context.Context, objects client.SubResourceClientConstructor, clu
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s stops as a member, take it out by `rowel member remove %s`: %w", pod, pod, err)
+			return fmt.Errorf("%s is still a member; run `rowel member remove %s`: %w", pod, pod, err)
 		case <-time.After(leavePause):
 		}
 	}

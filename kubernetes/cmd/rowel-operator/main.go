@@ -1,6 +1,5 @@
-// Command rowel-operator joins a Kubernetes cluster to a Rowel cluster: `rowel operator`
-// runs it. It is a program of its own so that controllers, agents and the small process
-// beside every job do not carry Kubernetes' libraries.
+// Command rowel-operator runs the jobs of a Rowel cluster as Kubernetes pods; `rowel operator` executes it.
+// It is a separate program so that controllers, agents and shims do not link the Kubernetes libraries.
 package main
 
 import (
@@ -31,12 +30,12 @@ func run(args []string) int {
 		Version:         version,
 		HideHelpCommand: true,
 		ExitErrHandler:  func(*cli.Context, error) {},
-		Description: `Submits RowelJobs to a Rowel cluster, shows what becomes of them, and makes nodes of that cluster of the
-Kubernetes nodes labelled rowel.dev/runs-jobs=true. It finds Kubernetes as kubectl does, or from inside a pod.
-docs/kubernetes.md has the whole picture.
+		Description: `Submits RowelJobs to a Rowel cluster and updates their status. Registers the Kubernetes nodes labelled
+rowel.dev/runs-jobs=true with that cluster and runs their jobs as pods. It uses KUBECONFIG, the pod's service
+account or ~/.kube/config. See docs/kubernetes.md.
 
 EXIT STATUS
-  0 it was asked to stop   64 bad command line   69 Kubernetes is not there   78 bad configuration`,
+  0 stopped by a signal   64 usage error   69 Kubernetes is unreachable   78 invalid configuration`,
 		Flags:        operatorFlags(),
 		OnUsageError: usageError,
 		Action:       runOperator,

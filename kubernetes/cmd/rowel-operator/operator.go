@@ -26,23 +26,24 @@ import (
 
 func operatorFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "address", EnvVars: []string{"ROWEL_ADDR"}, Value: "rowel-client:6817", Usage: "`LIST` controllers by commas, host:port"},
-		&cli.StringFlag{Name: "cluster", Value: "rowel", Usage: "`NAME` of the Rowel cluster, as its certificates have it"},
-		&cli.StringFlag{Name: "user", Value: "rowel-operator", Usage: "`NAME` that the certificate has, an admin of the Rowel cluster"},
-		&cli.StringFlag{Name: "ca", Usage: "`FILE` the certificate of the Rowel cluster's authority; without it nothing is encrypted"},
-		&cli.StringFlag{Name: "cert", Usage: "`FILE` the operator's certificate"},
-		&cli.StringFlag{Name: "key", Usage: "`FILE` its key"},
-		&cli.StringFlag{Name: "gpu", Value: "nvidia.com/gpu", Usage: "`RESOURCE` what Kubernetes calls a GPU"},
-		&cli.StringFlag{Name: "namespace", EnvVars: []string{"POD_NAMESPACE"}, Usage: "`NAME` where operators agree on which of them works"},
-		&cli.StringFlag{Name: "metrics", Value: "127.0.0.1:6822", Usage: "`ADDRESS` of /metrics; 0: none"},
-		&cli.StringFlag{Name: "probes", Value: ":6823", Usage: "`ADDRESS` of /livez and /readyz; 0: none"},
-		&cli.StringFlag{Name: "log", Value: "info", Usage: "`LEVEL` debug, info, warn, error"},
+		&cli.StringFlag{Name: "address", EnvVars: []string{"ROWEL_ADDR"}, Value: "rowel-client:6817", Usage: "comma-separated `LIST` of Rowel controllers, as host:port"},
+		&cli.StringFlag{Name: "cluster", Value: "rowel", Usage: "`NAME` of the Rowel cluster in its certificates"},
+		&cli.StringFlag{Name: "user", Value: "rowel-operator", Usage: "user `NAME` in the operator's certificate; the user needs the admin role"},
+		&cli.StringFlag{Name: "ca", DefaultText: "no TLS", Usage: "`FILE` with the Rowel cluster's CA certificate"},
+		&cli.StringFlag{Name: "cert", DefaultText: "no TLS", Usage: "`FILE` with the operator's client certificate"},
+		&cli.StringFlag{Name: "key", DefaultText: "no TLS", Usage: "`FILE` with the private key of the client certificate"},
+		&cli.StringFlag{Name: "gpu", Value: "nvidia.com/gpu", Usage: "Kubernetes `RESOURCE` that counts a node's GPUs"},
+		&cli.BoolFlag{Name: "require-tenant", Usage: "submit RowelJobs only from namespaces with the annotation " + v1alpha1.UserAnnotation},
+		&cli.StringFlag{Name: "namespace", EnvVars: []string{"POD_NAMESPACE"}, DefaultText: "the pod's namespace", Usage: "`NAMESPACE` of the Lease for leader election"},
+		&cli.StringFlag{Name: "metrics", Value: "127.0.0.1:6822", Usage: "listen `ADDRESS` of /metrics; 0 disables it"},
+		&cli.StringFlag{Name: "probes", Value: ":6823", Usage: "listen `ADDRESS` of /livez and /readyz; 0 disables them"},
+		&cli.StringFlag{Name: "log", Value: "info", Usage: "log `LEVEL`: debug, info, warn or error"},
 	}
 }
 
 func runOperator(c *cli.Context) error {
 	if c.Args().Present() {
-		return cli.Exit("there is no command "+c.Args().First()+": see rowel operator --help", core.ExitUsage)
+		return cli.Exit("unknown command "+c.Args().First()+": see rowel operator --help", core.ExitUsage)
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(c.String("log")), Output: os.Stderr})
 	ctrl.SetLogger(logrFrom(logger.Named("kubernetes")))
@@ -59,11 +60,11 @@ func runOperator(c *cli.Context) error {
 
 	config, err := ctrl.GetConfig()
 	if err != nil {
-		return core.Errorf(core.Unavailable, "find Kubernetes: %w", err)
+		return core.Errorf(core.Unavailable, "load the Kubernetes client configuration: %w", err)
 	}
 	manager, err := ctrl.NewManager(config, managerOptions(c))
 	if err != nil {
-		return core.Errorf(core.Unavailable, "reach Kubernetes: %w", err)
+		return core.Errorf(core.Unavailable, "connect to Kubernetes: %w", err)
 	}
 	pods, err := kubernetes.NewForConfig(config)
 	if err != nil {
@@ -73,7 +74,13 @@ func runOperator(c *cli.Context) error {
 		Kubernetes: manager.GetClient(), Logs: logsOf(pods), Controllers: controllers, Dial: api.AgentDialer(options...),
 		GPU: corev1.ResourceName(c.String("gpu")), Version: version, Logger: logger.Named("node"),
 	}
-	jobs := &operator.Jobs{Client: manager.GetClient(), Cluster: client}
+	jobs := &operator.Jobs{
+		Client: manager.GetClient(), Cluster: client,
+		Events: manager.GetEventRecorder("rowel-operator"), RequireTenant: c.Bool("require-tenant"),
+	}
+	if c.String("cert") != "" {
+		jobs.DefaultUser = c.String("user") // naming it spares the controllers an account for it
+	}
 	for _, set := range []func() error{
 		func() error { return node.Index(c.Context, manager.GetFieldIndexer(), &v1alpha1.RowelJob{}) },
 		func() error { return jobs.SetupWithManager(manager) },
@@ -111,7 +118,7 @@ func managerOptions(c *cli.Context) ctrl.Options {
 func cluster(c *cli.Context, logger hclog.Logger) ([]api.Option, error) {
 	files := pki.Files{CA: c.String("ca"), Cert: c.String("cert"), Key: c.String("key")}
 	if files == (pki.Files{}) {
-		logger.Warn("the Rowel cluster is spoken to in the clear: give --ca, --cert and --key")
+		logger.Warn("connecting to the Rowel cluster without TLS: set --ca, --cert and --key")
 		return nil, nil
 	}
 	credentials, err := pki.Open(files, c.String("cluster"), c.String("user"), pki.User)
