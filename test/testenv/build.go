@@ -71,8 +71,12 @@ func Build(name string, env []string, args ...string) (string, error) {
 		return "", err
 	}
 	defer unlock()
+	dir := root
+	if len(args) > 1 && args[0] == "-C" { // go accepts it only as the first flag
+		dir, args = filepath.Join(root, args[1]), args[2:]
+	}
 	build := exec.Command("go", append([]string{"build", "-buildvcs=false", "-o", output}, args...)...)
-	build.Dir, build.Env = root, append(os.Environ(), env...)
+	build.Dir, build.Env = dir, append(os.Environ(), env...)
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", name, err, out)
 	}
