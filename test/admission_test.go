@@ -75,7 +75,7 @@ func (c *cluster) checkAdmissionCommands(t *testing.T) {
 		{"update 2_2 -t 500", false, "30000 seconds"},
 		{"update 3 --exclude=", false, "16 CPUs"},
 		{"update 3 --qos=tiny", false, "QOS tiny"},
-		{"update 1 -t 0", true, "gets 3600 seconds"},
+		{"update 1 -t 0", true, "gets the default of 3600 seconds"},
 		{"update 1 2 --partition=long", false, "job 1: admission rule limits rejected"},
 		{"squeue -h -j 2 -o %P,%m", true, "long,1000M"},
 		{"update 1 --account=physics --qos=high --nodelist=n2", true, ""},

@@ -30,7 +30,7 @@ func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
 		output, stderr, code := cli(t, c, "", "raft", "recover", one.data, option)
 		return output + stderr, code
 	}
-	if output, code := raftRecover("--accept-data-loss"); code != core.ExitFailure || !strings.Contains(output, others[1].name+" at "+others[1].raft+" answers") {
+	if output, code := raftRecover("--accept-data-loss"); code != core.ExitFailure || !strings.Contains(output, others[1].name+" at "+others[1].raft+" is running") {
 		t.Fatalf("recovered beside a controller that answers: exit %d, %s", code, output)
 	}
 	others[1].process.kill()
