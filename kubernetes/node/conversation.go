@@ -2,10 +2,13 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
@@ -14,90 +17,104 @@ import (
 )
 
 const (
-	welcomePatience = 10 * time.Second // from dialling to the leader's first word
-	resendAfter     = 15 * time.Second // a report without an answer is told again
-	capacityEvery   = time.Minute      // between looks at what others have of the node
+	welcomeTimeout = 10 * time.Second // from dialling to the leader's first message
+	resendAfter    = 15 * time.Second // for a report that is not acknowledged
 )
 
-// conversation is one stream to the leader, from hello to its loss. One goroutine sends and
-// one receives.
+var errChanged = errors.New("the node's labels, taints or capacity have changed")
+
+// node is the agent of one Kubernetes node. It reports for the jobs whose rank 0 is there.
+type node struct {
+	*Fleet
+	name    string
+	logger  hclog.Logger
+	tracker *tracker
+	drainer *drainer
+	launch  func(*core.Job) // does not block
+	changed chan struct{}   // has a token after each check of Kubernetes
+
+	cluster      atomic.Pointer[wire.ClusterBinding] // see binding
+	registration atomic.Pointer[core.RegisterNode]
+
+	presence // only the registrar
+}
+
+// conversation is one stream to the leader. One goroutine sends and one receives.
 type conversation struct {
-	node     *node
-	stream   agent.Stream
-	capacity core.Resources // as it was registered
-	chunks   chan *wire.OutputChunk
-	tasks    sync.WaitGroup
+	node       *node
+	stream     agent.Stream
+	registered *core.RegisterNode
+	chunks     chan *wire.OutputChunk
+	tasks      sync.WaitGroup
 
 	mu      sync.Mutex // guards readers
 	readers map[uint64]context.CancelFunc
 }
 
-// converse speaks for the node to the controller at an address: see agent.Link.
-func (n *node) converse(parent context.Context, address string) (welcomed bool, err error) {
+// converse keeps the node registered with the controller at an address: see agent.Link.
+func (n *node) converse(ctx context.Context, address string) (welcomed bool, err error) {
+	for {
+		if welcomed, err = n.register(ctx, address); !errors.Is(err, errChanged) {
+			return welcomed, err
+		}
+	}
+}
+
+// register opens a stream and serves it until it is lost or the registration is out of date.
+func (n *node) register(parent context.Context, address string) (welcomed bool, err error) {
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
-	late := time.AfterFunc(welcomePatience, func() {
-		end(fmt.Errorf("controller %s did not welcome the node within %v", address, welcomePatience))
+	late := time.AfterFunc(welcomeTimeout, func() {
+		end(fmt.Errorf("registration timed out: no answer from controller %s within %v", address, welcomeTimeout))
 	})
 	defer late.Stop()
-	hello, capacity, err := n.hello(ctx)
-	if err != nil {
-		return false, err
-	}
 	stream, err := n.Dial(ctx, address)
 	if err != nil {
 		return false, fmt.Errorf("dial controller %s: %w", address, err)
 	}
-	c := &conversation{node: n, stream: stream, capacity: capacity, chunks: make(chan *wire.OutputChunk), readers: map[uint64]context.CancelFunc{}}
-	// A refusal is what Receive says, whatever became of the hello.
-	_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}, SentAt: timestamppb.Now()})
+	c := &conversation{
+		node: n, stream: stream, registered: n.registration.Load(),
+		chunks: make(chan *wire.OutputChunk), readers: map[uint64]context.CancelFunc{},
+	}
+	// If the controller refuses the node, Receive returns the reason.
+	_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: c.hello()}, SentAt: timestamppb.Now()})
 	first, err := stream.Receive()
 	if err != nil {
 		return false, err
 	}
 	if first.GetWelcome() == nil || !late.Stop() {
-		return false, fmt.Errorf("controller %s did not begin with a welcome", address)
+		return false, fmt.Errorf("protocol error: the first message from controller %s is not a welcome", address)
 	}
 	if err := n.bind(first.GetWelcome()); err != nil {
 		return false, err
 	}
 	n.logger.Info("node registered", "addr", address)
+	notify(n.drainer.changed)
 	c.tasks.Go(func() { end(c.receive(ctx)) })
-	err = c.talk(ctx, time.Duration(max(1, first.GetWelcome().GetHeartbeatSeconds()))*time.Second)
-	end(err)
-	_ = stream.CloseRequest() // the stream is lost: no more can be learned
+	end(c.talk(ctx, time.Duration(max(1, first.GetWelcome().GetHeartbeatSeconds()))*time.Second))
+	_ = stream.CloseRequest() // the stream has ended, and ctx has the cause
 	_ = stream.CloseResponse()
 	c.tasks.Wait()
 	return true, context.Cause(ctx)
 }
 
-func (n *node) hello(ctx context.Context) (*wire.AgentHello, core.Resources, error) {
-	registration, err := n.registration(ctx, n.name)
-	if err != nil {
-		return nil, core.Resources{}, err
+func (c *conversation) hello() *wire.AgentHello {
+	attempts := c.node.tracker.attempts(c.node.name)
+	hello := &wire.AgentHello{
+		Node: wire.FromRegisterNode(*c.registered), Cluster: c.node.binding(attempts), TimeLimits: &wire.TimeLimitSupport{},
 	}
-	registration.Agent = n.incarnation
-	attempts, err := n.attempts(ctx)
-	if err != nil {
-		return nil, core.Resources{}, err
-	}
-	hello := &wire.AgentHello{Node: wire.FromRegisterNode(registration), Cluster: n.binding(attempts)}
 	for this := range attempts {
 		hello.Running = append(hello.Running, &wire.RunningJob{Job: uint64(this.job), Attempt: this.number})
 	}
-	return hello, registration.Capacity, nil
+	return hello
 }
 
-// talk sends heartbeats, output and the ends of jobs until the stream is lost, or until
-// others have taken so much of the node that it has to be registered anew.
-func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
-	heartbeat, look, weigh := time.NewTicker(interval), time.NewTicker(c.node.pace()), time.NewTicker(capacityEvery)
+// talk sends heartbeats, output and reports.
+func (c *conversation) talk(ctx context.Context, interval time.Duration) (err error) {
+	heartbeat := time.NewTicker(interval)
 	defer heartbeat.Stop()
-	defer look.Stop()
-	defer weigh.Stop()
-	told := map[attempt]time.Time{}
-	for {
-		var err error
+	var sent map[attempt]time.Time
+	for err == nil {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -105,44 +122,34 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 			err = c.stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Heartbeat{Heartbeat: &wire.Heartbeat{SentAt: timestamppb.Now()}}})
 		case chunk := <-c.chunks:
 			err = c.stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Output{Output: chunk}})
-		case <-look.C:
-			err = c.report(ctx, told)
-		case <-weigh.C:
-			var now core.RegisterNode
-			if now, err = c.node.registration(ctx, c.node.name); err == nil && now.Capacity != c.capacity {
-				return fmt.Errorf("the node can give %v now, and could %v", now.Capacity, c.capacity)
+		case <-c.node.changed:
+			if sent, err = c.report(sent); err == nil && c.node.registration.Load() != c.registered {
+				return errChanged
 			}
 		}
-		if err != nil {
-			return err
-		}
 	}
+	return err
 }
 
-// report tells the ends that have not been told, or not been acknowledged for long.
-func (c *conversation) report(ctx context.Context, told map[attempt]time.Time) error {
-	now := time.Now()
-	ends, err := c.node.ends(ctx, now)
-	if err != nil {
-		return err
-	}
-	reports := &wire.JobReports{}
-	for _, report := range ends {
+// report sends the reports that are new or overdue, and returns when each pending one was last sent.
+func (c *conversation) report(before map[attempt]time.Time) (sent map[attempt]time.Time, err error) {
+	sent, reports := map[attempt]time.Time{}, &wire.JobReports{}
+	for _, report := range c.node.tracker.reports(c.node.name) {
 		this := attempt{report.Job, report.Attempt}
-		if now.Sub(told[this]) > resendAfter {
-			told[this] = now
+		if sent[this] = before[this]; time.Since(sent[this]) > resendAfter {
+			sent[this] = time.Now()
 			reports.Reports = append(reports.Reports, wire.FromReport(report))
 		}
 	}
-	if len(reports.Reports) == 0 {
-		return nil
+	if len(reports.Reports) > 0 {
+		err = c.stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: reports}, SentAt: timestamppb.Now()})
 	}
-	return c.stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: reports}, SentAt: timestamppb.Now()})
+	return sent, err
 }
 
-// receive has done what the leader says, and returns why it says no more. What takes long
-// is done beside it.
+// receive handles the leader's messages until the stream ends. It never waits for Kubernetes.
 func (c *conversation) receive(ctx context.Context) error {
+	n := c.node
 	for {
 		message, err := c.stream.Receive()
 		if err != nil {
@@ -150,24 +157,35 @@ func (c *conversation) receive(ctx context.Context) error {
 		}
 		switch kind := message.GetKind().(type) {
 		case *wire.ControllerMessage_Launch:
-			c.tasks.Go(func() { c.node.launch(ctx, kind.Launch) })
+			if job, err := wire.ToJob(kind.Launch.GetJob()); err != nil {
+				n.logger.Error("invalid launch message: upgrade the operator", "error", err)
+			} else {
+				n.launch(job)
+			}
 		case *wire.ControllerMessage_Terminate:
-			err = c.node.terminate(ctx, kind.Terminate)
+			n.tracker.terminate(attemptIn(kind.Terminate), n.name, kind.Terminate.GetWhy())
+		case *wire.ControllerMessage_TimeLimit:
+			n.tracker.setTimeLimit(attemptIn(kind.TimeLimit), time.Duration(kind.TimeLimit.GetSeconds())*time.Second)
 		case *wire.ControllerMessage_Ack:
-			for _, key := range kind.Ack.GetJobs() {
-				if err == nil {
-					err = c.node.acknowledge(ctx, attempt{core.JobID(key.GetJob()), key.GetAttempt()})
-				}
+			for _, job := range kind.Ack.GetJobs() {
+				n.tracker.acknowledge(attemptIn(job), n.name)
 			}
 		case *wire.ControllerMessage_ReadOutput:
 			c.read(ctx, kind.ReadOutput)
 		case *wire.ControllerMessage_StopOutput:
 			c.stop(kind.StopOutput.GetRequest())
 		case *wire.ControllerMessage_Suspend, *wire.ControllerMessage_Signal:
-			c.node.logger.Warn("Kubernetes cannot suspend pods or send them signals: the job runs on as it was")
-		}
-		if err != nil {
-			return err
+			n.logger.Warn("pods cannot be suspended or signalled: the job keeps running")
 		}
 	}
+}
+
+// aboutAttempt is a message that names an attempt.
+type aboutAttempt interface {
+	GetJob() uint64
+	GetAttempt() uint32
+}
+
+func attemptIn(message aboutAttempt) attempt {
+	return attempt{core.JobID(message.GetJob()), message.GetAttempt()}
 }

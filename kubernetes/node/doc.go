@@ -1,9 +1,8 @@
-// Package node makes nodes of Kubernetes nodes of a Rowel cluster: it speaks for each as
-// an agent does, and runs their jobs as pods.
+// Package node registers Kubernetes nodes with a Rowel cluster and runs their jobs as pods. For each node it holds
+// the stream that an agent would hold. The operator runs one Fleet, on its elected leader.
 //
-// It keeps nothing: what runs, what ended how and what the cluster has not acknowledged yet
-// stands in the pods. An operator that starts anew, or another that takes over, reads it
-// there and goes on.
+// The package has no storage of its own. An attempt's state is in its pods, which a finalizer keeps until their end
+// is recorded, and in an annotation of its RowelJob. A restarted operator reads both and continues.
 package node
 
 import (
@@ -17,17 +16,22 @@ import (
 // Selector is the label, with the value "true", of Kubernetes nodes that are to run jobs.
 const Selector = "rowel.dev/runs-jobs"
 
-// What is known of an attempt, on each of its pods.
+// Container is the name of the container that runs the job. Admission webhooks may add others to a pod.
+const Container = "job"
+
+// Metadata on each pod of an attempt.
 const (
 	labelJob      = "rowel.dev/job"
 	labelAttempt  = "rowel.dev/attempt"
 	labelRank     = "rowel.dev/rank"
-	labelNode     = "rowel.dev/node"     // of rank 0, whose agent answers for all of them
-	labelReported = "rowel.dev/reported" // true: the cluster has its end on disk
+	labelNode     = "rowel.dev/node"     // of rank 0, whose stream reports for all pods
+	labelReported = "rowel.dev/reported" // true: the controller has acknowledged the attempt's end
 
-	annotationNodes   = "rowel.dev/nodes"   // how many pods there are
+	annotationNodes   = "rowel.dev/nodes"   // the number of pods
 	annotationCluster = "rowel.dev/cluster" // the wire.ClusterBinding of the cluster that launched it
-	annotationVerdict = "rowel.dev/verdict" // how it ends, whatever its containers say
+	annotationVerdict = "rowel.dev/verdict" // why the operator stopped the pod, as a core.JobReport
+
+	finalizer = "rowel.dev/report-end"
 )
 
 // attempt names one start of a job.
@@ -36,9 +40,9 @@ type attempt struct {
 	number uint32
 }
 
-// attemptOf returns whose pod it is.
+// attemptOf returns the attempt that a pod's labels name. No job has the ID 0, which invalid labels give.
 func attemptOf(pod *corev1.Pod) attempt {
-	job, _ := strconv.ParseUint(pod.Labels[labelJob], 10, 64) // 0, which no job has, if somebody changed it
+	job, _ := strconv.ParseUint(pod.Labels[labelJob], 10, 64)
 	number, _ := strconv.ParseUint(pod.Labels[labelAttempt], 10, 32)
 	return attempt{core.JobID(job), uint32(number)}
 }

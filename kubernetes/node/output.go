@@ -37,7 +37,7 @@ func (c *conversation) read(ctx context.Context, request *wire.ReadOutput) {
 	c.tasks.Go(func() {
 		defer cancel()
 		last := &wire.OutputChunk{Request: number, Done: true, Offset: request.GetOffset()}
-		err := errors.New("the node serves too many readers of output now: try again later")
+		err := fmt.Errorf("too many output readers on node %s (limit %d): try again later", c.node.name, maxReaders)
 		if !full {
 			defer c.release(ctx, number)
 			last.Offset, err = c.serve(ctx, request)
@@ -84,18 +84,14 @@ func (c *conversation) serve(ctx context.Context, request *wire.ReadOutput) (uin
 	if request.GetStream() == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		return offset, nil
 	}
-	labels := attempt{core.JobID(request.GetJob().GetId()), request.GetJob().GetAttempt()}.labels()
-	labels[labelRank] = "0"
-	var pods corev1.PodList
-	if err := c.node.Kubernetes.List(ctx, &pods, client.MatchingLabels(labels)); err != nil {
+	this := attempt{core.JobID(request.GetJob().GetId()), request.GetJob().GetAttempt()}
+	pod, err := c.node.startedPod(ctx, this, request.GetFollow())
+	if pod == nil {
 		return offset, err
 	}
-	if len(pods.Items) == 0 {
-		return offset, fmt.Errorf("the pods of job %d are not there any more, and their output went with them", request.GetJob().GetId())
-	}
-	log, err := c.node.Logs(ctx, pods.Items[0].Namespace, pods.Items[0].Name, request.GetFollow())
+	log, err := c.node.Logs(ctx, pod.Namespace, pod.Name, request.GetFollow())
 	if err != nil {
-		return offset, err
+		return offset, fmt.Errorf("read the log of pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	defer log.Close()
 	if _, err := io.CopyN(io.Discard, log, int64(offset)); err != nil {
@@ -113,6 +109,31 @@ func (c *conversation) serve(ctx context.Context, request *wire.ReadOutput) (uin
 		}
 		if err != nil {
 			return offset, ignoreEnd(err)
+		}
+	}
+}
+
+// startedPod returns the first pod of an attempt, or nil if its container has not started and so has no log: the
+// kubelet would answer with an error. With wait, it waits for the start or the end of the attempt.
+func (n *node) startedPod(ctx context.Context, this attempt, wait bool) (*corev1.Pod, error) {
+	labels := this.labels()
+	labels[labelRank] = "0"
+	for waited := false; ; waited = true {
+		active := n.tracker.isActive(this)
+		var pods corev1.PodList
+		if err := n.Kubernetes.List(ctx, &pods, client.MatchingLabels(labels)); err != nil {
+			return nil, fmt.Errorf("list the pods of job %d: %w", this.job, err)
+		}
+		switch {
+		case len(pods.Items) > 0 && hasStarted(&pods.Items[0]):
+			return &pods.Items[0], nil
+		case len(pods.Items) == 0 && !active && !waited:
+			return nil, fmt.Errorf("output not found: the pods of job %d were deleted or never created", this.job)
+		case !active || !wait:
+			return nil, nil
+		}
+		if err := pause(ctx, n.pace()); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -44,7 +44,8 @@ func planned(owner *v1alpha1.RowelJob, job *core.Job, gpu corev1.ResourceName) p
 		peers[rank] = fmt.Sprintf("%s-%d.%s.%s.svc", this.name(), rank, this.name(), owner.Namespace)
 	}
 	for rank, placement := range job.Placements {
-		pod := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: podSpec(&owner.Spec, placement, gpu)}
+		pod := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: podSpec(owner.Spec.DeepCopy(), placement, gpu)}
+		pod.Finalizers = []string{finalizer}
 		pod.Name = fmt.Sprintf("%s-%d", this.name(), rank)
 		pod.Labels[labelRank] = strconv.Itoa(rank)
 		pod.Annotations = map[string]string{annotationNodes: strconv.Itoa(len(peers))}
@@ -55,6 +56,13 @@ func planned(owner *v1alpha1.RowelJob, job *core.Job, gpu corev1.ResourceName) p
 		p.pods = append(p.pods, pod)
 	}
 	return p
+}
+
+// restrict makes the pods pass the restricted Pod Security Standard, unless the job asks for more.
+func (p plan) restrict() {
+	for _, pod := range p.pods {
+		restrict(&pod.Spec)
+	}
 }
 
 // podSpec returns what runs on one node. The pod passes Kubernetes' scheduler, as those of
@@ -77,12 +85,14 @@ func podSpec(asked *v1alpha1.RowelJobSpec, on core.Placement, gpu corev1.Resourc
 			}}},
 		}},
 		Containers: []corev1.Container{{
-			Name: "job", Image: asked.Image, Command: asked.Command, Args: asked.Args, WorkingDir: asked.WorkingDir,
-			VolumeMounts: asked.VolumeMounts,
-			Resources:    corev1.ResourceRequirements{Requests: share, Limits: maps.Clone(share)},
+			Name: Container, Image: asked.Image, Command: asked.Command, Args: asked.Args, WorkingDir: asked.WorkingDir,
+			VolumeMounts: asked.VolumeMounts, SecurityContext: asked.SecurityContext,
+			Resources: corev1.ResourceRequirements{Requests: share, Limits: maps.Clone(share)},
 		}},
 		Volumes:            asked.Volumes,
-		Tolerations:        asked.Tolerations,
+		Tolerations:        tolerations(asked, gpu),
+		SecurityContext:    asked.PodSecurityContext,
+		RuntimeClassName:   asked.RuntimeClassName,
 		ServiceAccountName: asked.ServiceAccountName,
 		ImagePullSecrets:   asked.ImagePullSecrets,
 	}

@@ -3,9 +3,6 @@ package operator
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -15,12 +12,17 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
+	"github.com/rowelhq/rowel/kubernetes/node"
 )
 
 // nobody is the UID of a job without a tenant in a cluster without authentication. Pods do not run with it.
 const nobody = 65534
 
 const reasonDependency = "Dependency"
+
+// tolerationDelay bounds the time until tainted nodes register for a new job's tolerations: see node.Constraint.
+// Until then a cluster in strict mode refuses the job as impossible.
+const tolerationDelay = 15 * time.Second
 
 // maxMemory is far beyond any node, and converts to bytes without overflow.
 var maxMemory = resource.MustParse("1Ei")
@@ -69,6 +71,10 @@ func (r *Jobs) enqueue(ctx context.Context, job *v1alpha1.RowelJob, submission c
 	case temporary(err):
 		postpone(job, "Unreachable", err.Error())
 		return slowPoll
+	case core.KindOf(err) == core.Invalid && (len(job.Spec.Tolerations) > 0 || job.Spec.GPUs > 0) &&
+		time.Since(job.CreationTimestamp.Time) < tolerationDelay:
+		postpone(job, "Retrying", err.Error())
+		return fastPoll
 	}
 	reject(job, "Refused", err.Error())
 	return 0
@@ -110,20 +116,12 @@ func submissionOf(job *v1alpha1.RowelJob, owner tenant, dependencies []core.Depe
 			return core.Submission{}, fmt.Errorf("spec.array: %w", err)
 		}
 	}
-	terms := core.Terms{Dependencies: dependencies, Constraint: constraintOf(asked.NodeSelector)}
-	if !terms.Empty() {
-		spec.Terms = &terms
+	constraint, err := node.Constraint(asked)
+	if err != nil {
+		return core.Submission{}, err
 	}
+	spec.Terms = &core.Terms{Dependencies: dependencies, Constraint: constraint}
 	return core.Submission{Spec: spec, Payload: core.Payload{Argv: []string{asked.Image}}}, nil
-}
-
-// constraintOf asks for nodes with all these labels, which their registration has.
-func constraintOf(selector map[string]string) string {
-	var all []string
-	for _, name := range slices.Sorted(maps.Keys(selector)) {
-		all = append(all, name+"="+selector[name])
-	}
-	return strings.Join(all, "&")
 }
 
 // dependenciesOf resolves a job's dependencies to job IDs, or describes why one has no ID yet.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
@@ -33,12 +34,23 @@ func operatorFlags() []cli.Flag {
 		&cli.StringFlag{Name: "cert", DefaultText: "no TLS", Usage: "`FILE` with the operator's client certificate"},
 		&cli.StringFlag{Name: "key", DefaultText: "no TLS", Usage: "`FILE` with the private key of the client certificate"},
 		&cli.StringFlag{Name: "gpu", Value: "nvidia.com/gpu", Usage: "Kubernetes `RESOURCE` that counts a node's GPUs"},
+		timeoutFlag("schedule-timeout", time.Minute, "`DURATION` that a job's pod may be refused or unschedulable, or its node NotReady"),
+		timeoutFlag("start-timeout", 5*time.Minute, "`DURATION` that a job's pod may wait for its volumes and Secrets or retry its image"),
 		&cli.BoolFlag{Name: "require-tenant", Usage: "submit RowelJobs only from namespaces with the annotation " + v1alpha1.UserAnnotation},
 		&cli.StringFlag{Name: "namespace", EnvVars: []string{"POD_NAMESPACE"}, DefaultText: "the pod's namespace", Usage: "`NAMESPACE` of the Lease for leader election"},
 		&cli.StringFlag{Name: "metrics", Value: "127.0.0.1:6822", Usage: "listen `ADDRESS` of /metrics; 0 disables it"},
 		&cli.StringFlag{Name: "probes", Value: ":6823", Usage: "listen `ADDRESS` of /livez and /readyz; 0 disables them"},
 		&cli.StringFlag{Name: "log", Value: "info", Usage: "log `LEVEL`: debug, info, warn or error"},
 	}
+}
+
+func timeoutFlag(name string, value time.Duration, usage string) cli.Flag {
+	return &cli.DurationFlag{Name: name, Value: value, Usage: usage, Action: func(_ *cli.Context, d time.Duration) error {
+		if d <= 0 {
+			return cli.Exit("invalid --"+name+" "+d.String()+": use a positive duration, such as 2m", core.ExitUsage)
+		}
+		return nil
+	}}
 }
 
 func runOperator(c *cli.Context) error {
@@ -72,7 +84,8 @@ func runOperator(c *cli.Context) error {
 	}
 	fleet := &node.Fleet{
 		Kubernetes: manager.GetClient(), Logs: logsOf(pods), Controllers: controllers, Dial: api.AgentDialer(options...),
-		GPU: corev1.ResourceName(c.String("gpu")), Version: version, Logger: logger.Named("node"),
+		GPU: corev1.ResourceName(c.String("gpu")), Version: version, Logger: logger.Named("node"), Nodes: client,
+		ScheduleTimeout: c.Duration("schedule-timeout"), StartTimeout: c.Duration("start-timeout"),
 	}
 	jobs := &operator.Jobs{
 		Client: manager.GetClient(), Cluster: client,
@@ -131,6 +144,6 @@ func cluster(c *cli.Context, logger hclog.Logger) ([]api.Option, error) {
 
 func logsOf(pods kubernetes.Interface) node.Logs {
 	return func(ctx context.Context, namespace, pod string, follow bool) (io.ReadCloser, error) {
-		return pods.CoreV1().Pods(namespace).GetLogs(pod, &corev1.PodLogOptions{Follow: follow}).Stream(ctx)
+		return pods.CoreV1().Pods(namespace).GetLogs(pod, &corev1.PodLogOptions{Container: node.Container, Follow: follow}).Stream(ctx)
 	}
 }

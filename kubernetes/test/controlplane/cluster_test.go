@@ -34,9 +34,6 @@ const (
 	waitLimit = 3 * time.Minute
 )
 
-// operatorFlags are added to every operator's command line.
-var operatorFlags []string
-
 // cluster is Kubernetes, a Rowel controller and the operator. All tests share one. A test that restarts the operator,
 // or changes the specification or the CRD, must not be parallel.
 type cluster struct {
@@ -216,7 +213,7 @@ func (c *cluster) installOperator() (err error) {
 func (c *cluster) startOperator(flags ...string) (err error) {
 	operator := c.command(c.operatorAt, "--address", c.address, "--namespace", "rowel", "--metrics", "0", "--probes", "0",
 		"--ca", "tls/ca.pem", "--cert", "tls/rowel-operator.pem", "--key", "tls/rowel-operator.key")
-	operator.Args = append(append(operator.Args, operatorFlags...), flags...)
+	operator.Args = append(operator.Args, flags...)
 	operator.Env = append(operator.Env, "KUBECONFIG="+c.operatorKubeconfig)
 	c.operator, err = plane.StartProcess(filepath.Join(c.dir, "operator.log"), operator)
 	return err
