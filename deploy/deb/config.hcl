@@ -1,5 +1,5 @@
 # A controller and an agent for this machine alone. /usr/share/doc/rowel/examples/config.hcl has every key.
 agent {
   controllers = ["unix:/var/lib/rowel/rowel.sock"]
-  spool_dir   = "/var/lib/rowel-agent" # the controller's directory is its own
+  spool_dir   = "/var/lib/rowel-agent" # separate from the controller's data_dir
 }
