@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -28,6 +29,9 @@ type Store struct {
 
 	repairing atomic.Bool
 	truncated atomic.Bool
+
+	naming sync.Mutex
+	named  time.Time // when the last snapshot was created; guarded by naming
 
 	mu     sync.Mutex      // serializes repairs
 	newest *pinnedSnapshot // guarded by mu; nil for none
@@ -174,7 +178,12 @@ func (s *Store) List() ([]*raft.SnapshotMeta, error) {
 func (s *Store) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, trans raft.Transport,
 ) (raft.SnapshotSink, error) {
+	s.naming.Lock()
+	// raft names a snapshot after its term, index and millisecond, and fails on a name that is taken.
+	time.Sleep(time.Millisecond - time.Since(s.named))
 	sink, err := s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
+	s.named = time.Now()
+	s.naming.Unlock()
 	if err != nil {
 		return nil, err
 	}
