@@ -152,7 +152,7 @@ func componentOf(pkg string) component {
 }
 
 func isTestPackage(pkg string) bool {
-	return within(pkg, "test") || strings.HasSuffix(pkg, "test") || strings.Contains(pkg, "/testdata")
+	return within(pkg, "test") || within(pkg, "kubernetes/test") || strings.HasSuffix(pkg, "test") || strings.Contains(pkg, "/testdata")
 }
 
 func within(pkg, tree string) bool { return pkg == tree || strings.HasPrefix(pkg, tree+"/") }
