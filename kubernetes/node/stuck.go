@@ -16,10 +16,10 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// imagePull is the result of the last look at the Events of a pod that is being created.
-type imagePull struct {
+// progress is the result of the last look at the Events of a pod that is being created.
+type progress struct {
 	checkedAt time.Time
-	active    bool // it outlasts the Events, which expire after an hour
+	active    bool // the kubelet pulls an image or prepares a volume; that can outlast the Events
 }
 
 // stuck returns a verdict for a pod that has failed to start in time, or nil. A node is drained only for a fault
@@ -43,21 +43,24 @@ func (t *tracker) stuck(ctx context.Context, r *run, pod *corev1.Pod, s *snapsho
 		return nodeFault(pod, fmt.Sprintf("%s: the kubelet has not accepted it in %v", about, t.startTimeout()))
 	case waiting.Reason != "":
 		return launchFailure(about + detail(waiting.Reason, waiting.Message))
+	case slices.ContainsFunc(pod.Status.InitContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Running != nil }):
+		return nil // an injected init container is at work
 	}
 
 	// A missing Secret or ConfigMap, a broken network plugin and a long image pull all show as ContainerCreating.
-	pull := r.observed.pulls[rankOf(pod)]
-	if s.now.Sub(pull.checkedAt) < t.settleTime() {
+	last := r.observed.progress[rankOf(pod)]
+	if s.now.Sub(last.checkedAt) < t.settleTime() {
 		return nil
 	}
 	event, err := t.lastEvent(ctx, pod)
 	if err != nil {
 		t.Logger.Warn("cannot list the Events of a pod", "job", r.job, "pod", client.ObjectKeyFromObject(pod), "error", err)
 	}
-	pull = imagePull{checkedAt: s.now, active: event.Reason == "Pulling" || event.Reason == "" && pull.active}
-	r.observed.pulls[rankOf(pod)] = pull
+	busy := event.Reason == "Pulling" || event.Reason == "VolumePermissionChangeInProgress"
+	last = progress{checkedAt: s.now, active: busy || event.Reason == "" && last.active}
+	r.observed.progress[rankOf(pod)] = last
 	switch {
-	case pull.active, err != nil && !isRefusal(err):
+	case last.active, err != nil && !isRefusal(err):
 		return nil
 	case event.Type == corev1.EventTypeNormal && s.now.Sub(eventTime(&event)) < t.startTimeout():
 		return nil // the image has just been pulled

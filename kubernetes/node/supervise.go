@@ -26,9 +26,9 @@ type observed struct {
 	loaded bool
 	saved  string // the record as the RowelJob has it
 
-	seen    map[int]bool      // ranks whose pods have been in the cache
-	started bool              // a container of the job has run
-	pulls   map[int]imagePull // by rank
+	seen     map[int]bool     // ranks whose pods have been in the cache
+	started  bool             // a container of the job has run
+	progress map[int]progress // by rank
 
 	decidedAt time.Time
 	stoppedAt time.Time
@@ -40,7 +40,7 @@ type observed struct {
 func (t *tracker) supervise(ctx context.Context, r *run, s *snapshot) error {
 	state, o := t.state(r), &r.observed
 	if o.seen == nil {
-		o.seen, o.pulls = map[int]bool{}, map[int]imagePull{}
+		o.seen, o.progress = map[int]bool{}, map[int]progress{}
 	}
 	for _, pod := range state.pods {
 		o.seen[rankOf(pod)], o.started = true, o.started || hasStarted(pod)

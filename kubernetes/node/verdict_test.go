@@ -115,6 +115,30 @@ func TestVerdictOfPodStatus(t *testing.T) {
 	}
 }
 
+func TestVerdictOfPodThatDoesNotStart(t *testing.T) {
+	waiting := func(reason, rest string) string {
+		return `status: {phase: Pending, containerStatuses: [{name: job, state: {waiting: {reason: ` + reason + `}}}], ` + rest + `}`
+	}
+	for _, c := range []struct {
+		pod   string
+		after time.Duration
+		want  string
+	}{
+		{waiting("InvalidImageName", ``), 0, "FAILED JobLaunchFailure"},
+		{waiting("ImagePullBackOff", ``), 4 * time.Minute, "no verdict"},
+		{waiting("ImagePullBackOff", ``), 6 * time.Minute, "FAILED JobLaunchFailure"},
+		{waiting("PodInitializing", `initContainerStatuses: [{name: data, state: {running: {}}}]`), time.Hour, "no verdict"},
+		{`status: {phase: Pending}`, 4 * time.Minute, "no verdict"},
+		{`status: {phase: Pending}`, 6 * time.Minute, "unstarted=true faulty=n0"},
+	} {
+		tracker, r, s := launched(t, c.pod)
+		s.now = s.now.Add(c.after)
+		if tracker.sync(t.Context(), s); !strings.Contains(describe(r.shared.verdict), c.want) {
+			t.Errorf("%s after %v: got %s, want %s", c.pod, c.after, describe(r.shared.verdict), c.want)
+		}
+	}
+}
+
 func TestCancelFinishesIfTheKubeletHangs(t *testing.T) {
 	tracker, r, s := launched(t, `spec: {containers: [], terminationGracePeriodSeconds: 30}, `+running)
 	tracker.terminate(r.attempt, r.node, "cancelled by ann")

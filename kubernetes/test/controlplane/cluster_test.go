@@ -213,6 +213,7 @@ func (c *cluster) installOperator() (err error) {
 func (c *cluster) startOperator(flags ...string) (err error) {
 	operator := c.command(c.operatorAt, "--address", c.address, "--namespace", "rowel", "--metrics", "0", "--probes", "0",
 		"--ca", "tls/ca.pem", "--cert", "tls/rowel-operator.pem", "--key", "tls/rowel-operator.key")
+	operator.Args = append(operator.Args, "--schedule-timeout", "1h", "--start-timeout", "1h") // for slow machines
 	operator.Args = append(operator.Args, flags...)
 	operator.Env = append(operator.Env, "KUBECONFIG="+c.operatorKubeconfig)
 	c.operator, err = plane.StartProcess(filepath.Join(c.dir, "operator.log"), operator)

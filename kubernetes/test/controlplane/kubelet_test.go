@@ -57,7 +57,7 @@ type kubelet struct {
 func (k *kubelet) heartbeat(ctx context.Context) {
 	for i, condition := range k.node.Status.Conditions {
 		if condition.Type == corev1.NodeReady && time.Since(condition.LastHeartbeatTime.Time) > 10*time.Second {
-			k.node.Status.Conditions[i].LastHeartbeatTime = metav1.Now()
+			k.node.Status.Conditions[i].LastHeartbeatTime, k.node.Status.Conditions[i].Status = metav1.Now(), corev1.ConditionTrue
 			_ = k.Status().Update(ctx, k.node)
 		}
 	}

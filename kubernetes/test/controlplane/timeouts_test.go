@@ -133,15 +133,12 @@ func notReadyNodeFailsItsJobs(t *testing.T) {
 	s := newScene(t, 1)
 	s.submit("job", "args: [sleep]")
 	s.awaitPod("job", 1, 0, corev1.PodRunning)
-	setReady := func(kubelet, status string) {
-		s.kubectl("annotate", "--overwrite", "node", s.nodes[0], nodeFault+"="+kubelet)
-		s.kubectl("patch", "node", s.nodes[0], "--subresource", "status", "-p",
-			`{"status": {"conditions": [{"type": "Ready", "status": "`+status+`", "message": "Kubelet stopped posting node status."}]}}`)
-	}
-	setReady("stopped", "Unknown")
+	s.kubectl("annotate", "node", s.nodes[0], nodeFault+"=stopped")
+	s.kubectl("patch", "node", s.nodes[0], "--subresource", "status", "-p", // as the node controller would after 50 s
+		`{"status": {"conditions": [{"type": "Ready", "status": "Unknown", "message": "Kubelet stopped posting node status."}]}}`)
 	s.awaitDrain(s.nodes[0], "Kubernetes: NotReady")
 	s.awaitEnd("job", "NODE_FAIL", "is NotReady: Kubelet stopped posting")
-	setReady("running", "True")
+	s.kubectl("annotate", "node", s.nodes[0], nodeFault+"-")
 	s.awaitPod("job", 1, 0, corev1.PodFailed) // the kubelet stops it on its return
 	s.awaitDrain(s.nodes[0], "")
 }
