@@ -31,6 +31,8 @@ type Fleet struct {
 
 	// Nodes drains and resumes nodes. If it is nil, cordoned nodes get no jobs but are not shown as drained.
 	Nodes NodeAdmin
+	// Jobs verifies the labels of the pods that exist at the start. If it is nil, they are trusted.
+	Jobs JobReader
 	// ScheduleTimeout is how long a pod may be refused or unschedulable, or its node NotReady; 0: one minute.
 	ScheduleTimeout time.Duration
 	// StartTimeout is how long a pod may wait for its image, volumes and Secrets; 0: five minutes.
@@ -86,13 +88,16 @@ func (f *Fleet) Start(ctx context.Context) error {
 	var last *snapshot
 	for {
 		next, err := f.snapshot(ctx, last)
+		if err == nil && last == nil {
+			err = f.dropForeign(ctx, next)
+		}
 		if err == nil {
 			last = next
 			tracker.sync(ctx, next) // first: a node's hello must list all its attempts
 			err = nodes.sync(ctx, next)
 		}
 		if err != nil && ctx.Err() == nil {
-			f.Logger.Warn("cannot read from the Kubernetes API, retrying", "error", err)
+			f.Logger.Warn("cannot read the nodes and jobs, retrying", "error", err)
 		}
 		if pause(ctx, f.pace()) != nil {
 			return nil

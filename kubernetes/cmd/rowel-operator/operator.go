@@ -84,7 +84,7 @@ func runOperator(c *cli.Context) error {
 	}
 	fleet := &node.Fleet{
 		Kubernetes: manager.GetClient(), Logs: logsOf(pods), Controllers: controllers, Dial: api.AgentDialer(options...),
-		GPU: corev1.ResourceName(c.String("gpu")), Version: version, Logger: logger.Named("node"), Nodes: client,
+		GPU: corev1.ResourceName(c.String("gpu")), Version: version, Logger: logger.Named("node"), Nodes: client, Jobs: client,
 		ScheduleTimeout: c.Duration("schedule-timeout"), StartTimeout: c.Duration("start-timeout"),
 	}
 	jobs := &operator.Jobs{

@@ -5,6 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 )
 
@@ -110,4 +115,37 @@ func TestBuiltInRolesCoverRowelJobs(t *testing.T) {
 		})
 	}
 	s.kubectl("delete", "roweljob", "job", "--as", "edit", "--timeout", waitLimit.String())
+}
+
+func TestLabelledPodCannotEndAnotherTenantsJob(t *testing.T) {
+	other, owner := newScene(t, 0), newScene(t, 1)
+	owner.submit("job", "array: 0-1", "args: [sleep]")
+	var pods corev1.PodList
+	owner.eventually(func() error {
+		err := owner.objects.List(t.Context(), &pods, client.InNamespace(owner.namespace), client.MatchingFields{"status.phase": "Running"})
+		if len(pods.Items) != 2 {
+			return fmt.Errorf("%d pods run (%v)", len(pods.Items), err)
+		}
+		return nil
+	})
+	owner.withoutOperator(t, func() {
+		for _, pod := range pods.Items {
+			for i := range 8 { // the operator sees pods in any order
+				other.check(other.objects.Create(t.Context(), &corev1.Pod{
+					ObjectMeta: metav1.ObjectMeta{Namespace: other.namespace, Name: fmt.Sprint(pod.Name, i), Labels: pod.Labels},
+					Spec:       corev1.PodSpec{NodeName: "none", Containers: []corev1.Container{{Name: "job", Image: "i"}}},
+				}))
+			}
+		}
+	})
+	owner.submit("later")
+	owner.awaitState("later", "COMPLETED")
+	records, _, err := owner.rowel.Job(t.Context(), core.JobRef{ID: owner.record("job").PayloadID()}, false)
+	owner.check(err)
+	for _, record := range records {
+		if record.State != core.JobRunning {
+			t.Errorf("job %s is %s: %s", record.DisplayID(), record.State, record.Message)
+		}
+	}
+	owner.kubectl("delete", "roweljobs", "--all", "--timeout", waitLimit.String())
 }
