@@ -81,4 +81,7 @@ func TestRecoveryRunsNoFinishedAttemptAgain(t *testing.T) {
 	if job := c.finish(c.submit(c.script("new", `test "$SLURM_RESTART_COUNT" = 0`))[0], time.Minute); job.State != core.JobCompleted {
 		t.Errorf("a new job is told that it was restarted: %s", job.State)
 	}
+	if job := c.finish(c.submit(c.script("step", rowel+" run -n2 --overcommit true"))[0], time.Minute); job.State != core.JobCompleted {
+		t.Errorf("a job that starts a step after the recovery is %s", job.State)
+	}
 }

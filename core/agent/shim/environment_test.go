@@ -29,7 +29,7 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	})
 	want := []string{
 		"A=1", "PATH=/opt/bin", "TMPDIR=/scratch", "HOME=/home/alice", "USER=alice", "LOGNAME=alice", "SHELL=/bin/sh",
-		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=",
+		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=", "ROWEL_ATTEMPT=0",
 		"ROWEL_JOB_RECORD=/spool/jobs/45.1", "SLURM_TMPDIR=/spool/tmp/x", "ROWEL_TMPDIR=/spool/tmp/x", "SLURMD_NODENAME=n1", "ROWEL_NODENAME=n1",
 	}
 	for name, value := range map[string]string{

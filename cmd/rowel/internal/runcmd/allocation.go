@@ -30,13 +30,22 @@ type allocation struct {
 // insideJob reports whether this process belongs to a job.
 func insideJob() bool { return os.Getenv("ROWEL_JOB_ID") != "" }
 
+// attemptFromEnv returns the attempt of this process's job. Older agents set only the restart count, which
+// does not identify the attempt after a restore.
+func attemptFromEnv() uint32 {
+	if attempt, err := strconv.ParseUint(os.Getenv("ROWEL_ATTEMPT"), 10, 32); err == nil {
+		return uint32(attempt)
+	}
+	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
+	return uint32(restarts) + 1
+}
+
 func allocationFromEnv() (*allocation, error) {
 	id, err := strconv.ParseUint(os.Getenv("ROWEL_JOB_ID"), 10, 64)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "invalid ROWEL_JOB_ID %.80q: expected a job ID", os.Getenv("ROWEL_JOB_ID"))
 	}
-	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
-	a := &allocation{job: core.JobID(id), attempt: uint32(restarts) + 1, localNode: os.Getenv("ROWEL_NODENAME")}
+	a := &allocation{job: core.JobID(id), attempt: attemptFromEnv(), localNode: os.Getenv("ROWEL_NODENAME")}
 	names, err := core.ExpandHosts(os.Getenv("ROWEL_JOB_NODELIST"))
 	if err != nil {
 		return nil, err
