@@ -123,6 +123,10 @@ test-slurm:
 test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them; requires root
 	CI=true test/tools.sh go $(GOTEST) -parallel 2 -tags ecosystem ./test/ecosystem
 
+.PHONY: test-kubelet
+test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
+	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
+
 torture: plugins ## inject power cuts, network partitions and process kills for up to two hours; requires root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
@@ -134,8 +138,8 @@ lint: ## run gofumpt, go vet and staticcheck
 	fi
 	go vet -tags compat,install,ecosystem ./...
 	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags compat,install,ecosystem ./...
-	go -C kubernetes vet ./...
-	cd kubernetes && go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) ./...
+	go -C kubernetes vet -tags kubelet ./...
+	cd kubernetes && go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags kubelet ./...
 
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
 .PHONY: compat

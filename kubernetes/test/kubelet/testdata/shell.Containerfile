@@ -1,0 +1,3 @@
+FROM scratch
+COPY . /
+CMD ["/bin/sleep", "2147483647"]
