@@ -113,6 +113,12 @@ func (k *checker) unset(key, origin string) string {
 }
 
 func (k *checker) listeners() {
+	if k.Probes.Pprof {
+		k.addf("probes.pprof", "profiles are served only on the metrics port: set metrics.pprof")
+	}
+	if k.Metrics.Pprof && !k.Metrics.Enabled {
+		k.addf("metrics.pprof", "requires metrics.enabled = true")
+	}
 	ports := map[string]string{}
 	for _, l := range []struct {
 		key, address string

@@ -115,6 +115,7 @@ const (
 type Listener struct {
 	Enabled bool   `hcl:"enabled"`
 	Listen  string `hcl:"listen"`
+	Pprof   bool   `hcl:"pprof"` // serve Go profiles; only valid for metrics
 }
 
 // Log says how much is logged to standard error, and in which form.

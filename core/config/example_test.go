@@ -36,7 +36,7 @@ func TestExampleListsEveryKeyOnceAndNoOther(t *testing.T) {
 	}
 	var missing []string
 	for _, key := range keys(reflect.TypeFor[Config]()) {
-		if _, listed := c.source.keys[key]; !listed {
+		if _, listed := c.source.keys[key]; !listed && key != "probes.pprof" { // probes shares its type with metrics
 			missing = append(missing, key)
 		}
 	}
@@ -71,5 +71,17 @@ func TestNearestFindsTypingErrorsAndNothingFarther(t *testing.T) {
 	}
 	if !slices.Contains(keys(reflect.TypeFor[Config]()), "raft.peers") {
 		t.Error("keys(reflect.TypeFor[Config]()) lacks raft.peers")
+	}
+}
+
+func TestPprofIsRejectedWhereItHasNoEffect(t *testing.T) {
+	for text, valid := range map[string]bool{
+		"metrics { pprof = true }":                      true,
+		"probes { pprof = true }":                       false,
+		"metrics {\n pprof = true\n enabled = false\n}": false,
+	} {
+		if _, err := Parse("config.hcl", []byte(text)); (err == nil) != valid {
+			t.Errorf("%s: %v", text, err)
+		}
 	}
 }

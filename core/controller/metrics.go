@@ -31,15 +31,25 @@ func (c *Controller) serveMetrics(ctx context.Context, listener net.Listener) er
 		newMetrics(c),
 	)
 	registry.MustRegister(c.timings.collectors()...)
-	return serveScrapers(ctx, listener, registry, c.probe.Handler(), c.log)
+	return serveScrapers(ctx, listener, registry, localRoutes(c.probe.Handler(), c.config.Metrics.Pprof), c.log)
 }
 
-func serveScrapers(ctx context.Context, listener net.Listener, figures prometheus.Gatherer, probe http.Handler, log hclog.Logger) error {
+// localRoutes returns what the metrics port serves beside /metrics.
+func localRoutes(probe http.Handler, profiles bool) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/livez", probe)
+	mux.Handle("/readyz", probe)
+	if profiles {
+		mux.HandleFunc("GET /debug/pprof/{name}", serveProfile)
+	}
+	return mux
+}
+
+func serveScrapers(ctx context.Context, listener net.Listener, figures prometheus.Gatherer, others http.Handler, log hclog.Logger) error {
 	mux := http.NewServeMux()
 	// With a timeout an answer is complete before any of it is sent: who reads slowly takes up nobody's turn.
 	mux.Handle("/metrics", promhttp.HandlerFor(figures, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 10 * time.Second}))
-	mux.Handle("/livez", probe)
-	mux.Handle("/readyz", probe)
+	mux.Handle("/", others)
 	server := &http.Server{
 		Handler:           mux,
 		ReadHeaderTimeout: 5 * time.Second,
