@@ -175,8 +175,8 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 		$$(grep -rl --include='*_test.go' '^func Benchmark' . | xargs -r -n1 dirname | sort -u)
 
 .PHONY: bench-peers
-bench-peers: build ## benchmark job steps against Slurm; requires root, slurm-wlm and munge
-	test/bench-peers.sh bin/rowel
+bench-peers: build ## compare Rowel's commands with Slurm's, as root; for options, PEERSFLAGS=-h
+	go run ./test/peers $(PEERSFLAGS)
 
 proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
 	go run github.com/bufbuild/buf/cmd/buf@$(BUF) generate

@@ -1,0 +1,133 @@
+// Command peers runs the same commands on Slurm and on Rowel, in turn, and prints the medians as a Markdown table.
+// Each system has four nodes of 16 CPUs on loopback, without cgroups, in private namespaces. Run it with
+// `make bench-peers`. It requires root, gcc, and Debian's slurm-wlm, libslurm-dev, munge and iproute2.
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+)
+
+// isolatedVariable is set in the process that runs inside the namespaces.
+const isolatedVariable = "ROWEL_PEERS_ISOLATED"
+
+type options struct {
+	rowel, setups string
+	rows          *regexp.Regexp
+	runs, pending int
+	shell         string
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.rowel, "rowel", "bin/rowel", "the rowel `binary`")
+	flag.StringVar(&o.setups, "setups", "plain,tls,ha", "comma-separated Rowel setups: plain, tls, ha")
+	rows := flag.String("rows", "", "measure only the rows whose title matches this `regexp`")
+	flag.IntVar(&o.runs, "runs", 5, "runs of each slow measurement; quick commands run ten times as often")
+	flag.IntVar(&o.pending, "pending", 50_000, "held jobs in the long queue")
+	flag.StringVar(&o.shell, "shell", "", "at the end, run this shell `command` with the first Rowel setup's commands on PATH")
+	flag.Parse()
+	var err error
+	if o.rows, err = regexp.Compile(*rows); err == nil && (o.runs < 1 || o.pending < 1 || flag.NArg() > 0) {
+		err = errors.New("-runs and -pending must be positive, and there are no arguments")
+	}
+	switch {
+	case err != nil:
+	case os.Getenv(isolatedVariable) == "":
+		err = isolate()
+	default:
+		err = run(o)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "bench-peers:", err)
+		os.Exit(1)
+	}
+}
+
+// isolate runs this program again in new namespaces. Every daemon ends with the PID namespace, whose first process is
+// a shell that reaps orphans.
+func isolate() error {
+	if os.Geteuid() != 0 {
+		return errors.New("requires root, to create namespaces")
+	}
+	path := "/usr/bin:/usr/sbin:/bin:/sbin:" + os.Getenv("PATH")
+	if err := os.Setenv("PATH", path); err != nil {
+		return err
+	}
+	for _, program := range []string{"slurmctld", "slurmd", "srun", "munged", "ip", "gcc"} {
+		if _, err := exec.LookPath(program); err != nil {
+			return fmt.Errorf("%s not found: install slurm-wlm, libslurm-dev, munge, iproute2 and gcc", program)
+		}
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	work, err := os.MkdirTemp("", "peers")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	inner := exec.Command("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", `"$@"; exit`, "-", self)
+	inner.Args = append(inner.Args, os.Args[1:]...)
+	inner.Env = []string{"PATH=" + path, "HOME=" + work, "LC_ALL=C", isolatedVariable + "=" + work}
+	inner.Stdout, inner.Stderr = os.Stdout, os.Stderr
+	inner.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	return inner.Run()
+}
+
+func run(o options) (err error) {
+	if o.rowel, err = filepath.Abs(o.rowel); err != nil {
+		return err
+	}
+	work := os.Getenv(isolatedVariable)
+	if err := prepareNamespaces(work); err != nil {
+		return err
+	}
+	slurm, err := startSlurm(filepath.Join(work, "slurm"))
+	if err != nil {
+		return err
+	}
+	systems := []*system{slurm}
+	for i, name := range strings.Split(o.setups, ",") {
+		rowel, err := startRowel(filepath.Join(work, name), o.rowel, name, 18000+100*i)
+		if err != nil {
+			return err
+		}
+		systems = append(systems, rowel)
+	}
+	if err := printTable(systems, o); err != nil || o.shell == "" {
+		return err
+	}
+	shell := systems[1].command("/bin/sh", "-c", o.shell)
+	shell.Stdout, shell.Stderr = os.Stdout, os.Stderr
+	return shell.Run()
+}
+
+func prepareNamespaces(work string) error {
+	host, err := os.Hostname()
+	if err != nil {
+		return err
+	}
+	// Slurm resolves no names on a machine that has only 127.0.0.1. It also uses a connection for each request.
+	out, err := exec.Command("sh", "-ec", `
+		chmod 755 "$1"
+		ip link set lo up
+		ip address add 192.0.2.1/32 dev lo
+		echo 1 >/proc/sys/net/ipv4/tcp_tw_reuse
+		echo "127.0.0.1 localhost $2 ${2%%.*} n0 n1 n2 n3" >"$1/hosts"
+		mount --bind "$1/hosts" /etc/hosts
+		mount -t tmpfs -o mode=755 none /run
+		mkdir /run/munge`, "-", work, host).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("set up the namespaces: %w: %s", err, out)
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// row is one measurement.
+type row struct {
+	title   string
+	unit    string  // "ms" and "MB" are better when low, rates when high
+	target  float64 // times better than Slurm; 0: none
+	runs    int
+	queued  bool // needs the long queue; other rows start on an idle cluster
+	fills   bool // creates the long queue
+	measure func(*system) (float64, error)
+}
+
+const (
+	stepsInARow = 100
+	arraySize   = 1000
+	outputMB    = 64 // of each task
+	connections = 16
+)
+
+// rows returns the measurements in the order in which they must run.
+func rows(o options) []row {
+	quick, slow := 10*o.runs, (o.runs+1)/2
+	var job jobIDs
+	return []row{
+		{title: "`srun -n1 true`", unit: "ms", target: 3, runs: quick / 2, measure: milliseconds("srun", "-n1", "true")},
+		{title: "`srun -N4 -n64 true`", unit: "ms", runs: o.runs, measure: milliseconds("srun", "-N4", "-n64", "true")},
+		{title: "steps in one allocation, one after another", unit: "/s", target: 5, runs: slow, measure: stepRate},
+		{title: "output of 4 tasks on 4 nodes", unit: "MB/s", runs: slow, measure: outputRate},
+		{title: "array of 1,000 `true`, to the end", unit: "/s", target: 15, runs: slow, measure: arrayRate},
+		{
+			title: "API submissions, 16 connections", unit: "/s", target: 10, runs: o.runs, queued: true, fills: true,
+			measure: func(s *system) (float64, error) { return submissionRate(s, (o.pending+o.runs-1)/o.runs) },
+		},
+		{title: "controller RSS", unit: "MB", target: 2, runs: 1, queued: true, measure: (*system).residentMB},
+		{title: "`sbatch -H --wrap true`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sbatch", "-H", "--wrap", "true")},
+		{title: "`sinfo`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sinfo")},
+		{title: "`squeue -j`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("squeue", "-j")},
+		{title: "`scontrol show job`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("scontrol", "show", "job")},
+		{title: "`squeue`, all jobs", unit: "ms", target: 4, runs: o.runs, queued: true, measure: milliseconds("squeue")},
+	}
+}
+
+func milliseconds(program string, args ...string) func(*system) (float64, error) {
+	return func(s *system) (float64, error) {
+		seconds, err := s.seconds(program, args...)
+		return 1000 * seconds, err
+	}
+}
+
+// jobIDs holds the ID of a pending job in each system.
+type jobIDs map[*system]string
+
+// milliseconds times a command whose last argument is that ID.
+func (ids *jobIDs) milliseconds(program string, args ...string) func(*system) (float64, error) {
+	return func(s *system) (_ float64, err error) {
+		if *ids == nil {
+			*ids = jobIDs{}
+		}
+		if (*ids)[s] == "" {
+			if (*ids)[s], err = s.output("sbatch", "--parsable", "-H", "--wrap", "true"); err != nil {
+				return 0, err
+			}
+		}
+		return milliseconds(program, append(args[:len(args):len(args)], (*ids)[s])...)(s)
+	}
+}
+
+func stepRate(s *system) (float64, error) {
+	script := fmt.Sprintf(`set -e; srun -n1 true; date +%%s.%%N; for i in $(seq %d); do srun -n1 true; done; date +%%s.%%N`, stepsInARow)
+	if _, err := s.output("sbatch", "-n1", "-o", "steps.out", "--wrap", script); err != nil {
+		return 0, err
+	}
+	if err := s.awaitIdle(); err != nil {
+		return 0, err
+	}
+	text, err := os.ReadFile(filepath.Join(s.dir, "steps.out"))
+	if err != nil {
+		return 0, err
+	}
+	var began, ended float64
+	if _, err := fmt.Sscan(string(text), &began, &ended); err != nil {
+		return 0, fmt.Errorf("%s: the steps failed: %s", s.title, text)
+	}
+	return stepsInARow / (ended - began), nil
+}
+
+func outputRate(s *system) (float64, error) {
+	lines := filepath.Join(s.dir, "lines")
+	if err := os.WriteFile(lines, bytes.Repeat([]byte(strings.Repeat("x", 79)+"\n"), outputMB*1e6/80), 0o644); err != nil {
+		return 0, err
+	}
+	defer os.Remove(lines)
+	seconds, err := s.seconds("srun", "-N4", "-n4", "cat", lines)
+	return nodes * outputMB / seconds, err
+}
+
+// arrayRate polls the queue until it is empty, and then verifies that every element has succeeded.
+func arrayRate(s *system) (float64, error) {
+	began := time.Now()
+	id, err := s.output("sbatch", "--parsable", "-o", "/dev/null", "--array", "1-"+strconv.Itoa(arraySize), "--wrap", "true")
+	if err != nil {
+		return 0, err
+	}
+	if err := s.await("", "squeue", "-h", "-o", "%i"); err != nil {
+		return 0, err
+	}
+	rate := arraySize / time.Since(began).Seconds()
+	states, err := s.output("squeue", "-h", "-r", "-t", "all", "-j", id, "-o", "%T")
+	if completed := strings.Count(states, "COMPLETED"); err == nil && completed != arraySize {
+		err = fmt.Errorf("%s: %d of %d elements completed", s.title, completed, arraySize)
+	}
+	return rate, err
+}
+
+func submissionRate(s *system, jobs int) (float64, error) {
+	if s.beforeFill != nil {
+		if err := s.beforeFill(); err != nil {
+			return 0, err
+		}
+		s.beforeFill = nil
+	}
+	began := time.Now()
+	err := s.submit(jobs, connections)
+	return float64(jobs) / time.Since(began).Seconds(), err
+}

@@ -1,0 +1,91 @@
+package main
+
+import (
+	_ "embed"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+//go:embed testdata/submit.c
+var submitSource string
+
+const slurmConf = `ClusterName=peer
+SlurmctldHost=HOST(127.0.0.1)
+SlurmUser=root
+StateSaveLocation=DIR
+SlurmdSpoolDir=DIR/%n
+SlurmctldPidFile=DIR/controller.pid
+SlurmdPidFile=DIR/%n.pid
+SlurmctldLogFile=DIR/controller.log
+SlurmdLogFile=DIR/%n.log
+SlurmdParameters=config_overrides
+ProctrackType=proctrack/linuxproc
+TaskPlugin=task/none
+SelectType=select/cons_tres
+SelectTypeParameters=CR_CPU
+MailProg=/bin/true
+MaxJobCount=1000000
+NodeName=n[0-3] NodeHostname=HOST NodeAddr=127.0.0.1 Port=[17000-17003] CPUs=16 RealMemory=64000
+PartitionName=main Nodes=ALL Default=YES State=UP
+`
+
+// Slurm gets its best settings for each task: starting jobs at once, and accepting many.
+const (
+	slurmForRunning = "SchedulerParameters=batch_sched_delay=0,sched_min_interval=50000\n"
+	slurmForFilling = "SchedulerParameters=defer\n"
+)
+
+func startSlurm(dir string) (*system, error) {
+	host, err := os.Hostname()
+	if err != nil {
+		return nil, err
+	}
+	host, _, _ = strings.Cut(host, ".")
+	path := filepath.Join(dir, "slurm.conf")
+	configure := func(scheduler string) error {
+		return os.WriteFile(path, []byte(strings.NewReplacer("HOST", host, "DIR", dir).Replace(slurmConf)+scheduler), 0o644)
+	}
+	s := &system{title: "Slurm", dir: dir, bin: "/usr/bin", env: []string{"SLURM_CONF=" + path}}
+	s.submit = func(jobs, connections int) error {
+		_, err := s.output(filepath.Join(dir, "submit"), strconv.Itoa(jobs), strconv.Itoa(connections))
+		return err
+	}
+	s.controllers = func() ([][]int, error) {
+		text, err := os.ReadFile(filepath.Join(dir, "controller.pid"))
+		if err != nil {
+			return nil, err
+		}
+		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+		return [][]int{{pid}}, err
+	}
+	s.beforeFill = func() error {
+		if err := configure(slurmForFilling); err != nil {
+			return err
+		}
+		_, err := s.output("scontrol", "reconfigure")
+		return err
+	}
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return nil, err
+	}
+	if err := configure(slurmForRunning); err != nil {
+		return nil, err
+	}
+	if _, err := s.output("/bin/sh", "-ec", `
+		printf %s "$1" | gcc -O2 -x c -o submit - -lslurm
+		(umask 077 && head -c 128 /dev/urandom >key)
+		munged --force --num-threads=8 --key-file="$PWD/key" --log-file="$PWD/munge.log" --seed-file="$PWD/seed"
+		slurmctld -c
+		for node in n0 n1 n2 n3; do mkdir $node && slurmd -N $node; done`, "-", submitSource); err != nil {
+		return nil, fmt.Errorf("start Slurm (is libslurm-dev installed?): %w", err)
+	}
+	version, err := s.output("sinfo", "--version")
+	if err != nil {
+		return nil, err
+	}
+	s.title = "Slurm " + version[strings.LastIndex(version, " ")+1:]
+	return s, s.awaitIdle()
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// printTable measures the selected rows. The first system is Slurm.
+func printTable(systems []*system, o options) error {
+	header := "| | target |"
+	for _, s := range systems {
+		header += " " + s.title + " |"
+	}
+	fmt.Printf("In parentheses: times better than Slurm. The API submissions leave %d held jobs for the rows below them.\n\n", o.pending)
+	fmt.Printf("%s\n|%s\n", header, strings.Repeat(" --- |", 2+len(systems)))
+	all := rows(o)
+	needsQueue := slices.ContainsFunc(all, func(r row) bool { return r.queued && o.rows.MatchString(r.title) })
+	for _, r := range all {
+		if !o.rows.MatchString(r.title) && !(r.fills && needsQueue) {
+			continue
+		}
+		medians, err := r.medians(systems)
+		if err != nil {
+			return err
+		}
+		fmt.Println(r.format(medians))
+	}
+	return nil
+}
+
+// medians lets the systems take turns, so that a change in the machine's speed affects all of them.
+func (r row) medians(systems []*system) ([]float64, error) {
+	values := make([][]float64, len(systems))
+	for range r.runs {
+		for i, s := range systems {
+			value, err := r.measure(s)
+			if err == nil && !r.queued {
+				err = s.awaitIdle()
+			}
+			if err != nil {
+				return nil, err
+			}
+			values[i] = append(values[i], value)
+		}
+	}
+	medians := make([]float64, len(systems))
+	for i := range values {
+		slices.Sort(values[i])
+		medians[i] = values[i][r.runs/2]
+	}
+	return medians, nil
+}
+
+func (r row) format(medians []float64) string {
+	line := "| " + r.title + " | |"
+	if r.target > 0 {
+		line = fmt.Sprintf("| %s | %g |", r.title, r.target)
+	}
+	for i, value := range medians {
+		text := fmt.Sprintf("%.0f %s", value, r.unit)
+		if value < 20 {
+			text = fmt.Sprintf("%.1f %s", value, r.unit)
+		}
+		ratio := medians[0] / value
+		if strings.HasSuffix(r.unit, "/s") {
+			ratio = 1 / ratio
+		}
+		if line += " " + strings.Replace(text, " /", "/", 1); i > 0 {
+			line += fmt.Sprintf(" (%.2f)", ratio)
+		}
+		line += " |"
+	}
+	return line
+}
