@@ -8,4 +8,6 @@ ARG VERSION=unknown
 ARG PROGRAM=bin/rowel
 LABEL org.opencontainers.image.title=rowel-agent org.opencontainers.image.version=$VERSION
 COPY ${PROGRAM} /usr/bin/rowel
+# Only bin/rowel uses it, for shims and Slurm's commands.
+COPY bin/rowel-lite /usr/bin/rowel-lite
 ENTRYPOINT ["/usr/bin/rowel"]

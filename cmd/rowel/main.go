@@ -31,7 +31,9 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/speccmd"
 	"github.com/rowelhq/rowel/core/buildinfo"
+	"github.com/rowelhq/rowel/core/config"
 )
 
 // version is set by the linker: -ldflags "-X main.version=v1.2.3".
@@ -75,8 +77,8 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Node(now),
 		clustercmd.Partition(),
 		clustercmd.Reservation(now),
-		clustercmd.Apply(),
-		clustercmd.Export(),
+		speccmd.Apply(),
+		speccmd.Export(),
 		importcmd.Import(),
 		clustercmd.Limits(),
 		clustercmd.Shares(),
@@ -110,7 +112,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.ReceiveFile(),
 
 		squeue.Command(now),
-		scontrol.Command(now),
+		scontrol.Command(now, config.FormatSpec),
 		scancel.Command(),
 		sinfo.Command(now),
 		sacct.Command(now),

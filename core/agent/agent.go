@@ -99,7 +99,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		logger:      logger,
 		pace:        defaultPace(),
 		spool:       dir,
-		shims:       &pool{command: cfg.Shim, spool: dir},
+		shims:       &pool{command: cfg.shimCommand, spool: dir},
 		shares:      newShares(machine),
 		registry:    newRegistry(),
 		outbox:      newOutbox(),

@@ -40,6 +40,9 @@ type Config struct {
 	Container   []string      // what runs a program in the image that its job asks for
 	Version     string        // of this program, for status
 
+	// LeanShim, if set, is called before each shim starts. A result other than nil is used in place of Shim.
+	LeanShim func() []string
+
 	// UnkillableTimeout is how long processes may survive SIGKILL before the node is drained; 0: a minute.
 	UnkillableTimeout time.Duration
 
@@ -177,4 +180,14 @@ func defaultPace() pace {
 		lastReports: 3 * time.Second,
 		outputPoll:  50 * time.Millisecond,
 	}
+}
+
+// shimCommand returns the program and the first arguments of the next shim.
+func (c Config) shimCommand() []string {
+	if c.LeanShim != nil {
+		if command := c.LeanShim(); command != nil {
+			return command
+		}
+	}
+	return c.Shim
 }

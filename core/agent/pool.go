@@ -15,7 +15,7 @@ const spareShims = 16
 
 // pool keeps shims that own no job.
 type pool struct {
-	command []string // what starts one
+	command func() []string // what starts one
 	spool   *spool.Spool
 
 	mu     sync.Mutex     // guards all below
@@ -33,12 +33,12 @@ func (p *pool) take() (*shim.Client, error) {
 		return c, nil
 	}
 	p.mu.Unlock()
-	return shim.Start(p.command, p.spool, rand.Text())
+	return shim.Start(p.command(), p.spool, rand.Text())
 }
 
 // warm starts a shim for the first job.
 func (p *pool) warm() error {
-	c, err := shim.Start(p.command, p.spool, rand.Text())
+	c, err := shim.Start(p.command(), p.spool, rand.Text())
 	if err != nil {
 		return fmt.Errorf("cannot start jobs because no shim starts: %w", err)
 	}

@@ -59,3 +59,6 @@ func WithTLS(config *tls.Config) Option { return client.WithTLS(config) }
 
 // WithToken sends a token on TLS connections. Unlike [client.WithToken], it does not turn TLS on.
 func WithToken(token string) Option { return func(o *rpc.Options) { o.Token = token } }
+
+// TokenPin is [client.TokenPin].
+func TokenPin(token string) (string, error) { return client.TokenPin(token) }

@@ -8,12 +8,6 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-// TokenPin returns by what the holder of a token knows the cluster's controllers: see pki.Trust.
-func TokenPin(token string) (string, error) {
-	s, err := rpc.ParseToken(token)
-	return s.Pin, err
-}
-
 // tokenOf returns the token that a secret is of, if it counts.
 func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 	shown, err := rpc.ParseToken(text)

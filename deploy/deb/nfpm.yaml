@@ -29,6 +29,7 @@ deb:
       - /usr/sbin/postdrop
 contents:
   - {src: bin/rowel, dst: /usr/bin/rowel, file_info: {mode: 0755}}
+  - {src: bin/rowel-lite, dst: /usr/bin/rowel-lite, file_info: {mode: 0755}}
   - {src: bin/plugins/*.wasm, dst: /usr/lib/rowel/plugins/, file_info: {mode: 0644}}
   - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
   - {src: deploy/deb/config.hcl, dst: /etc/rowel/config.hcl, type: config, file_info: {mode: 0644}}

@@ -88,6 +88,7 @@ func (c *cluster) install(t *testing.T, spec string) {
 	testguest.LinkCodeCache(t, filepath.Join(c.dir, "ctl", "cache"))
 	rowel := filepath.Join(c.dir, "bin", "rowel")
 	mustRun(t, "install", "-D", testenv.Binary(t), rowel)
+	mustRun(t, "install", testenv.Binary(t)+"-lite", rowel+"-lite")
 	mustRun(t, rowel, "slurm-links", filepath.Dir(rowel))
 }
 

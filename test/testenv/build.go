@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -83,12 +84,23 @@ func Build(name string, env []string, args ...string) (string, error) {
 	return output, nil
 }
 
-var buildBinary = sync.OnceValues(func() (string, error) { return Build("rowel", nil, "./cmd/rowel") })
+var buildBinary = sync.OnceValues(func() (string, error) {
+	lite, err := Build("rowel-lite", nil, "./cmd/rowel/rowel-lite")
+	if err != nil {
+		return "", err
+	}
+	id, err := exec.Command("go", "tool", "buildid", lite).Output()
+	if err != nil {
+		return "", fmt.Errorf("read the build ID of %s: %w", lite, err)
+	}
+	const variable = "github.com/rowelhq/rowel/cmd/rowel/internal/lite.buildID" // as in the Makefile
+	return Build("rowel", nil, "-ldflags=-X "+variable+"="+strings.TrimSpace(string(id)), "./cmd/rowel")
+})
 
 // BuildBinary is Binary for TestMain.
 func BuildBinary() (string, error) { return buildBinary() }
 
-// Binary returns the rowel binary of this source tree.
+// Binary returns the rowel binary of this source tree. Its rowel-lite is in the same directory.
 func Binary(t testing.TB) string {
 	t.Helper()
 	path, err := buildBinary()

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/checkup/localnode"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -94,7 +95,7 @@ func (r *runner) execute(ctx context.Context, node *core.Node) (result abi.Comma
 	if err != nil {
 		return result, err
 	}
-	defer local.remove()
+	defer local.Remove()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	overflow := func() { cancel(fmt.Errorf("output limit of %d bytes exceeded: raise max_output", r.MaxOutput)) }
@@ -113,12 +114,12 @@ func (r *runner) execute(ctx context.Context, node *core.Node) (result abi.Comma
 	default:
 		result = abi.CommandResult{Name: r.Name, ExitCode: status.ExitStatus()}
 	}
-	result.Stdout, result.Stderr, result.Drain = validText(stdout.data), validText(stderr.data), local.drainReason()
+	result.Stdout, result.Stderr, result.Drain = validText(stdout.data), validText(stderr.data), local.DrainReason()
 	result.InvalidUTF8 = !utf8.Valid(stdout.data) || !utf8.Valid(stderr.data)
 	return result, nil
 }
 
-func (r *runner) prepare(node *core.Node) (*exec.Cmd, LocalNode, error) {
+func (r *runner) prepare(node *core.Node) (*exec.Cmd, localnode.Dir, error) {
 	if _, err := exec.LookPath(r.Argv[0]); err != nil {
 		return nil, "", err
 	}
@@ -126,7 +127,7 @@ func (r *runner) prepare(node *core.Node) (*exec.Cmd, LocalNode, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	local, err := newLocalNode(node, credential)
+	local, err := localnode.New(node, credential)
 	if err != nil {
 		return nil, "", err
 	}
@@ -137,7 +138,7 @@ func (r *runner) prepare(node *core.Node) (*exec.Cmd, LocalNode, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: credential, Pdeathsig: syscall.SIGKILL}
 	cmd.Env = []string{
 		"HOME=" + account.HomeDir, "USER=" + account.Username, "SLURMD_NODENAME=" + node.Name,
-		localNodeVariable + "=" + string(local),
+		localnode.Variable + "=" + string(local),
 	}
 	for name, value := range r.Env {
 		cmd.Env = append(cmd.Env, name+"="+value)
@@ -232,3 +233,15 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 }
 
 func validText(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") }
+
+// nodeOf describes the agent's node. The facts count jobs, not their CPUs: a busy node appears fully allocated.
+func nodeOf(name string, facts *abi.Facts) *core.Node {
+	node := &core.Node{Name: name, Labels: facts.Labels, Jobs: facts.Jobs, Capacity: core.Resources{CPUs: facts.CPUs}}
+	if facts.MemoryMiB != nil {
+		node.Capacity.MemoryMiB = *facts.MemoryMiB
+	}
+	if facts.Jobs > 0 {
+		node.Allocated = node.Capacity
+	}
+	return node
+}

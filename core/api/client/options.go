@@ -21,6 +21,12 @@ func WithToken(token string) Option {
 	return func(o *rpc.Options) { o.Token, o.PinnedTLS = strings.TrimSpace(token), true }
 }
 
+// TokenPin returns the fingerprint of the cluster's CA that a token contains.
+func TokenPin(token string) (string, error) {
+	parsed, err := rpc.ParseToken(token)
+	return parsed.Pin, err
+}
+
 // WithTLS encrypts TCP connections with config, usually from [LoadTLS].
 func WithTLS(config *tls.Config) Option { return func(o *rpc.Options) { o.TLS = config } }
 

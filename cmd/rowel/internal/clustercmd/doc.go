@@ -1,3 +1,2 @@
-// Package clustercmd implements the commands for cluster status, nodes, partitions, controller membership and the
-// specification.
+// Package clustercmd implements the commands for cluster status, nodes, partitions and controller membership.
 package clustercmd

@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/lite"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/agent/checkup"
@@ -142,6 +143,7 @@ func newAgent(
 		KillWait:    c.Agent.KillWait,
 		EndJobs:     endJobs,
 		Shim:        []string{"/proc/self/exe", "shim"}, // the running binary, even if an upgrade replaced the file
+		LeanShim:    leanShim(logger),
 		Host:        []string{"/proc/self/exe", "host"},
 		Container:   []string{"/proc/self/exe", "contain"},
 		Version:     version,
@@ -158,6 +160,22 @@ func newAgent(
 			ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
 		},
 	}, api.AgentDialer(options...), logger.Named("agent"))
+}
+
+// leanShim returns the source of shim commands that use rowel-lite, or nil. The file stays open until the process
+// exits. A shim starts its helpers from /proc/self/exe, so they follow.
+func leanShim(logger hclog.Logger) func() []string {
+	companion := lite.Open()
+	if companion == nil {
+		return nil
+	}
+	logger.Debug("shims use rowel-lite", "path", companion.Path())
+	return func() []string {
+		if path := companion.PinnedPath(); path != "" {
+			return []string{path, "shim"}
+		}
+		return nil
+	}
 }
 
 // fetchTimeout bounds the download of a health check module.

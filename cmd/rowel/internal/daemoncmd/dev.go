@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
@@ -92,7 +93,7 @@ func runDev(c *cli.Context) error {
 	}
 	if len(argv) > 0 {
 		// A single job would end before the controller's background build. Without Go the policy runs natively.
-		if _, err := command.ShippedModule(c, plugin.DefaultPolicy); err != nil && core.KindOf(err) != core.Unavailable {
+		if _, err := shipped.Module(c, plugin.DefaultPolicy); err != nil && core.KindOf(err) != core.Unavailable {
 			return err
 		}
 	}

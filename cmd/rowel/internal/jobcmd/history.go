@@ -16,8 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/api/client"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // historyOutput is the JSON output of history.
@@ -120,7 +119,7 @@ func historyRecords(c *cli.Context, from *api.Client, jobs []*core.Job, f api.Hi
 	if !c.Bool("steps") {
 		return view.JobRecords(jobs), nil
 	}
-	list, err := remote.Steps(c, from, jobs, client.StepFilter{Archive: f.Archive, Stale: f.Stale})
+	list, err := remote.Steps(c, from, jobs, api.StepFilter{Archive: f.Archive, Stale: f.Stale})
 	var records []view.Record
 	for _, job := range jobs {
 		records = append(append(records, view.Record{Job: job}), view.StepRecords(job, list.Steps)...)

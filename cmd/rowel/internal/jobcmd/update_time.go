@@ -8,7 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // parseTimeChange reads a time limit, or one with a sign as a difference to the present limit.

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -29,7 +30,7 @@ func shippedList() string { return strings.Join(plugin.ShippedNames(), ", ") }
 // findModule returns the contents of a plugin file or, if there is no such file, the shipped plugin of that name.
 func findModule(c *cli.Context, name string) ([]byte, error) {
 	if info, err := os.Stat(name); isShipped(name) && (err != nil || info.IsDir()) {
-		return command.ShippedModule(c, name)
+		return shipped.Module(c, name)
 	}
 	module, err := readModule(name)
 	if errors.Is(err, os.ErrNotExist) && !strings.Contains(name, "/") && !strings.HasSuffix(name, ".wasm") {
@@ -78,7 +79,7 @@ func resolveRef(c *cli.Context, client *api.Client, ref *core.PluginRef) error {
 		ref.Version = versions[0]
 		return nil
 	}
-	module, err := command.ShippedModule(c, ref.Name)
+	module, err := shipped.Module(c, ref.Name)
 	if err != nil {
 		return err
 	}
@@ -98,7 +99,7 @@ func buildModule(c *cli.Context, dir, file string) (scaffold.Built, error) {
 	if info, err := os.Stat(dir); !isShipped(dir) || err == nil && info.IsDir() {
 		return scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
 	}
-	module, err := command.ShippedModule(c, dir)
+	module, err := shipped.Module(c, dir)
 	if err != nil {
 		return scaffold.Built{}, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -99,7 +100,7 @@ func (l *policyLoader) open(name string) (p *plugin.Plugin, settings string, err
 // active installed plugin it also returns the configuration.
 func findPolicy(c *cli.Context, name string) (module []byte, config string, err error) {
 	if name == plugin.DefaultPolicy {
-		module, err = command.ShippedModule(c, name)
+		module, err = shipped.Module(c, name)
 		return module, "", err
 	}
 	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") {
@@ -117,7 +118,7 @@ func findPolicy(c *cli.Context, name string) (module []byte, config string, err 
 	if kind == core.Unavailable {
 		command.Warn(c.App.ErrWriter, "no controller is reachable: using the shipped policy "+name)
 	}
-	module, err = command.ShippedModule(c, name)
+	module, err = shipped.Module(c, name)
 	return module, "", err
 }
 

@@ -7,8 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
-	apiclient "github.com/rowelhq/rowel/core/api/client"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // AddressFlag returns the --address flag.
@@ -25,7 +24,7 @@ func PatienceFlag() cli.Flag {
 	return &cli.DurationFlag{
 		Name:    "patience",
 		Aliases: []string{command.RetryTimeoutAlias},
-		Value:   api.DefaultPatience,
+		Value:   api.DefaultRetryTimeout,
 		Usage: "`TIME` how long to retry while no controller can serve the request " +
 			"(default: 15s); also --retry-timeout",
 	}
@@ -78,8 +77,9 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 			return nil, err
 		}
 	}
+	options = append(options, api.WithRetryTimeout(patience))
 	if c.IsSet("address") {
-		client, err := api.NewClient(command.SplitList(c.String("address")), patience, options...)
+		client, err := api.New(command.SplitList(c.String("address")), options...)
 		if core.KindOf(err) == core.Invalid {
 			return nil, command.UsageErrorf("--address: %w", err)
 		}
@@ -88,17 +88,17 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 	addresses := command.SplitList(os.Getenv("ROWEL_ADDR"))
 	switch {
 	case len(addresses) > 0:
-		options = append(options, apiclient.WithAgentFallback())
+		options = append(options, api.WithAgentFallback())
 	case login != nil:
 		addresses = login.Addresses
 	default:
-		local, err := apiclient.LocalAddress()
+		local, err := api.LocalAddress()
 		if err != nil {
 			return nil, err
 		}
 		addresses = []string{local}
 	}
-	client, err := api.NewClient(addresses, patience, options...)
+	client, err := api.New(addresses, options...)
 	if core.KindOf(err) == core.Invalid {
 		return nil, command.UsageErrorf("ROWEL_ADDR: %w", err)
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // Alloc returns the command "rowel alloc".

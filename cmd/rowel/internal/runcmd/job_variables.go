@@ -7,7 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // exitInterrupted is the exit code after SIGINT.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // exitBadOption is how Slurm's sbatch, srun and salloc exit after an invalid option.

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/renameio/v2"
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/lite"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -49,8 +51,9 @@ func SlurmLinks() *cli.Command {
 		Category:  command.CategorySlurm,
 		Usage:     "create symbolic links named after Slurm's commands",
 		ArgsUsage: "DIR",
-		Description: command.Manual(fmt.Sprintf(`Creates symbolic links to this program in DIR. Invoked through a link, rowel acts as that Slurm command.
-DIR is created if needed. Existing links to this program are kept; any other file with such a name is an error.
+		Description: command.Manual(fmt.Sprintf(`Creates symbolic links in DIR that act as Slurm's commands. They lead to rowel-lite,
+which starts faster, if it is beside this program and from the same build, and otherwise to this program.
+DIR is created if needed. Existing links to either program are updated; any other file with such a name is an error.
 The links are: %s.`, strings.Join(slurmNames, ", ")),
 			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be created", command.ExitUsage),
 		Before: command.Args(1, 1),
@@ -58,6 +61,10 @@ The links are: %s.`, strings.Join(slurmNames, ", ")),
 			program, err := os.Executable()
 			if err != nil {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+			}
+			if companion := lite.Open(); companion != nil {
+				defer companion.Close()
+				program = companion.Path()
 			}
 			if err := os.MkdirAll(c.Args().First(), 0o755); err != nil {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
@@ -72,14 +79,24 @@ The links are: %s.`, strings.Join(slurmNames, ", ")),
 	}
 }
 
-// linkTo creates a symbolic link. An identical existing link is not an error.
+// linkTo creates a symbolic link, or atomically replaces one that an earlier run made.
 func linkTo(program, link string) error {
 	err := os.Symlink(program, link)
 	if !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	if target, err := os.Readlink(link); err == nil && target == program {
+	target, err := os.Readlink(link)
+	switch {
+	case err == nil && target == program:
 		return nil
+	case err == nil && isOwn(target):
+		return renameio.Symlink(program, link)
 	}
 	return fmt.Errorf("%s exists and is not a link to %s: remove it first", link, program)
+}
+
+// isOwn reports whether path is this program or the rowel-lite beside it, which need not exist any more.
+func isOwn(path string) bool {
+	self, err := os.Executable()
+	return err == nil && (path == self || path == filepath.Join(filepath.Dir(self), lite.Name))
 }

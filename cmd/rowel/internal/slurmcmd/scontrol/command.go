@@ -20,7 +20,8 @@ import (
 )
 
 // Command returns the command "rowel scontrol".
-func Command(now command.Clock) *cli.Command {
+// Without formatSpec, which needs the HCL library, "show config" runs the rowel program.
+func Command(now command.Clock, formatSpec func(*core.ClusterSpec) []byte) *cli.Command {
 	return &cli.Command{
 		Name:      "scontrol",
 		Category:  command.CategorySlurm,
@@ -50,7 +51,7 @@ standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists
 			if err := slurmcli.FromEnvironment(c, nil); err != nil {
 				return err
 			}
-			s := &session{Context: c, now: now}
+			s := &session{Context: c, now: now, formatSpec: formatSpec}
 			if c.NArg() == 0 {
 				return s.interact()
 			}
@@ -62,7 +63,8 @@ standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists
 // session is one invocation of scontrol.
 type session struct {
 	*cli.Context
-	now command.Clock
+	now        command.Clock
+	formatSpec func(*core.ClusterSpec) []byte // nil in rowel-lite
 }
 
 func (s *session) ctx() context.Context { return s.Context.Context }

@@ -2,20 +2,23 @@ package scontrol
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/lite"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
-	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -117,6 +120,9 @@ func (v *inventory) preemption() (kind, mode string) {
 
 // showConfig prints Slurm's keys inside a comment, followed by the specification, so rowel apply accepts the output.
 func showConfig(s *session, args []string) error {
+	if s.formatSpec == nil && len(args) == 0 && !slurmcli.WantsDocument(s.Context) {
+		return showConfigWithRowel(s)
+	}
 	return s.withInventory(func(from *client.Client, v *inventory) error {
 		status, err := from.Status(s.ctx())
 		if err != nil {
@@ -140,8 +146,29 @@ func showConfig(s *session, args []string) error {
 		if err != nil {
 			return err
 		}
-		return s.printf("/* Configuration data as of %s\n%s*/\n\n%s", notation.Time(v.now), &b, config.FormatSpec(spec))
+		return s.printf("/* Configuration data as of %s\n%s*/\n\n%s", notation.Time(v.now), &b, s.formatSpec(spec))
 	})
+}
+
+// showConfigWithRowel passes the request and its connection options to the full program.
+func showConfigWithRowel(s *session) error {
+	program, err := lite.FullProgram()
+	if err != nil {
+		return fmt.Errorf("scontrol show config: %w", err)
+	}
+	args := []string{"scontrol", "--patience=" + s.Duration("patience").String()}
+	for _, name := range []string{"address", "clusters"} {
+		if s.IsSet(name) {
+			args = append(args, "--"+name+"="+s.String(name))
+		}
+	}
+	rowel := exec.CommandContext(s.ctx(), program, append(args, "show", "config")...)
+	rowel.Stdout, rowel.Stderr = s.App.Writer, s.App.ErrWriter
+	err = rowel.Run()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
+		return command.ExitWith(exit.ExitCode()) // it has printed the error
+	}
+	return err
 }
 
 // ping reports the leader as the primary controller and the others as backups.

@@ -9,7 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/checkup"
+	"github.com/rowelhq/rowel/core/agent/checkup/localnode"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
@@ -176,7 +176,7 @@ func updateNodes(s *session, names string, list []assignment) error {
 		return usagef("You must specify a reason when draining a node: add Reason=TEXT")
 	}
 	if own != nil {
-		return checkup.CurrentLocalNode().Drain(reason)
+		return localnode.Current().Drain(reason)
 	}
 	nodes, err := core.ExpandHosts(names)
 	if err != nil {

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/checkup"
+	"github.com/rowelhq/rowel/core/agent/checkup/localnode"
 )
 
 // OwnNode returns the node of the health check command that started this process, if name is empty, the node's name
 // or the host name. Otherwise it returns nil.
 func OwnNode(name string) (*core.Node, error) {
-	local := checkup.CurrentLocalNode()
+	local := localnode.Current()
 	if local == "" {
 		return nil, nil
 	}

@@ -1,4 +1,5 @@
-package checkup
+// Package localnode connects a health check command to the agent that runs it.
+package localnode
 
 import (
 	"encoding/json"
@@ -7,55 +8,46 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// LocalNode is the directory through which scontrol and sinfo read and drain their own node during one run of a
+// Dir is the directory through which scontrol and sinfo read and drain their own node during one run of a
 // command. Slurm's health check programs drain the node themselves, but a node has no credentials for that, so the
 // request becomes part of the command's result.
-type LocalNode string
+type Dir string
 
 const (
-	localNodeVariable = "ROWEL_CHECK_DIR"
-	nodeFile          = "node.json"
-	drainFile         = "drain" // the reason; the only entry that the command's user can write
+	// Variable is the environment variable that names the directory.
+	Variable  = "ROWEL_CHECK_DIR"
+	nodeFile  = "node.json"
+	drainFile = "drain" // the reason; the only entry that the command's user can write
 )
 
-// CurrentLocalNode returns the LocalNode of the command that started this process, or "".
-func CurrentLocalNode() LocalNode { return LocalNode(os.Getenv(localNodeVariable)) }
+// Current returns the Dir of the command that started this process, or "".
+func Current() Dir { return Dir(os.Getenv(Variable)) }
 
-// nodeOf describes the agent's node. The facts count jobs, not their CPUs: a busy node appears fully allocated.
-func nodeOf(name string, facts *abi.Facts) *core.Node {
-	node := &core.Node{Name: name, Labels: facts.Labels, Jobs: facts.Jobs, Capacity: core.Resources{CPUs: facts.CPUs}}
-	if facts.MemoryMiB != nil {
-		node.Capacity.MemoryMiB = *facts.MemoryMiB
-	}
-	if facts.Jobs > 0 {
-		node.Allocated = node.Capacity
-	}
-	return node
-}
-
-// newLocalNode tries two file systems, because a full one is a common thing to check for.
-func newLocalNode(node *core.Node, owner *syscall.Credential) (_ LocalNode, err error) {
+// New creates a directory for node that owner, if not nil, can use. It tries two file systems, because a
+// full one is a common thing to check for.
+func New(node *core.Node, owner *syscall.Credential) (_ Dir, err error) {
 	for _, parent := range []string{"/dev/shm", os.TempDir()} {
 		var dir string
 		if dir, err = os.MkdirTemp(parent, "rowel-check-"); err != nil {
 			continue
 		}
-		local := LocalNode(dir)
+		local := Dir(dir)
 		if err = local.populate(node, owner); err == nil {
 			return local, nil
 		}
-		local.remove()
+		local.Remove()
 	}
 	return "", fmt.Errorf("create a temporary directory: %w", err)
 }
 
-func (l LocalNode) populate(node *core.Node, owner *syscall.Credential) error {
+func (l Dir) populate(node *core.Node, owner *syscall.Credential) error {
 	text, err := json.Marshal(node)
 	if err != nil {
 		return err
@@ -75,35 +67,37 @@ func (l LocalNode) populate(node *core.Node, owner *syscall.Credential) error {
 }
 
 // Node returns the node, which is drained only if this run has called Drain.
-func (l LocalNode) Node() (*core.Node, error) {
+func (l Dir) Node() (*core.Node, error) {
 	var node core.Node
 	text, err := os.ReadFile(l.path(nodeFile))
 	if err == nil {
 		err = json.Unmarshal(text, &node)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the health check's node from $%s: %w", localNodeVariable, err)
+		return nil, fmt.Errorf("read the health check's node from $%s: %w", Variable, err)
 	}
-	node.DrainReason = l.drainReason()
+	node.DrainReason = l.DrainReason()
 	node.Drain = node.DrainReason != ""
 	return &node, nil
 }
 
 // Drain asks for the node to be drained. An empty reason withdraws the request.
-func (l LocalNode) Drain(reason string) error {
+func (l Dir) Drain(reason string) error {
 	return os.WriteFile(l.path(drainFile), []byte(reason), 0o600)
 }
 
-func (l LocalNode) drainReason() string {
+// DrainReason returns the reason given to Drain, or "".
+func (l Dir) DrainReason() string {
 	file, err := os.Open(l.path(drainFile))
 	if err != nil {
 		return "" // the command has cleaned the temporary directory
 	}
 	defer file.Close()
 	reason, _ := io.ReadAll(io.LimitReader(file, abi.MaxSentence)) // a partial reason is still a request
-	return validText(reason)
+	return strings.ToValidUTF8(string(reason), "\uFFFD")
 }
 
-func (l LocalNode) path(name string) string { return filepath.Join(string(l), name) }
+func (l Dir) path(name string) string { return filepath.Join(string(l), name) }
 
-func (l LocalNode) remove() { _ = os.RemoveAll(string(l)) }
+// Remove deletes the directory.
+func (l Dir) Remove() { _ = os.RemoveAll(string(l)) }

@@ -1,4 +1,5 @@
-package command
+// Package shipped gives commands the modules of the shipped plugins.
+package shipped
 
 import (
 	"fmt"
@@ -7,14 +8,15 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
-// ShippedModule returns the module of a shipped plugin, and tells the user if a build takes noticeable time. An error of
+// Module returns the module of a shipped plugin, and tells the user if a build takes noticeable time. An error of
 // kind Unavailable means that the module cannot be built here.
-func ShippedModule(c *cli.Context, name string) ([]byte, error) {
-	ctx, stop := SignalContext(c.Context) // the compiler has its own process group, which Ctrl-C does not reach
+func Module(c *cli.Context, name string) ([]byte, error) {
+	ctx, stop := command.SignalContext(c.Context) // the compiler has its own process group, which Ctrl-C does not reach
 	defer stop()
 	printed := make(chan struct{})
 	notice := time.AfterFunc(time.Second, func() {
@@ -28,7 +30,7 @@ func ShippedModule(c *cli.Context, name string) ([]byte, error) {
 		<-printed
 	}
 	if ctx.Err() != nil {
-		return nil, ExitWith(128 + int(syscall.SIGINT))
+		return nil, command.ExitWith(128 + int(syscall.SIGINT))
 	}
 	return module, err
 }

@@ -1,4 +1,4 @@
-package clustercmd
+package speccmd
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -49,7 +49,7 @@ func withoutPlugins(spec *core.ClusterSpec, names []string) *core.ClusterSpec {
 
 func installShipped(c *cli.Context, client *api.Client, names []string) error {
 	for _, name := range names {
-		module, err := command.ShippedModule(c, name)
+		module, err := shipped.Module(c, name)
 		if err != nil {
 			return err
 		}
