@@ -75,12 +75,6 @@ func (h *hasher) record(record any) [sha256.Size]byte {
 	return sha256.Sum256(h.buffer)
 }
 
-// payload returns the hash of what a job runs.
-func (h *hasher) payload(p *core.Payload) [sha256.Size]byte {
-	h.marshal(wire.FromPayload(p))
-	return sha256.Sum256(h.buffer)
-}
-
 func (h *hasher) marshal(message proto.Message) {
 	var err error
 	h.buffer, err = proto.MarshalOptions{Deterministic: true}.MarshalAppend(h.buffer[:0], message)

@@ -22,7 +22,8 @@ type entry struct {
 	txn    *memdb.Txn   // open on db until commit
 	tables tables       // the next view's
 	hasher *hasher      // the store's
-	level  uint32       // feature level of the cluster
+	codec  *payloadCodec
+	level  uint32 // feature level of the cluster
 
 	account account // of the usage, until commit
 	classes cluster.Classes
@@ -59,10 +60,11 @@ func (s *staged[K, R]) clear() {
 	s.order = s.order[:0]
 }
 
-func newEntry(base *View, index uint64, at time.Time, h *hasher) *entry {
+func newEntry(base *View, index uint64, at time.Time, h *hasher, codec *payloadCodec) *entry {
 	db := base.db.Snapshot()
 	e := &entry{
-		head: base.head, db: db, txn: db.Txn(true), tables: base.tables.copied(), hasher: h, account: account{base.usage.copied()},
+		head: base.head, db: db, txn: db.Txn(true), tables: base.tables.copied(), hasher: h, codec: codec,
+		account: account{base.usage.copied()},
 	}
 	e.txn.TrackChanges()
 	h.scribe = scribe{} // what has become of a specification in memory is to show

@@ -32,6 +32,7 @@ func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
 				t.Fatal(err)
 			}
 			restored := New()
+			restored.Reach(r.level) // so that both write the same format
 			if err := restored.Restore(bytes.NewReader(golden)); err != nil {
 				t.Fatal(err)
 			}

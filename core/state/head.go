@@ -16,7 +16,8 @@ type head struct {
 	seeded  bool // the plugins of the configuration were installed
 	tally   tally
 
-	retiredBytes int // of tables.retired
+	retiredBytes int    // of tables.retired
+	queuedBytes  uint64 // of the other payloads
 
 	edition   *Edition   // of the plugins' slots; no part of what replicas agree on
 	revoked   *Edition   // of the revocation list; not replicated

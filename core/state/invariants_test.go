@@ -86,10 +86,11 @@ func checkInvariants(t *testing.T, v *View) {
 	}
 	checkClaims(t, v)
 	stored := map[core.JobID]uint32{}
-	retired, retiredBytes := 0, 0
+	retired, retiredBytes, queuedBytes := 0, 0, 0
 	for payload := range records(v.tables.payloads) {
 		if payload.retired == 0 {
 			stored[payload.job] = payload.unfinished
+			queuedBytes += payload.unpack().Size()
 			continue
 		}
 		retired, retiredBytes = retired+1, retiredBytes+payload.size()
@@ -99,6 +100,7 @@ func checkInvariants(t *testing.T, v *View) {
 	}
 	want(t, "retired payloads", len(slices.Collect(records(v.tables.retired))), retired)
 	want(t, "retired bytes", v.retiredBytes, retiredBytes)
+	want(t, "queued bytes", v.queuedBytes, uint64(queuedBytes))
 	want(t, "payloads", stored, unfinished)
 	rates := map[cluster.Payer]uint64{}
 	for payer, b := range v.Bills() {

@@ -1,11 +1,10 @@
 package state
 
 import (
-	"bytes"
 	"crypto/sha256"
-	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/delta"
 )
 
 // storedPayload is what jobs run, with the number of elements that may still need it. One
@@ -13,9 +12,10 @@ import (
 type storedPayload struct {
 	job        core.JobID // the PayloadID of the jobs that run it
 	unfinished uint32     // 0 only if it is retired
+	bytes      uint32     // core.Payload.Size
 	retired    int64      // when its last job ended, in Unix nanoseconds; 0 while any is unfinished
-	payload    core.Payload
-	hash       [sha256.Size]byte // of the payload
+	fields     [payloadFields]delta.Text
+	hash       [sha256.Size]byte // of the encoded wire.Payload
 }
 
 func newPayloadTable() index[core.JobID, storedPayload] {
@@ -25,38 +25,16 @@ func newPayloadTable() index[core.JobID, storedPayload] {
 // lookedBack is with how many earlier jobs a new one is compared.
 const lookedBack = 8
 
-// share gives a new job the memory of an earlier one's spec, script and environment where
-// they are equal: who submits in a loop sends them thousands of times. It sees to the payload's hash, too.
-func (e *entry) share(job *core.Job, payload *storedPayload) {
-	p := &payload.payload
-	spec, script, environment, hashed := false, len(p.Script) == 0, len(p.Environment) == 0, false
-	for id := job.ID - 1; id > 0 && id+lookedBack >= job.ID && !(spec && script && environment); id-- {
-		if earlier := e.job(id); earlier != nil && !spec && earlier.Spec.From() == job.Spec.From() {
+// shareSpec gives a new job the memory of an earlier one's spec if they are equal, as they are when a loop submits.
+func (e *entry) shareSpec(job *core.Job) {
+	for id := job.ID - 1; id > 0 && id+lookedBack >= job.ID; id-- {
+		if earlier := e.job(id); earlier != nil && earlier.Spec.From() == job.Spec.From() {
 			if job.Spec.Origin = earlier.Spec.Origin; *earlier.Spec == *job.Spec {
-				job.Spec, spec = earlier.Spec, true
+				job.Spec = earlier.Spec
+				return
 			}
 		}
-		earlier := e.payload(id)
-		if earlier == nil {
-			continue
-		}
-		if !script && bytes.Equal(earlier.payload.Script, p.Script) {
-			p.Script, script = earlier.payload.Script, true
-		}
-		if !environment && slices.Equal(earlier.payload.Environment, p.Environment) {
-			p.Environment, environment = earlier.payload.Environment, true
-		}
-		if !hashed && samePayload(&earlier.payload, p) {
-			payload.hash, hashed = earlier.hash, true
-		}
 	}
-	if !hashed {
-		payload.hash = e.hasher.payload(p)
-	}
-}
-
-func samePayload(a, b *core.Payload) bool {
-	return bytes.Equal(a.Script, b.Script) && slices.Equal(a.Argv, b.Argv) && slices.Equal(a.Environment, b.Environment)
 }
 
 // payload returns what a job runs, to read, or nil.
@@ -65,4 +43,31 @@ func (e *entry) payload(id core.JobID) *storedPayload {
 		return payload
 	}
 	return e.tables.payloads.get(id)
+}
+
+// payloadOwner returns the user who submitted a payload.
+func (t jobTable) payloadOwner(id core.JobID) delta.Owner {
+	job := t.ids.get(id)
+	if job == nil { // an array's own record may be forgotten before its elements
+		for job = range t.ofArray(id) {
+			break
+		}
+	}
+	if job == nil {
+		return delta.Owner{}
+	}
+	return ownerOf(job.Spec)
+}
+
+func ownerOf(spec *core.JobSpec) delta.Owner { return delta.Owner{User: spec.User, UID: spec.UID} }
+
+// Queued returns the number of unfinished jobs, counting each array element, and the bytes of their scripts,
+// arguments and environments as submitted, counting each array once.
+func (v *View) Queued() (jobs, bytes uint64) {
+	for state, count := range v.counts {
+		if !core.JobState(state).Terminal() {
+			jobs += count
+		}
+	}
+	return jobs, v.queuedBytes
 }

@@ -13,7 +13,7 @@ const (
 
 func (p *storedPayload) retiredKey() pair { return pair{uint64(p.retired), uint64(p.job)} }
 
-func (p *storedPayload) size() int { return p.payload.Size() + payloadOverhead }
+func (p *storedPayload) size() int { return int(p.bytes) + payloadOverhead }
 
 // discarded reports whether a staged payload is about to be removed.
 func (p *storedPayload) discarded() bool { return p.unfinished == 0 && p.retired == 0 }
@@ -51,24 +51,36 @@ func (e *entry) storePayload(p *storedPayload) {
 		return
 	}
 	before := e.tables.payloads.set(p.job, p)
-	e.unlistRetired(before)
-	if p.retired != 0 {
-		e.tables.retired.set(p.retiredKey(), p)
-		e.retiredBytes += p.size()
-	}
+	e.unlistPayload(e.tables, before)
+	e.listPayload(e.tables, p)
 	e.wrote(record(before), p)
 }
 
 func (e *entry) removePayload(id core.JobID) {
 	before := e.tables.payloads.remove(id)
-	e.unlistRetired(before)
+	e.unlistPayload(e.tables, before)
 	e.wrote(record(before), nil)
 }
 
-func (e *entry) unlistRetired(p *storedPayload) {
-	if p != nil && p.retired != 0 {
-		e.tables.retired.remove(p.retiredKey())
-		e.retiredBytes -= p.size()
+// listPayload counts a payload as queued or as retired.
+func (h *head) listPayload(t tables, p *storedPayload) {
+	if p.retired == 0 {
+		h.queuedBytes += uint64(p.bytes)
+		return
+	}
+	t.retired.set(p.retiredKey(), p)
+	h.retiredBytes += p.size()
+}
+
+// unlistPayload undoes listPayload, unless p is nil.
+func (h *head) unlistPayload(t tables, p *storedPayload) {
+	switch {
+	case p == nil:
+	case p.retired == 0:
+		h.queuedBytes -= uint64(p.bytes)
+	default:
+		t.retired.remove(p.retiredKey())
+		h.retiredBytes -= p.size()
 	}
 }
 

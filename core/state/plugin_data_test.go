@@ -51,6 +51,11 @@ func busyWithPluginData(t testing.TB) *replica {
 	r.cancel(whole(r.submit(job(func(s *core.JobSpec) {
 		s.Origin, s.Terms = &core.Origin{Command: "/home/ann/job.sh", Host: "login1"}, &core.Terms{ExclusiveUser: true}
 	}))[0]))
+	similar := submission("similar", job(), job(), job())
+	for i := range similar.Jobs {
+		similar.Jobs[i].Payload = varied(variables(0, 200)[:8], i/2, 3)
+	}
+	one[core.Submitted](r, similar)
 	r.writeState("a", "1", "ab", "2", "b", "3", "\xff\x00", "4")
 	r.writeState("a", "", "b", "5")
 	one[core.Feed](r, putFeed("racks", "old"))

@@ -47,7 +47,7 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	if err != nil {
 		return core.Restored{}, core.Errorf(core.Invalid, "restore the state: %w", err)
 	}
-	next := newEntry(saved, e.index, e.at, e.hasher)
+	next := newEntry(saved, e.index, e.at, e.hasher, e.codec)
 	next.nextJob = max(next.nextJob, c.NextJob)
 	recorded, stopped := e.level >= levelOfRestoreRecords, uint64(0)
 	if recorded {

@@ -108,6 +108,7 @@ type restoration struct {
 	txn    *memdb.Txn
 	tables tables
 	hasher hasher
+	codec  *payloadCodec
 
 	kind  recordKind // of the last record
 	key   string     // of the last record of that kind
@@ -129,7 +130,8 @@ type arraySpec struct {
 func newRestoration() *restoration {
 	db := newDB()
 	return &restoration{
-		db: db, txn: db.Txn(true), tables: newTables(), arrays: make(map[core.JobID]arraySpec), stateBytesDue: map[string]uint64{},
+		db: db, txn: db.Txn(true), tables: newTables(), codec: newPayloadCodec(),
+		arrays: make(map[core.JobID]arraySpec), stateBytesDue: map[string]uint64{},
 	}
 }
 
@@ -276,17 +278,15 @@ func (b *restoration) readJob(m *wire.Job) (*core.Job, error) {
 
 func (b *restoration) addPayload(m *wire.StoredPayload) error {
 	payload := &storedPayload{
-		job: core.JobID(m.GetJob()), unfinished: m.GetUnfinished(), payload: *wire.ToPayload(m.GetPayload()),
-		retired: m.GetRetiredUnixNano(),
+		job: core.JobID(m.GetJob()), unfinished: m.GetUnfinished(), retired: m.GetRetiredUnixNano(),
 	}
-	payload.hash = b.hasher.payload(&payload.payload)
+	if err := b.codec.read(payload, m, b.tables.jobs); err != nil {
+		return fmt.Errorf("payload %d: %w", payload.job, err)
+	}
 	if (payload.unfinished == 0) != (payload.retired != 0) {
 		return fmt.Errorf("payload %d is needed by no job, or is both needed and retired", payload.job)
 	}
-	if payload.retired != 0 {
-		b.tables.retired.set(payload.retiredKey(), payload)
-		b.retiredBytes += payload.size()
-	}
+	b.listPayload(b.tables, payload)
 	b.tables.payloads.set(payload.job, payload)
 	return b.take(payloadRecord, string(numberKey(uint64(payload.job))), payload)
 }

@@ -61,7 +61,7 @@ func (s *scribe) job(j *core.Job) *wire.Job {
 
 func fromStoredPayload(p *storedPayload) *wire.StoredPayload {
 	return &wire.StoredPayload{
-		Job: uint64(p.job), Payload: wire.FromPayload(&p.payload), Unfinished: p.unfinished, RetiredUnixNano: p.retired,
+		Job: uint64(p.job), Payload: wire.FromPayload(p.unpack()), Unfinished: p.unfinished, RetiredUnixNano: p.retired,
 	}
 }
 

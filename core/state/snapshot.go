@@ -22,8 +22,12 @@ import (
 // the terms of jobs and the specification of the cluster. Version 6 added what checks hold
 // against nodes, what attempts used, attempts whose jobs were queued again, bills, tokens and
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
-// Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes.
+// Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
+// and stores payloads as deltas.
 const snapshotVersion = 8
+
+// versionOfDeltas is the first snapshot version that stores payloads as deltas.
+const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
@@ -73,8 +77,16 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 		Version: s.version, Index: v.index, TimeUnixNano: unixNano(v.at), NextJob: uint64(v.nextJob), PluginsSeeded: v.seeded,
 		RestoredIndex: v.restored, Restores: v.restores,
 	}}})
+	var payloads payloadWriter
 	for record := range v.everything() {
-		w.record(w.scribe.message(record))
+		if w.err != nil {
+			return
+		}
+		if payload, ok := record.(*storedPayload); ok && s.version >= versionOfDeltas {
+			w.record(payloads.message(payload, v.tables.jobs.payloadOwner(payload.job)))
+		} else {
+			w.record(w.scribe.message(record))
+		}
 	}
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_End{End: &wire.SnapshotEnd{Records: w.records}}})
 }

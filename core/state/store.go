@@ -18,12 +18,13 @@ type Store struct {
 	writer  sync.Mutex           // held by Apply and Restore
 	current atomic.Pointer[View] // replaced whole, by the holder of writer
 	hasher  hasher               // used by the holder of writer
+	codec   *payloadCodec        // likewise
 	level   uint32               // guarded by writer
 }
 
 // New returns an empty store at index 0, of a cluster whose controllers all have this version.
 func New() *Store {
-	s := &Store{level: wire.FeatureLevel}
+	s := &Store{level: wire.FeatureLevel, codec: newPayloadCodec()}
 	tables, rules := newTables(), newRules()
 	s.current.Store(&View{
 		level: s.level,
@@ -74,7 +75,7 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 	if index <= base.index {
 		return nil, nil
 	}
-	e := newEntry(base, index, at, &s.hasher)
+	e := newEntry(base, index, at, &s.hasher, s.codec)
 	e.level = s.level
 	results := make([]core.Result, 0, len(commands))
 	for i, data := range commands {

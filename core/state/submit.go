@@ -91,8 +91,9 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 		job.ArrayID = job.ID
 		job.ArrayPending = spec.Array.Indices
 	}
-	payload := &storedPayload{job: job.ID, unfinished: elements(job), payload: s.Payload}
-	e.share(job, payload)
+	payload := &storedPayload{job: job.ID, unfinished: elements(job)}
+	e.codec.pack(payload, ownerOf(&spec), &s.Payload)
+	e.shareSpec(job)
 	e.payloads.put(job.ID, payload)
 	return job.ID
 }

@@ -77,7 +77,7 @@ func (v *View) Members() []core.Member {
 
 // Try returns what applying a command next would give, and changes nothing.
 func (v *View) Try(command core.Command) core.Result {
-	e := newEntry(v, v.index+1, v.at, &hasher{})
+	e := newEntry(v, v.index+1, v.at, &hasher{}, &payloadCodec{})
 	e.level = v.level
 	defer e.txn.Abort()
 	if result := e.apply(command); e.broken == nil {
@@ -89,7 +89,7 @@ func (v *View) Try(command core.Command) core.Result {
 // TrySubmit returns the record that the job of a submission would have at a time, or why it would
 // be refused, and changes nothing.
 func (v *View) TrySubmit(job core.Submission, at time.Time) (*core.Job, error) {
-	e := newEntry(v, v.index+1, at, &hasher{})
+	e := newEntry(v, v.index+1, at, &hasher{}, &payloadCodec{})
 	e.level = v.level
 	submitted, err := e.submitJobs(core.SubmitJobs{RequestKey: "try", Jobs: []core.Submission{job}})
 	if err != nil {

@@ -67,7 +67,7 @@ func (v *View) Requested(key string) bool {
 	return v.tables.requests.keys.get(key) != nil
 }
 
-// Payload returns what a job runs. It returns nil if there is no such job, or if the job
+// Payload returns a copy of what a job runs. It returns nil if there is no such job, or if the job
 // has finished and its payload is no longer kept for a requeue.
 func (v *View) Payload(id core.JobID) *core.Payload {
 	job := v.Job(id)
@@ -78,7 +78,7 @@ func (v *View) Payload(id core.JobID) *core.Payload {
 	if stored == nil {
 		return nil
 	}
-	return &stored.payload
+	return stored.unpack()
 }
 
 // Resolve returns the records that a reference names: one, or all of an array, first

@@ -4300,9 +4300,10 @@ func (x *StoredBill) GetTimeUnixNano() int64 {
 type StoredPayload struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Job             uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Payload         *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
+	Payload         *Payload               `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`                                           // before snapshot version 8
 	Unfinished      uint32                 `protobuf:"varint,3,opt,name=unfinished,proto3" json:"unfinished,omitempty"`                                    // number of unfinished elements
 	RetiredUnixNano int64                  `protobuf:"varint,4,opt,name=retired_unix_nano,json=retiredUnixNano,proto3" json:"retired_unix_nano,omitempty"` // when the last element ended, if none is unfinished
+	Fields          []*StoredText          `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`                                             // from version 8: the encodings of Payload's script, argv and environment
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -4365,6 +4366,74 @@ func (x *StoredPayload) GetRetiredUnixNano() int64 {
 	return 0
 }
 
+func (x *StoredPayload) GetFields() []*StoredText {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+// A byte string, whole or as a delta against an earlier one. core/state/internal/delta defines the encoding.
+type StoredText struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Base          uint64                 `protobuf:"varint,1,opt,name=base,proto3" json:"base,omitempty"`     // counts the snapshot's shared texts from 1; 0: data is the whole text
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`      // empty with a base: the text equals the base
+	Shared        bool                   `protobuf:"varint,3,opt,name=shared,proto3" json:"shared,omitempty"` // later texts may name this one as their base
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredText) Reset() {
+	*x = StoredText{}
+	mi := &file_core_wire_log_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredText) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredText) ProtoMessage() {}
+
+func (x *StoredText) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
+func (*StoredText) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *StoredText) GetBase() uint64 {
+	if x != nil {
+		return x.Base
+	}
+	return 0
+}
+
+func (x *StoredText) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *StoredText) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
 type StoredRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -4376,7 +4445,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4457,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4470,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -4436,7 +4505,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4448,7 +4517,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4461,7 +4530,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -4811,14 +4880,20 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04cost\x18\x03 \x01(\x04R\x04cost\x12$\n" +
-	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\"\x9a\x01\n" +
+	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\"\xc8\x01\n" +
 	"\rStoredPayload\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x03 \x01(\rR\n" +
 	"unfinished\x12*\n" +
-	"\x11retired_unix_nano\x18\x04 \x01(\x03R\x0fretiredUnixNano\"[\n" +
+	"\x11retired_unix_nano\x18\x04 \x01(\x03R\x0fretiredUnixNano\x12,\n" +
+	"\x06fields\x18\x05 \x03(\v2\x14.rowel.v1.StoredTextR\x06fields\"L\n" +
+	"\n" +
+	"StoredText\x12\x12\n" +
+	"\x04base\x18\x01 \x01(\x04R\x04base\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
+	"\x06shared\x18\x03 \x01(\bR\x06shared\"[\n" +
 	"\rStoredRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\x12$\n" +
@@ -4839,7 +4914,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -4891,49 +4966,50 @@ var (
 		(*StoredSteps)(nil),           // 47: rowel.v1.StoredSteps
 		(*StoredBill)(nil),            // 48: rowel.v1.StoredBill
 		(*StoredPayload)(nil),         // 49: rowel.v1.StoredPayload
-		(*StoredRequest)(nil),         // 50: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 51: rowel.v1.SnapshotEnd
-		nil,                           // 52: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 53: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 54: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 55: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 56: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 57: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 58: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 59: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 60: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 61: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 62: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 63: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 64: rowel.v1.ClearPluginState
-		(*AuditEvent)(nil),            // 65: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 66: rowel.v1.Token
-		(*Certificate)(nil),           // 67: rowel.v1.Certificate
-		(*Revocation)(nil),            // 68: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 69: rowel.v1.JobSpec
-		(*Payload)(nil),               // 70: rowel.v1.Payload
-		(*StateChange)(nil),           // 71: rowel.v1.StateChange
-		(*JobRef)(nil),                // 72: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 73: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 74: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 75: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 76: google.protobuf.Timestamp
-		JobState(0),                   // 77: rowel.v1.JobState
-		(*Usage)(nil),                 // 78: rowel.v1.Usage
-		(*StepRecord)(nil),            // 79: rowel.v1.StepRecord
-		(*Resources)(nil),             // 80: rowel.v1.Resources
-		(*Member)(nil),                // 81: rowel.v1.Member
-		(*Node)(nil),                  // 82: rowel.v1.Node
-		(*Job)(nil),                   // 83: rowel.v1.Job
-		(*Plugin)(nil),                // 84: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 85: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 86: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 87: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 88: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 89: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 90: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 91: rowel.v1.StoredStateEntry
-		(*StepBatch)(nil),             // 92: rowel.v1.StepBatch
+		(*StoredText)(nil),            // 50: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 51: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 52: rowel.v1.SnapshotEnd
+		nil,                           // 53: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 54: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 55: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 56: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 57: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 58: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 59: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 60: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 61: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 62: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 63: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 64: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 65: rowel.v1.ClearPluginState
+		(*AuditEvent)(nil),            // 66: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 67: rowel.v1.Token
+		(*Certificate)(nil),           // 68: rowel.v1.Certificate
+		(*Revocation)(nil),            // 69: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 70: rowel.v1.JobSpec
+		(*Payload)(nil),               // 71: rowel.v1.Payload
+		(*StateChange)(nil),           // 72: rowel.v1.StateChange
+		(*JobRef)(nil),                // 73: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 74: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 75: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 76: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 77: google.protobuf.Timestamp
+		JobState(0),                   // 78: rowel.v1.JobState
+		(*Usage)(nil),                 // 79: rowel.v1.Usage
+		(*StepRecord)(nil),            // 80: rowel.v1.StepRecord
+		(*Resources)(nil),             // 81: rowel.v1.Resources
+		(*Member)(nil),                // 82: rowel.v1.Member
+		(*Node)(nil),                  // 83: rowel.v1.Node
+		(*Job)(nil),                   // 84: rowel.v1.Job
+		(*Plugin)(nil),                // 85: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 86: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 87: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 88: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 89: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 90: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 91: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 92: rowel.v1.StoredStateEntry
+		(*StepBatch)(nil),             // 93: rowel.v1.StepBatch
 	}
 )
 
@@ -4951,18 +5027,18 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	14,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	15,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	18,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	53,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	54,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	55,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	56,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	57,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	58,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	59,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	60,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	61,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	62,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	63,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	64,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	54,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	55,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	56,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	57,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	58,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	59,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	60,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	61,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	62,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	63,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	64,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	65,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
 	39,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
 	40,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	16,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
@@ -4979,82 +5055,83 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	65,  // 41: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	66,  // 42: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	67,  // 43: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	67,  // 44: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	67,  // 45: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	68,  // 46: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	65,  // 47: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	69,  // 48: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	70,  // 49: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	66,  // 41: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	67,  // 42: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	68,  // 43: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	68,  // 44: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	68,  // 45: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	69,  // 46: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	66,  // 47: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	70,  // 48: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	71,  // 49: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	10,  // 50: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	71,  // 51: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	72,  // 52: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	73,  // 53: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	74,  // 54: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 55: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 56: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 57: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 58: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	71,  // 59: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	74,  // 60: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 61: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	72,  // 51: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	73,  // 52: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	74,  // 53: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	75,  // 54: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 55: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 56: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 57: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 58: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	72,  // 59: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	75,  // 60: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 61: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
 	19,  // 62: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
 	23,  // 63: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
 	24,  // 64: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
 	22,  // 65: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
 	21,  // 66: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	71,  // 67: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	76,  // 68: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	72,  // 67: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	77,  // 68: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
 	23,  // 69: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
 	26,  // 70: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	77,  // 71: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	76,  // 72: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	78,  // 73: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	79,  // 74: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	78,  // 71: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	77,  // 72: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	79,  // 73: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	80,  // 74: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
 	29,  // 75: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	78,  // 76: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	52,  // 77: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	80,  // 78: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	79,  // 76: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	53,  // 77: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	81,  // 78: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
 	33,  // 79: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	76,  // 80: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	77,  // 80: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
 	35,  // 81: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	76,  // 82: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	81,  // 83: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	77,  // 82: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	82,  // 83: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
 	43,  // 84: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	81,  // 85: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	82,  // 85: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
 	44,  // 86: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
 	48,  // 87: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	82,  // 88: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	83,  // 89: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	83,  // 90: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	83,  // 88: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	84,  // 89: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	84,  // 90: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
 	49,  // 91: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	50,  // 92: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	84,  // 93: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	85,  // 94: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	86,  // 95: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	87,  // 96: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	88,  // 97: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	66,  // 98: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	65,  // 99: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	51,  // 92: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	85,  // 93: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	86,  // 94: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	87,  // 95: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	88,  // 96: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	89,  // 97: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	67,  // 98: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	66,  // 99: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
 	21,  // 100: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	89,  // 101: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	90,  // 102: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	91,  // 103: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	90,  // 101: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	91,  // 102: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	92,  // 103: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
 	47,  // 104: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
 	45,  // 105: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	68,  // 106: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	69,  // 106: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
 	46,  // 107: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	51,  // 108: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	67,  // 109: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	92,  // 110: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	70,  // 111: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	112, // [112:112] is the sub-list for method output_type
-	112, // [112:112] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	52,  // 108: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	68,  // 109: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	93,  // 110: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	71,  // 111: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	50,  // 112: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	113, // [113:113] is the sub-list for method output_type
+	113, // [113:113] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5145,7 +5222,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   53,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,148 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/delta"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// A payload is stored as the protobuf encodings of wire.Payload's fields, in the order of their numbers. Together they
+// are the message's encoding, whose hash is part of the digest.
+const (
+	scriptField = iota
+	argvField
+	environmentField
+	payloadFields
+)
+
+func fieldTag(field int) byte {
+	return byte(protowire.EncodeTag(protowire.Number(field+1), protowire.BytesType))
+}
+
+// payloadCodec makes stored payloads. It is not safe for concurrent use.
+type payloadCodec struct {
+	packer  *delta.Packer // nil: payloads share nothing
+	decoder delta.Decoder // of the snapshot that is being read
+
+	encoded  []byte // scratch
+	previous []byte // the last encoding that was hashed; empty: none
+	hash     [sha256.Size]byte
+}
+
+func newPayloadCodec() *payloadCodec { return &payloadCodec{packer: new(delta.Packer)} }
+
+// pack sets the content of stored.
+func (c *payloadCodec) pack(stored *storedPayload, owner delta.Owner, p *core.Payload) {
+	encoded := c.encoded[:0]
+	for field, values := range [payloadFields][]string{argvField: p.Argv, environmentField: p.Environment} {
+		start, tag := len(encoded), fieldTag(field)
+		if field == scriptField && len(p.Script) > 0 {
+			encoded = protowire.AppendBytes(append(encoded, tag), p.Script)
+		}
+		for _, value := range values {
+			encoded = protowire.AppendString(append(encoded, tag), value)
+		}
+		owner.Kind = uint8(field)
+		stored.fields[field] = c.packer.Pack(owner, encoded[start:])
+	}
+	stored.bytes, stored.hash = uint32(p.Size()), c.sum(encoded)
+}
+
+// sum hashes an encoding in the scratch buffer, unless it equals the previous one.
+func (c *payloadCodec) sum(encoded []byte) [sha256.Size]byte {
+	c.encoded = encoded
+	if len(encoded) == 0 || !bytes.Equal(encoded, c.previous) {
+		c.hash, c.previous, c.encoded = sha256.Sum256(encoded), encoded, c.previous
+	}
+	return c.hash
+}
+
+// read sets the content of stored from a snapshot's record of any version.
+func (c *payloadCodec) read(stored *storedPayload, m *wire.StoredPayload, jobs jobTable) error {
+	if len(m.GetFields()) == 0 {
+		c.pack(stored, jobs.payloadOwner(stored.job), wire.ToPayload(m.GetPayload()))
+		return nil
+	}
+	if len(m.GetFields()) != payloadFields || m.GetPayload() != nil {
+		return fmt.Errorf("it must have either a whole payload or %d fields", payloadFields)
+	}
+	encoded := c.encoded[:0]
+	for field, record := range m.GetFields() {
+		text, content, err := c.decoder.Decode(delta.Record{Base: record.GetBase(), Data: record.GetData(), Shared: record.GetShared()})
+		if err != nil {
+			return err
+		}
+		size, err := checkField(field, content)
+		if err != nil {
+			return err
+		}
+		stored.fields[field], encoded = text, append(encoded, content...)
+		stored.bytes += uint32(size)
+	}
+	stored.hash = c.sum(encoded)
+	return nil
+}
+
+// checkField verifies that pack could have written an encoding, and returns the size of its values.
+func checkField(field int, encoded []byte) (size int, err error) {
+	for len(encoded) > 0 {
+		value, n := protowire.ConsumeBytes(encoded[1:])
+		switch {
+		case encoded[0] != fieldTag(field) || n != protowire.SizeBytes(len(value)):
+			return 0, errors.New("a field is malformed")
+		case field == scriptField && (size > 0 || len(value) == 0):
+			return 0, errors.New("the script is empty or repeated")
+		case field != scriptField && !utf8.Valid(value):
+			return 0, errors.New("an argument or variable is not valid UTF-8")
+		}
+		size, encoded = size+len(value), encoded[1+n:]
+	}
+	return size, nil
+}
+
+// unpack returns a copy of the content.
+func (p *storedPayload) unpack() *core.Payload {
+	payload := &core.Payload{Argv: fieldValues(p.fields[argvField]), Environment: fieldValues(p.fields[environmentField])}
+	if script := fieldValues(p.fields[scriptField]); script != nil {
+		payload.Script = []byte(script[0])
+	}
+	return payload
+}
+
+func fieldValues(text delta.Text) (values []string) {
+	for encoded := text.String(); encoded != ""; {
+		size, n := protowire.ConsumeVarint([]byte(encoded[1:min(len(encoded), 11)]))
+		end := 1 + n + int(size)
+		values, encoded = append(values, encoded[1+n:end]), encoded[end:]
+	}
+	return values
+}
+
+// payloadWriter makes the snapshot records of payloads, from version 8. It computes the deltas again, because those
+// in memory depend on history.
+type payloadWriter struct {
+	encoder delta.Encoder
+	fields  [payloadFields]wire.StoredText // reused
+}
+
+// message returns the next record, which is valid until the next call.
+func (w *payloadWriter) message(p *storedPayload, owner delta.Owner) *wire.SnapshotRecord {
+	m := &wire.StoredPayload{
+		Job: uint64(p.job), Unfinished: p.unfinished, RetiredUnixNano: p.retired, Fields: make([]*wire.StoredText, payloadFields),
+	}
+	for field, text := range p.fields {
+		owner.Kind = uint8(field)
+		record, out := w.encoder.Encode(owner, text), &w.fields[field]
+		out.Base, out.Data, out.Shared = record.Base, append(out.Data[:0], record.Data...), record.Shared
+		m.Fields[field] = out
+	}
+	return &wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Payload{Payload: m}}
+}
