@@ -133,7 +133,7 @@ func (k *kubelet) obstacle(ctx context.Context, pod *corev1.Pod) *corev1.Contain
 	}
 	for _, volume := range pod.Spec.Volumes {
 		const failed = "MountVolume.SetUp failed for volume %q : %s %q not found"
-		if secret := volume.Secret; secret != nil && missing(secret.SecretName, &corev1.Secret{}) {
+		if secret := volume.Secret; secret != nil && (secret.Optional == nil || !*secret.Optional) && missing(secret.SecretName, &corev1.Secret{}) {
 			return creating(corev1.EventTypeWarning, "FailedMount", failed, volume.Name, "secret", secret.SecretName)
 		}
 		if config := volume.ConfigMap; config != nil && missing(config.Name, &corev1.ConfigMap{}) {

@@ -126,6 +126,9 @@ func newControllerScene(t *testing.T) *scene {
 	s.addNode(func(n *corev1.Node) {
 		delete(n.Labels, node.Selector)
 	})
+	for _, name := range []string{"rowel-tls", "rowel-ca-key"} {
+		s.check(s.objects.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: name}}))
+	}
 	var volumes string
 	for i := range 5 {
 		volumes += fmt.Sprintf(`---
