@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -100,6 +101,28 @@ func Living() []Stat {
 
 // Descendants returns the living children of a process, and theirs.
 func Descendants(ancestor int) []Stat {
+	if found, stable := walkChildren(ancestor); stable {
+		return found
+	}
+	return scanDescendants(ancestor)
+}
+
+// walkChildren finds descendants without reading every process of the machine. The kernel's lists of children can omit
+// a process while another exits, so the result counts only if a second walk finds the same.
+func walkChildren(ancestor int) (found []Stat, stable bool) {
+	if !hasChildrenFiles() {
+		return nil, false
+	}
+	tree := treeOf(ancestor, childrenOf)
+	for _, pid := range tree[1:] {
+		if stat, err := Read(pid); err == nil && stat.Alive() {
+			found = append(found, stat)
+		}
+	}
+	return found, slices.Equal(tree, treeOf(ancestor, childrenOf))
+}
+
+func scanDescendants(ancestor int) []Stat {
 	children := map[int][]Stat{}
 	for _, stat := range Living() {
 		children[stat.Parent] = append(children[stat.Parent], stat)

@@ -29,13 +29,17 @@ func Trees(roots []int) [][]int {
 	}
 	trees := make([][]int, len(roots))
 	for i, root := range roots {
-		tree := []int{root}
-		for next := 0; next < len(tree); next++ {
-			tree = append(tree, children(tree[next])...)
-		}
-		trees[i] = tree
+		trees[i] = treeOf(root, children)
 	}
 	return trees
+}
+
+func treeOf(root int, children func(pid int) []int) []int {
+	tree := []int{root}
+	for next := 0; next < len(tree); next++ {
+		tree = append(tree, children(tree[next])...)
+	}
+	return tree
 }
 
 // hasChildrenFiles reports whether the kernel lists each thread's children, which saves reading all of /proc.
