@@ -6,6 +6,7 @@
 package cgroup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -161,10 +162,11 @@ func figure(dir, file, key string) uint64 {
 	}
 	defer unix.Close(fd)
 	text := make([]byte, 8192) // the kernel gives all that such a file has at once, and it has less
-	n, _ := unix.Read(fd, text)
-	_, rest, _ := strings.Cut("\n"+string(text[:max(n, 0)]), "\n"+key)
-	number, _, _ := strings.Cut(rest, "\n")
-	value, _ := strconv.ParseUint(number, 10, 64)
+	text[0] = '\n'
+	n, _ := unix.Read(fd, text[1:])
+	_, rest, _ := bytes.Cut(text[:1+max(n, 0)], []byte("\n"+key))
+	number, _, _ := bytes.Cut(rest, []byte("\n"))
+	value, _ := strconv.ParseUint(string(number), 10, 64)
 	return value
 }
 

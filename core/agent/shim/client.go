@@ -2,6 +2,7 @@ package shim
 
 import (
 	"bufio"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
@@ -163,10 +165,21 @@ func (c *Client) StartHost(attempt spool.Attempt) error {
 func (c *Client) send(request *wire.ShimRequest) error {
 	c.sending.Lock()
 	defer c.sending.Unlock()
-	if _, err := protodelim.MarshalTo(c.conn, request); err != nil {
+	if err := writeMessage(c.conn, request); err != nil {
 		return fmt.Errorf("send to a shim: %w", err)
 	}
 	return nil
+}
+
+// writeMessage is protodelim.MarshalTo with one write instead of two, each of which would wake the reader.
+func writeMessage(conn *net.UnixConn, m proto.Message) error {
+	size := proto.Size(m)
+	data := binary.AppendUvarint(make([]byte, 0, binary.MaxVarintLen64+size), uint64(size))
+	data, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(data, m)
+	if err == nil {
+		_, err = conn.Write(data)
+	}
+	return err
 }
 
 func (c *Client) next() (*wire.ShimNews, error) {

@@ -49,6 +49,9 @@ func (d Description) Variables() []string {
 	return v
 }
 
+// usualVariables is enough room for the variables of most jobs.
+const usualVariables = 112
+
 // variables is a list of NAME=value.
 type variables []string
 
@@ -67,8 +70,8 @@ func (d Description) setDefaulted(v *variables, name, value string, isDefault bo
 }
 
 // identify returns the variables that follow from the job's record alone.
-func identify(job *core.Job) (v variables) {
-	spec := job.Spec
+func identify(job *core.Job) variables {
+	spec, v := job.Spec, make(variables, 0, usualVariables)
 	v.set("JOB_ID", job.ID.String())
 	v.set("JOBID", job.ID.String())
 	v = append(v, "ROWEL_ATTEMPT="+number(uint64(job.Attempt))) // steps address their messages with it

@@ -49,20 +49,9 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	described = append(described, "SLURM_SUBMIT_DIR="+directory, "ROWEL_SUBMIT_DIR="+directory, recordVariable+"="+at.record, "SLURM_TMPDIR="+at.tmp, "ROWEL_TMPDIR="+at.tmp)
 	described = append(described, at.hooks.Variables()...)
 
-	ours := make(map[string]bool, len(described))
-	for _, variable := range described {
-		name, _, _ := strings.Cut(variable, "=")
-		ours[name] = true
-		if twin, found := strings.CutPrefix(name, "ROWEL_"); found {
-			ours["SLURM_"+twin] = true // strict mode leaves some unset
-		}
-	}
-	environment := make([]string, 0, len(submitted)+len(described)+5)
-	given := make(map[string]bool, len(submitted))
+	environment := make([]string, 0, len(submitted)+len(described)+7)
 	for _, variable := range submitted {
-		name, _, ok := strings.Cut(variable, "=")
-		if ok && !ours[name] {
-			given[name] = true
+		if name, _, ok := strings.Cut(variable, "="); ok && !replaces(described, name) {
 			environment = append(environment, variable)
 		}
 	}
@@ -74,11 +63,23 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 		{"PATH", defaultPath},
 		{"TMPDIR", at.tmp},
 	} {
-		if !given[fallback[0]] {
+		if _, given := lookupVariable(environment, fallback[0]); !given {
 			environment = append(environment, fallback[0]+"="+fallback[1])
 		}
 	}
 	return append(environment, described...)
+}
+
+// replaces reports whether described sets a variable, or sets the ROWEL_ twin of one that strict mode leaves unset.
+func replaces(described []string, name string) bool {
+	twin, slurm := strings.CutPrefix(name, "SLURM_")
+	return slices.ContainsFunc(described, func(variable string) bool {
+		return isNamed(variable, name) || slurm && strings.HasPrefix(variable, "ROWEL_") && isNamed(variable[len("ROWEL_"):], twin)
+	})
+}
+
+func isNamed(variable, name string) bool {
+	return len(variable) > len(name) && variable[len(name)] == '=' && variable[:len(name)] == name
 }
 
 // describeJob returns the variables about a job and one of its nodes. A host gets only those that its callers cannot
@@ -124,8 +125,8 @@ func nodeIndex(job *core.Job, node string) uint64 {
 
 func lookupVariable(environment []string, name string) (value string, set bool) {
 	for _, variable := range slices.Backward(environment) {
-		if value, set = strings.CutPrefix(variable, name+"="); set {
-			return value, true
+		if isNamed(variable, name) {
+			return variable[len(name)+1:], true
 		}
 	}
 	return "", false

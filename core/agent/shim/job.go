@@ -166,6 +166,9 @@ const memoryCheck = time.Second
 // mostMemory returns the most bytes that the processes of a group, which may be nil, held
 // together whenever it was looked, until they are over.
 func mostMemory(group *cgroup.Group, over <-chan struct{}) (most uint64) {
+	if group == nil {
+		return 0
+	}
 	ticker := time.NewTicker(memoryCheck)
 	defer ticker.Stop()
 	for {
@@ -174,9 +177,7 @@ func mostMemory(group *cgroup.Group, over <-chan struct{}) (most uint64) {
 			return most
 		case <-ticker.C:
 		}
-		if group != nil {
-			most = max(most, group.Memory())
-		}
+		most = max(most, group.Memory())
 	}
 }
 
@@ -206,19 +207,22 @@ func (j *job) await(p *process) (status unix.WaitStatus, stuck int) {
 func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
+	// A check allocates next to nothing, so that a long job causes no garbage collection.
+	record := j.spool.RecordPath(j.attempt)
+	outputs := []string{j.spool.OutputPath(j.attempt, spool.Stdout), j.spool.OutputPath(j.attempt, spool.Stderr)}
+	var info unix.Stat_t
 	for {
 		select {
 		case <-over:
 			return
 		case <-ticker.C:
 		}
-		if _, err := os.Stat(j.spool.RecordPath(j.attempt)); errors.Is(err, fs.ErrNotExist) {
+		if unix.Stat(record, &info) == unix.ENOENT {
 			j.stop(core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "its node's spool was removed"})
 		}
 		most := j.order.GetMaxOutput()
-		for _, stream := range []string{spool.Stdout, spool.Stderr} {
-			info, err := os.Stat(j.spool.OutputPath(j.attempt, stream))
-			if err == nil && most > 0 && uint64(info.Size()) > most {
+		for _, path := range outputs {
+			if most > 0 && unix.Stat(path, &info) == nil && uint64(info.Size) > most {
 				j.stop(core.JobReport{State: core.JobFailed, Message: fmt.Sprintf(
 					"output exceeded the %d MiB that %s keeps for a job: submit it with --output FILE", most>>20, j.node)})
 			}

@@ -36,6 +36,7 @@ type server struct {
 	listener *net.UnixListener
 	logger   hclog.Logger
 	news     chan *wire.ShimNews // of steps, for the agent
+	busy     chan struct{}       // for trimMemory
 
 	mu   sync.Mutex // guards conn and job, and sending
 	conn *net.UnixConn
@@ -66,6 +67,8 @@ func Serve(words []string) error {
 		return err
 	}
 	s.news = make(chan *wire.ShimNews, bufferedNews)
+	s.busy = make(chan struct{}, 1)
+	go trimMemory(s.busy)
 	go s.passNews()
 	go s.obeySignals()
 	_ = s.listener.SetDeadline(time.Now().Add(firstCall))
@@ -143,7 +146,7 @@ func (s *server) tell(news *wire.ShimNews) {
 	if s.conn == nil {
 		return
 	}
-	if _, err := protodelim.MarshalTo(s.conn, news); errors.Is(err, proto.Error) {
+	if err := writeMessage(s.conn, news); errors.Is(err, proto.Error) {
 		s.logger.Error("message to the agent not encoded", "error", err)
 		_ = s.conn.Close() // the agent then reads the spool
 	}
@@ -171,6 +174,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 			return err
 		}
 		j.spool, j.family, j.logger, j.group = s.spool, s.family, s.logger, s.group
+		s.noteBusy()
 		j.steps, s.job = newSteps(j, s.news), j
 		go func() { s.finish(j.run()) }()
 	case *wire.ShimRequest_End:
@@ -230,6 +234,7 @@ func (s *server) finish(report core.JobReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.job = nil
+	s.noteBusy()
 	if s.conn == nil {
 		_ = s.listener.Close()
 		return

@@ -57,7 +57,7 @@ func (s *steps) converse(conn *net.UnixConn) {
 			case <-gone:
 				return
 			case m := <-replies:
-				_, _ = protodelim.MarshalTo(conn, m) // the reader notices a closed connection
+				_ = writeMessage(conn, m) // the reader notices a closed connection
 			}
 		}
 	}()
