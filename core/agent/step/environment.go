@@ -70,7 +70,7 @@ func placeVariables(rank uint32, local int) []string { return twins("PROCID", ra
 // counts.
 func amended(environment, unset, set []string) []string {
 	seen := make(map[string]bool, len(environment)+len(set))
-	var result []string
+	result := make([]string, 0, len(environment)+len(set))
 	add := func(variables []string) {
 		for _, variable := range slices.Backward(variables) {
 			if name, _, _ := strings.Cut(variable, "="); !seen[name] {

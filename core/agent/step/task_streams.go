@@ -7,6 +7,8 @@ import (
 	"os"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -64,7 +66,7 @@ func (t *task) openInput(pattern string) (file *os.File, err error) {
 	order := t.crew.order
 	if pattern == "" && (order.GetInputForAll() || t.rank == order.GetInputRank()) {
 		var ours *os.File
-		if file, ours, err = os.Pipe(); err == nil {
+		if ours, file, err = taskPipe(writeEnd); err == nil {
 			t.crew.input.add(t.rank, ours)
 		}
 	} else {
@@ -97,7 +99,7 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 			return to, nil
 		}
 	}
-	open := os.Pipe
+	open := func() (ours, theirs *os.File, err error) { return taskPipe(readEnd) }
 	if terminal {
 		open = openRawTerminal
 	}
@@ -109,6 +111,22 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 	wholeLines := c.order.GetStep() != nil && c.order.GetTotal() > 1 && !options.GetUnbuffered()
 	t.pumps = append(t.pumps, newPump(ours, to, wholeLines))
 	return to, nil
+}
+
+// The ends of a pipe.
+const (
+	readEnd  = 0
+	writeEnd = 1
+)
+
+// taskPipe returns the given end of a new pipe, non-blocking, and the task's. os.Pipe would add that to the poller too.
+func taskPipe(end int) (ours, theirs *os.File, err error) {
+	var fds [2]int
+	if err := unix.Pipe2(fds[:], unix.O_CLOEXEC); err != nil {
+		return nil, nil, os.NewSyscallError("pipe2", err)
+	}
+	_, _ = unix.FcntlInt(uintptr(fds[end]), unix.F_SETFL, unix.O_NONBLOCK) // it cannot fail on a new pipe
+	return os.NewFile(uintptr(fds[end]), "pipe"), os.NewFile(uintptr(fds[1-end]), "pipe"), nil
 }
 
 func (t *task) callerSink(isError bool) *sink {

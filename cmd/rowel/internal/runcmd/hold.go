@@ -122,7 +122,7 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 	defer explained()
 	go a.reportPendingReason(explaining, client, ref)
 	delays := backoff.ExponentialBackOff{
-		InitialInterval: 5 * time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 2,
+		InitialInterval: time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 1.5,
 	}
 	for {
 		jobs, _, err := client.Job(ctx, ref, false)

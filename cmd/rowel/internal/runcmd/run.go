@@ -54,6 +54,13 @@ func runJob(c *cli.Context, now time.Time) error {
 		fmt.Fprintf(c.App.Writer, "MPI plugin types are...\n\t%s\n", strings.Join(step.MPITypes(os.Environ()), "\n\t"))
 		return nil
 	}
+	job := requestedJob(c)
+	isNew := job == "" && !insideJob()
+	if isNew {
+		preloadJob()
+	} else {
+		preloadStep()
+	}
 	payload, err := CommandPayload(c, c.Args().Slice())
 	if err != nil {
 		return err
@@ -62,8 +69,7 @@ func runJob(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	job := requestedJob(c)
-	if job == "" && !insideJob() {
+	if isNew {
 		return runNewJob(c, now, payload, sender)
 	}
 	return runInJob(c, now, job, payload.Argv, sender)
@@ -140,7 +146,7 @@ func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch
 		command.WarnAll(c.App.ErrWriter, notes)
 		interrupts := make(chan os.Signal, 2)
 		signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
-		defer signal.Stop(interrupts)
+		defer stopLater(interrupts)
 		return Follow(c.Context, client, job, &Attachment{
 			Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
 		})

@@ -103,12 +103,15 @@ func (a *allocation) run(ctx context.Context, c *cli.Context, call *step.Call) (
 	}
 	signals, closedPipe := make(chan os.Signal, 8), make(chan os.Signal, 1)
 	signal.Notify(signals, unix.SIGINT, unix.SIGTERM, unix.SIGHUP, unix.SIGQUIT, unix.SIGUSR1, unix.SIGUSR2, unix.SIGALRM)
-	defer signal.Stop(signals)
+	defer stopLater(signals)
 	signal.Notify(closedPipe, unix.SIGPIPE) // so that the write fails, and the step ends in order
-	defer signal.Stop(closedPipe)
+	defer stopLater(closedPipe)
 	call.Signals = signals
 	return call.Run(ctx)
 }
+
+// stopLater is signal.Stop without the wait, which is two thread switches for each signal and would delay the exit.
+func stopLater(signals chan<- os.Signal) { go signal.Stop(signals) }
 
 // runUtilityStep runs one task on each node of a job, beside its other steps. An empty job is this process's.
 func runUtilityStep(c *cli.Context, job, name string, argv []string, stdin io.Reader) error {
