@@ -164,7 +164,6 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer lock.Close()
 	// Shims and jobs must not inherit what this process was started with.
 	_ = unix.CloseRange(3, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC) // kernels before 5.11 cannot
-	calmRuntimeMonitor()
 	for _, lack := range a.lacks {
 		a.logger.Warn("node runs with reduced functionality", "reason", lack)
 	}
