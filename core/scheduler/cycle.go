@@ -138,7 +138,9 @@ func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decis
 			if s.config.WatchStranded {
 				s.picture.findStranded(plan, policy.Name())
 			}
-			s.ledger.waits(plan, policy.Name())
+			if !s.config.SkipReasons {
+				s.ledger.waits(plan, policy.Name())
+			}
 			s.ledger.stretch(s.ledger.starts)
 			decided := s.ledger.decision
 			decided.writes = plan.State

@@ -88,6 +88,10 @@ type Config struct {
 
 	// WatchStranded enables the check behind Scheduler.Strandings.
 	WatchStranded bool
+
+	// SkipReasons is for simulations that only call Cycle: no pending reason or expected start is proposed or
+	// published. The same jobs start.
+	SkipReasons bool
 }
 
 func (c Config) withDefaults() Config {

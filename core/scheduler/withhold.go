@@ -28,7 +28,7 @@ func (s *Scheduler) reasonsDue(force bool) []core.Wait {
 // due reports whether it is time to write what is only told to people.
 func (s *Scheduler) due(force bool) bool {
 	since := s.clock().Sub(s.written)
-	return force || since < 0 || since >= s.config.ReasonInterval
+	return !s.config.SkipReasons && (force || since < 0 || since >= s.config.ReasonInterval)
 }
 
 // reasonsIn returns how long it is until reasons are due that were held back, a very

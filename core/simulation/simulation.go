@@ -52,7 +52,7 @@ const forgetEvery = 2000
 type simulation struct {
 	config Config
 	trace  *Trace
-	store  *state.Store
+	store  *state.Scratch
 	now    time.Time
 	widest uint32 // CPUs of the largest node
 
@@ -119,7 +119,7 @@ func (s *simulation) schedule(ctx context.Context, sched *scheduler.Scheduler, p
 
 // begin makes the cluster and its scheduler.
 func begin(trace *Trace, config Config, policy *observed) (*simulation, *scheduler.Scheduler, error) {
-	s := &simulation{config: config, trace: trace, store: state.New(), now: epoch, indices: map[core.JobID]int{}}
+	s := &simulation{config: config, trace: trace, store: state.NewScratch(), now: epoch, indices: map[core.JobID]int{}}
 	if err := s.register(); err != nil {
 		return nil, nil, err
 	}
@@ -129,7 +129,7 @@ func begin(trace *Trace, config Config, policy *observed) (*simulation, *schedul
 		}
 	}
 	s.account.begin(s)
-	return s, scheduler.New(scheduler.Config{}, s.store.View, s, seat{policy}, &observed{Plugin: config.Fallback},
+	return s, scheduler.New(scheduler.Config{SkipReasons: true}, s.store.View, s, seat{policy}, &observed{Plugin: config.Fallback},
 		func() time.Time { return s.now }, hclog.NewNullLogger()), nil
 }
 
@@ -229,14 +229,11 @@ func (s *simulation) submit(now time.Duration) error {
 // waiting returns how many jobs wait.
 func (s *simulation) waiting() int { return len(s.indices) - len(s.ends) }
 
-// Propose implements scheduler.Proposer. Why jobs wait is told to nobody.
+// Propose implements scheduler.Proposer.
 func (s *simulation) Propose(_ context.Context, command core.Command) (core.Result, error) {
 	plan, planned := command.(core.ApplyPlan)
-	if planned {
-		if plan.Plan.Waits = nil; len(plan.Plan.Starts)+len(plan.Plan.Preempts)+len(plan.Plan.State) == 0 {
-			return core.Planned{}, nil
-		}
-		command = plan
+	if planned && len(plan.Plan.Starts)+len(plan.Plan.Preempts)+len(plan.Plan.State) == 0 {
+		return core.Planned{}, nil
 	}
 	result, err := s.apply(command)
 	if err != nil {
@@ -258,20 +255,25 @@ func (s *simulation) Propose(_ context.Context, command core.Command) (core.Resu
 	return result, nil
 }
 
-// apply puts a command through all that it goes through in a controller, but for the log.
+// apply applies a command as a controller does. One with the user's input also passes through the log's encoding,
+// which normalizes it.
 func (s *simulation) apply(command core.Command) (core.Result, error) {
-	data, err := wire.EncodeCommand(command)
-	if err != nil {
-		return nil, err
+	switch command.(type) {
+	case core.ApplyPlan, core.ReportJobs:
+	default:
+		data, err := wire.EncodeCommand(command)
+		if err != nil {
+			return nil, err
+		}
+		if command, err = wire.DecodeCommand(data); err != nil {
+			return nil, err
+		}
 	}
-	results, err := s.store.Apply(s.store.View().Index()+1, s.now, [][]byte{data})
-	if err != nil {
-		return nil, err
-	}
-	if refused, ok := results[0].(error); ok {
+	result, err := s.store.Apply(s.now, command)
+	if refused, ok := result.(error); ok {
 		return nil, refused
 	}
-	return results[0], nil
+	return result, err
 }
 
 // ends is a heap of the jobs that run by when they will be over.

@@ -38,7 +38,7 @@ func (e *entry) validateActivation(c *core.ActivatePlugin, plugin *core.Plugin, 
 
 func (e *entry) allNodes() []*core.Node {
 	e.flush()
-	return collect[core.Node](e.txn, tableNodes, indexID, nil)
+	return slices.Collect(records(e.tables.nodes.names))
 }
 
 // enforceScopes is enforceScope for every check.

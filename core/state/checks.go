@@ -74,7 +74,7 @@ func (e *entry) claimNodes(c core.ClaimNodes) error {
 	}
 	e.flush()
 	most := active.Routine.WithDefaults().MaxUnavailable
-	for _, node := range collect[core.Node](e.txn, tableNodes, indexClaimed, nil) {
+	for node := range records(e.tables.nodes.claimed) {
 		if node.Claim.Check == c.Check {
 			most -= min(most, 1)
 		}

@@ -58,6 +58,7 @@ func (v *View) Digest() core.Digest {
 type hasher struct {
 	scribe scribe
 	buffer []byte // reused
+	off    bool   // the state has no digest; see Scratch
 }
 
 // record returns the hash of a record of the database. That of a payload has the hash of

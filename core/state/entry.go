@@ -61,14 +61,19 @@ func (s *staged[K, R]) clear() {
 }
 
 func newEntry(base *View, index uint64, at time.Time, h *hasher, codec *payloadCodec) *entry {
-	db := base.db.Snapshot()
 	e := &entry{
-		head: base.head, db: db, txn: db.Txn(true), tables: base.tables.copied(), hasher: h, codec: codec,
+		head: base.head, db: base.db.Snapshot(), tables: base.tables.copied(), hasher: h, codec: codec,
 		account: account{base.usage.copied()},
 	}
-	e.txn.TrackChanges()
 	h.scribe = scribe{} // what has become of a specification in memory is to show
 	e.compact()
+	return e.begin(index, at)
+}
+
+// begin opens the entry's transaction and sets its index and time.
+func (e *entry) begin(index uint64, at time.Time) *entry {
+	e.txn = e.db.Txn(true)
+	e.txn.TrackChanges()
 	e.index = index
 	if at = fromUnixNano(unixNano(at)); at.After(e.at) {
 		e.at = at
@@ -107,7 +112,8 @@ func (e *entry) flush() {
 	}
 	e.jobs.clear()
 	for _, name := range e.nodes.order {
-		must(e.txn.Insert(tableNodes, e.nodes.records[name]))
+		node := e.nodes.records[name]
+		e.wrote(record(e.tables.nodes.put(node)), node)
 	}
 	e.nodes.clear()
 	for _, id := range e.payloads.order {
@@ -153,7 +159,7 @@ func (e *entry) node(name string) *core.Node {
 	if node, ok := e.nodes.records[name]; ok {
 		return node
 	}
-	return first[core.Node](e.txn, tableNodes, indexID, []byte(name))
+	return e.tables.nodes.names.get(name)
 }
 
 // editNode returns the entry's own copy of a node, a new one if there is none.
@@ -180,6 +186,9 @@ func (e *entry) forgetJob(job *core.Job) {
 // wrote takes into the sum that a record of a table has another in its place; nil is none. Neither changes any more, so
 // that one which the entry replaces again takes out what it has added.
 func (e *entry) wrote(before, after any) {
+	if e.hasher.off {
+		return
+	}
 	if before != nil {
 		e.tally.remove(e.hasher.record(before))
 	}

@@ -35,7 +35,8 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 		}
 		e.flush()
 		node := e.node(name)
-		must(e.txn.Delete(tableNodes, node))
+		e.tables.nodes.remove(name)
+		e.wrote(node, nil)
 		if _, found := slices.BinarySearch(connected, name); found {
 			must(e.txn.Insert(tableEvictions, &eviction{node: name, agent: node.Agent}))
 		}

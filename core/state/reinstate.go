@@ -136,7 +136,7 @@ func (e *entry) endWhatEnded(now *entry) {
 // keepNodes takes over what the nodes are: they are machines, and no saved state says
 // what those are now. Jobs on one that is down, or was started anew, have failed.
 func (e *entry) keepNodes(now *entry) {
-	for _, present := range collect[core.Node](now.txn, tableNodes, indexID, nil) {
+	for present := range records(now.tables.nodes.names) {
 		node := e.editNode(present.Name)
 		before := node.BootID
 		allocated, jobs := node.Allocated, node.Jobs

@@ -155,7 +155,8 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		if b.renew > 0 {
 			node.ModifyIndex = b.renew
 		}
-		return b.insert(nodeRecord, tableNodes, node.Name, node)
+		b.tables.nodes.put(node)
+		return b.take(nodeRecord, node.Name, node)
 	case *wire.SnapshotRecord_Job:
 		return b.addJob(k.Job)
 	case *wire.SnapshotRecord_EndedAttempt:

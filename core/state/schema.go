@@ -11,7 +11,6 @@ import (
 
 // The tables of memdb and their index. What there is much of has tables of its own.
 const (
-	tableNodes   = "nodes"
 	tableMembers = "members"
 	tableSpec    = "spec" // at most one
 	tablePlugins = "plugins"
@@ -32,20 +31,11 @@ const (
 	tableRevocations  = "revocations"
 	tableEvictions    = "evictions"
 
-	indexID      = "id"
-	indexClaimed = "claimed" // nodes that a check has to itself, by name
+	indexID = "id"
 )
 
 func schema() *memdb.DBSchema {
 	return &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{
-		tableNodes: table(tableNodes,
-			unique(indexID, func(n *core.Node) []byte { return []byte(n.Name) }),
-			unique(indexClaimed, func(n *core.Node) []byte {
-				if n.Claim.Check == "" {
-					return nil
-				}
-				return []byte(n.Name)
-			})),
 		tableMembers: table(tableMembers,
 			unique(indexID, func(m *core.Member) []byte { return []byte(m.ServerID) })),
 		tableSpec: table(tableSpec,

@@ -96,7 +96,7 @@ func (v *View) everything() iter.Seq[any] {
 	return func(yield func(any) bool) {
 		_ = v.stored(yield, tableMembers, tableSpec) &&
 			passed(yield, records(v.tables.bills)) &&
-			v.stored(yield, tableNodes) &&
+			passed(yield, records(v.tables.nodes.names)) &&
 			passed(yield, records(v.tables.jobs.ids)) &&
 			passed(yield, records(v.tables.attempts)) &&
 			passed(yield, records(v.tables.payloads)) &&

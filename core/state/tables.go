@@ -5,10 +5,11 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// tables are those that hold a record or more for each job. What there is little of is in
+// tables are those that hold a record or more for each job or node. What there is little of is in
 // memdb's.
 type tables struct {
 	jobs     jobTable
+	nodes    nodeTable
 	attempts attemptTable
 	payloads index[core.JobID, storedPayload]
 	retired  index[pair, storedPayload] // the payloads of finished jobs, oldest first
@@ -20,7 +21,7 @@ type tables struct {
 func newTables() tables {
 	return tables{
 		jobs: newJobTable(), attempts: newAttemptTable(), payloads: newPayloadTable(), requests: newRequestTable(),
-		bills: newBillTable(), steps: newStepTable(), retired: newIndex[pair, storedPayload](pair.less),
+		bills: newBillTable(), steps: newStepTable(), retired: newIndex[pair, storedPayload](pair.less), nodes: newNodeTable(),
 	}
 }
 
@@ -28,7 +29,7 @@ func newTables() tables {
 func (t tables) copied() tables {
 	return tables{
 		jobs: t.jobs.copied(), attempts: t.attempts.copied(), payloads: t.payloads.copied(), requests: t.requests.copied(),
-		bills: t.bills.copied(), steps: t.steps.copied(), retired: t.retired.copied(),
+		bills: t.bills.copied(), steps: t.steps.copied(), retired: t.retired.copied(), nodes: t.nodes.copied(),
 	}
 }
 

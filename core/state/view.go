@@ -44,17 +44,13 @@ func (v *View) Restored() uint64 { return v.restored }
 func (v *View) Counts() Counts { return v.counts }
 
 // Node returns the node of a name, or nil.
-func (v *View) Node(name string) *core.Node {
-	return first[core.Node](v.read(), tableNodes, indexID, []byte(name))
-}
+func (v *View) Node(name string) *core.Node { return v.tables.nodes.names.get(name) }
 
 // Nodes yields all nodes by name.
-func (v *View) Nodes() iter.Seq[*core.Node] { return all[core.Node](v, tableNodes, indexID, nil) }
+func (v *View) Nodes() iter.Seq[*core.Node] { return records(v.tables.nodes.names) }
 
 // ClaimedNodes yields the nodes that a check has to itself, by name.
-func (v *View) ClaimedNodes() iter.Seq[*core.Node] {
-	return all[core.Node](v, tableNodes, indexClaimed, nil)
-}
+func (v *View) ClaimedNodes() iter.Seq[*core.Node] { return records(v.tables.nodes.claimed) }
 
 // Member returns the controller with a Raft server ID, and false if none announced it.
 func (v *View) Member(serverID string) (core.Member, bool) {

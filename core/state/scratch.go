@@ -1,0 +1,39 @@
+package state
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Scratch is a state for simulations, used by one goroutine. It applies commands as a Store does, but in place and
+// without a digest.
+type Scratch struct {
+	view   *View
+	hasher hasher
+	codec  *payloadCodec
+}
+
+// NewScratch returns an empty state at index 0.
+func NewScratch() *Scratch {
+	return &Scratch{view: New().View(), hasher: hasher{off: true}, codec: newPayloadCodec()}
+}
+
+// View returns the current state. The view is valid only until the next Apply; the records read from it stay valid.
+// Its Digest is meaningless, and its Changed channel never closes.
+func (s *Scratch) View() *View { return s.view }
+
+// Apply applies a command as the next entry, and may keep the command's memory. The result is as for Store.Apply.
+// After an error, the state must not be used.
+func (s *Scratch) Apply(at time.Time, command core.Command) (core.Result, error) {
+	v := s.view
+	e := &entry{head: v.head, db: v.db, tables: v.tables, hasher: &s.hasher, codec: s.codec, account: account{v.usage}, level: v.level}
+	result := e.begin(v.index+1, at).apply(command)
+	if e.broken != nil {
+		return nil, fmt.Errorf("apply entry %d: %w", e.index, e.broken)
+	}
+	s.view = e.commit()
+	s.view.level = v.level
+	return result, nil
+}
