@@ -308,6 +308,29 @@ func TestNobodyHasToReadWhatRaftTells(t *testing.T) {
 	})
 }
 
+func TestProposalsThatArriveDuringAnAppendShareTheNextEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &faultyDisk{}
+		nodes := virtualClusterOf(t, 1, func(_ int, cfg *Config) {
+			p, err := cfg.inject.parts()
+			disk.wrap(p)
+			cfg.inject.parts = func() (*parts, error) { return p, err }
+		})
+		defer closeVirtual(t, nodes)
+		n := nodes[awaitVirtualLeader(t, nodes)]
+		before := n.journal.entries()
+		time.AfterFunc(time.Millisecond, disk.block())
+		for _, text := range []string{"first", "a", "b", "c"} {
+			go func() { _, _ = n.Propose(t.Context(), say(text)) }()
+			synctest.Wait()
+		}
+		time.Sleep(10 * time.Millisecond)
+		if commands, entries := len(n.journal.commands()), n.journal.entries()-before; commands != 4 || entries != 2 {
+			t.Errorf("%d commands in %d entries, want 4 in 2", commands, entries)
+		}
+	})
+}
+
 // Propose reports raft.ErrEnqueueTimeout as Unavailable, which promises that the command was not applied.
 func TestProposalThatTimesOutInTheQueueIsNotApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -225,7 +225,7 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 	}()
 	started := func() bool { return !m.starting.Load() }
 	return raft.NewRaft(m.cfg.raftConfig(id), m.fsm,
-		&watchedLog{LogStore: m.parts.log, watch: m.watch, progress: m.progress, started: started},
+		&watchedLog{LogStore: m.parts.log, watch: m.watch, progress: m.progress, started: started, appended: m.proposer.stored},
 		&watchedStable{StableStore: m.parts.stable, watch: m.watch, started: started},
 		&watchedSnapshots{
 			SnapshotStore: m.parts.snapshots, watch: m.watch, muster: m.muster, newest: m.snapshots,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
@@ -39,6 +40,7 @@ type proposer struct {
 	clock  *clock
 	queue  chan *proposal
 	slots  chan struct{}  // one for each entry in flight
+	stored chan struct{}  // signalled after each append to the local log
 	flying sync.WaitGroup // entries in flight
 	ended  chan struct{}  // closed when run has returned
 
@@ -49,9 +51,10 @@ type proposer struct {
 func newProposer(m *Member, c *clock) *proposer {
 	return &proposer{
 		member: m, clock: c,
-		queue: make(chan *proposal, maxQueued),
-		slots: make(chan struct{}, maxInFlight),
-		ended: make(chan struct{}),
+		queue:  make(chan *proposal, maxQueued),
+		slots:  make(chan struct{}, maxInFlight),
+		stored: make(chan struct{}, 1),
+		ended:  make(chan struct{}),
 	}
 }
 
@@ -85,16 +88,36 @@ func (p *proposer) run() {
 			<-p.slots
 			continue
 		}
+		select {
+		case <-p.stored: // of an earlier entry
+		default:
+		}
 		future, err := p.submit(batch)
 		if err != nil {
 			settle(batch, err)
 			<-p.slots
 			continue
 		}
+		finished := make(chan struct{})
 		p.flying.Go(func() {
 			p.finish(batch, future)
 			<-p.slots
+			close(finished)
 		})
+		p.awaitStored(finished)
+	}
+}
+
+// awaitStored waits until the local log has the last entry. Raft cannot write another one before that, so a batch
+// that is collected any earlier is only smaller, and costs an fsync all the same. Behind a stalled disk it gives up,
+// so that raft's enqueue timeout refuses the next batch.
+func (p *proposer) awaitStored(finished <-chan struct{}) {
+	select {
+	case <-time.After(p.member.cfg.Timing.Enqueue / 10):
+	case <-p.stored:
+	case <-finished:
+	case <-p.member.life.dead:
+	case <-p.member.ctx.Done():
 	}
 }
 

@@ -16,7 +16,8 @@ type watchedLog struct {
 	raft.LogStore
 	watch    *watch
 	progress *progress
-	started  func() bool // whether raft runs, see fatal
+	started  func() bool     // whether raft runs, see fatal
+	appended chan<- struct{} // see proposer.stored
 }
 
 // IsMonotonic passes on what the store below says of itself.
@@ -64,6 +65,10 @@ func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 	}
 	for _, entry := range entries {
 		l.progress.stored(entry)
+	}
+	select {
+	case l.appended <- struct{}{}:
+	default:
 	}
 	return nil
 }

@@ -72,6 +72,8 @@ func openWAL(dir string, contents walContents) (*wal, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Creating or reading the file leaves large folios in the page cache, and each append would walk all blocks of one.
+	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED) // only advice
 	w := &wal{file: file, header: contents.header, end: contents.end}
 	if len(contents.records) > 0 {
 		w.first = contents.records[0].Index
