@@ -51,11 +51,12 @@ func (a Admission) describe() []byte {
 func (a Admission) configure() Configure { return a.Configure }
 
 func (a Admission) work(request, out []byte) []byte {
-	v, err := json.Parse(request)
-	if err != nil {
+	d := json.NewDecoder(request)
+	r := readAdmission(d)
+	if err := d.End(); err != nil {
 		panic("read the request: " + err.Error())
 	}
-	return appendAdmission(out[:0], a.Judge(readAdmission(v)))
+	return appendAdmission(out[:0], a.Judge(r))
 }
 
 func appendAdmission(out []byte, a abi.AdmissionAnswer) []byte {
@@ -70,52 +71,4 @@ func appendAdmission(out []byte, a abi.AdmissionAnswer) []byte {
 		out = append(out, '}')
 	}
 	return append(out, '}')
-}
-
-func readAdmission(v json.Value) *abi.AdmissionRequest {
-	r := &abi.AdmissionRequest{
-		Now: v.Get("now").Int(0), UTCOffset: int32(v.Get("utc_offset").Int(0)), User: v.Get("user").Text(""),
-		UID: uint32(v.Get("uid").Uint(0)), GID: uint32(v.Get("gid").Uint(0)), Groups: v.Get("groups").Texts(),
-		DefaultAccount: v.Get("default_account").Text(""), DefaultQOS: v.Get("default_qos").Text(""),
-		Job: readSubmission(v.Get("job")),
-	}
-	for _, p := range v.Get("partitions").Items() {
-		r.Partitions = append(r.Partitions, readPartition(p))
-	}
-	for _, item := range v.Get("reservations").Items() {
-		r.Reservations = append(r.Reservations, abi.Reservation{
-			Name: item.Get("name").Text(""), Start: item.Get("start").Int(0), End: item.Get("end").Int(0),
-			NodeList: item.Get("nodelist").Text(""), Maintenance: item.Get("maintenance").Bool(false),
-			Users: item.Get("users").Texts(), Accounts: item.Get("accounts").Texts(),
-		})
-	}
-	if u := v.Get("update"); u.Exists() {
-		r.Update = &abi.Update{
-			JobID: u.Get("job_id").Uint(0), State: u.Get("state").Text(""), Held: u.Get("held").Bool(false),
-			Priority: uint32(u.Get("priority").Uint(0)), Starts: uint32(u.Get("starts").Uint(0)),
-			Submitted: u.Get("submitted").Int(0), Old: readSubmission(u.Get("old")), Fields: u.Get("fields").Texts(),
-			User: u.Get("user").Text(""), UID: uint32(u.Get("uid").Uint(0)), Operator: u.Get("operator").Bool(false),
-		}
-	}
-	return r
-}
-
-func readPartition(p json.Value) abi.Partition {
-	count := func(name string) uint32 { return uint32(p.Get(name).Uint(0)) }
-	return abi.Partition{
-		Name: p.Get("name").Text(""), Nodes: count("nodes"), InService: count("in_service"),
-		CPUs: count("max_cpus"), Memory: p.Get("max_memory_mib").Uint(0), Gres: p.Get("max_gres").Text(""),
-		Default: p.Get("default").Bool(false), State: p.Get("state").Text(""), NodeList: p.Get("nodelist").Text(""),
-		MaxTimeSeconds: p.Get("max_time_seconds").Uint(0), DefaultTimeSeconds: p.Get("default_time_seconds").Uint(0),
-		MinNodes: count("min_nodes"), MaxNodes: count("max_nodes"), TotalCPUs: p.Get("total_cpus").Uint(0),
-		DefaultMemPerCPU: p.Get("default_mem_per_cpu_mib").Uint(0), Tier: count("tier"), Priority: count("priority"),
-		QOS: p.Get("qos").Text(""), Allow: readAccess(p.Get("allow")), Deny: readAccess(p.Get("deny")),
-	}
-}
-
-func readAccess(v json.Value) *abi.Access {
-	if !v.Exists() {
-		return nil
-	}
-	return &abi.Access{Accounts: v.Get("accounts").Texts(), Users: v.Get("users").Texts(), QOS: v.Get("qos").Texts()}
 }

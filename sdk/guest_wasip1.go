@@ -57,27 +57,35 @@ func work(size uint32) uint64 {
 }
 
 var (
-	asked     uint32 // bytes of requests since the heap was last looked at
+	asked     uint64 // bytes of requests since the heap was last looked at
+	glance    uint64 = minGlance
 	heap      runtime.MemStats
 	collected uint64 // bytes that had been allocated when the heap was last collected
 )
 
-// glance is after how many bytes of requests the heap is looked at. That takes as long as answering a small one.
-const glance = 32 << 10
+// The heap is looked at after glance bytes of requests, when garbageBytes are expected to be reached. Looking takes longer than
+// answering a small request, and empties the allocator's caches.
+const (
+	minGlance    = 32 << 10
+	maxGlance    = 256 << 10
+	garbageBytes = 2 << 20
+)
 
 // collect ends what the garbage collector may have begun, which it does after 4 MiB, or at twice what the last time left.
 // It works on goroutines of its own, and those run only while the host calls: after some hundred calls a collection
 // was never over, and memory grew with each that followed.
 func collect(size uint32) {
-	if asked += 1<<10 + size; asked < glance {
+	if asked += 1<<10 + uint64(size); asked < glance {
 		return
 	}
-	asked = 0
+	before := heap.TotalAlloc
 	runtime.ReadMemStats(&heap)
-	if heap.TotalAlloc-collected >= 2<<20 {
+	if heap.TotalAlloc-collected >= garbageBytes {
 		runtime.GC()
 		collected = heap.TotalAlloc
 	}
+	expected := asked * (collected + garbageBytes - heap.TotalAlloc) / max(heap.TotalAlloc-before, 1)
+	asked, glance = 0, max(minGlance, min(expected, maxGlance))
 }
 
 func plugin() Plugin {

@@ -80,21 +80,17 @@ func TestGuestReadsEveryFieldThatTheHostWrites(t *testing.T) {
 	next := uint64(0)
 	fill(reflect.ValueOf(&check).Elem(), &next)
 	fill(reflect.ValueOf(&admission).Elem(), &next)
-	parse := func(v any) json.Value {
+	decoder := func(v any) *json.Decoder {
 		text, err := stdjson.Marshal(v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		value, err := json.Parse(text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return value
+		return json.NewDecoder(text)
 	}
-	if diff := cmp.Diff(&check, readCheck(parse(check))); diff != "" {
+	if diff := cmp.Diff(&check, readCheck(decoder(check).Value())); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff(&admission, readAdmission(parse(admission))); diff != "" {
+	if diff := cmp.Diff(&admission, readAdmission(decoder(admission))); diff != "" {
 		t.Error(diff)
 	}
 }

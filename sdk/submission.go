@@ -3,6 +3,8 @@ package sdk
 import (
 	"slices"
 	"strconv"
+	"sync"
+	"unsafe"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -11,15 +13,15 @@ import (
 // Changes returns the amendment that turns one request into another, so that a rule can edit a copy of the job.
 // It does not compare the environments: set Amendment.Environment for that.
 func Changes(before, after *abi.Submission) (set abi.Amendment) {
-	old := jobFields(before, &set)
-	for i, f := range jobFields(after, &set) {
-		f.amendIfChanged(old[i])
+	for _, f := range jobFields() {
+		f.amendIfChanged(before, after, &set)
 	}
 	return set
 }
 
 // jobFields lists the fields that a Submission and an Amendment share. Reflection would enlarge every guest.
-func jobFields(j *abi.Submission, set *abi.Amendment) []jobField {
+var jobFields = sync.OnceValue(func() []jobField {
+	j, set := &layout.job, &layout.set
 	return []jobField{
 		bindField("job_name", &j.JobName, &set.JobName),
 		bindField("partition", &j.Partition, &set.Partition),
@@ -84,53 +86,82 @@ func jobFields(j *abi.Submission, set *abi.Amendment) []jobField {
 		bindField("append", &j.Append, &set.Append),
 		bindField("wckey", &j.WCKey, &set.WCKey),
 	}
+})
+
+var jobFieldsByName = sync.OnceValue(func() map[string]jobField {
+	byName := map[string]jobField{}
+	for _, f := range jobFields() {
+		byName[f.key()] = f
+	}
+	return byName
+})
+
+// layout is never written: bindField takes the offsets of fields from it.
+var layout struct {
+	job abi.Submission
+	set abi.Amendment
 }
 
 type jobField interface {
-	read(job json.Value)
-	appendAmended(out []byte) []byte
-	amendIfChanged(old jobField)
+	key() string
+	read(d *json.Decoder, job *abi.Submission)
+	appendAmended(out []byte, set *abi.Amendment) []byte
+	amendIfChanged(before, after *abi.Submission, set *abi.Amendment)
 }
 
+// boundField is the offsets of a field in a Submission and in an Amendment.
 type boundField[T any] struct {
-	name    string
-	value   *T
-	amended **T
+	name           string
+	value, amended uintptr
 }
 
+// bindField takes pointers into layout.
 func bindField[T any](name string, value *T, amended **T) jobField {
-	return &boundField[T]{name, value, amended}
-}
-
-func (f *boundField[T]) read(job json.Value) {
-	v := job.Get(f.name)
-	switch to := any(f.value).(type) {
-	case *string:
-		*to = v.Text("")
-	case *[]string:
-		*to = v.Texts()
-	case *bool:
-		*to = v.Bool(false)
-	case *uint32:
-		*to = uint32(v.Uint(0))
-	case *uint64:
-		*to = v.Uint(0)
-	case *int64:
-		*to = v.Int(0)
+	return &boundField[T]{
+		name, uintptr(unsafe.Pointer(value)) - uintptr(unsafe.Pointer(&layout.job)),
+		uintptr(unsafe.Pointer(amended)) - uintptr(unsafe.Pointer(&layout.set)),
 	}
 }
 
-func (f *boundField[T]) appendAmended(out []byte) []byte {
-	if *f.amended == nil {
+func (f *boundField[T]) key() string { return f.name }
+
+func (f *boundField[T]) inJob(job *abi.Submission) *T {
+	return (*T)(unsafe.Add(unsafe.Pointer(job), f.value))
+}
+
+func (f *boundField[T]) inAmendment(set *abi.Amendment) **T {
+	return (**T)(unsafe.Add(unsafe.Pointer(set), f.amended))
+}
+
+func (f *boundField[T]) read(d *json.Decoder, job *abi.Submission) {
+	switch to := any(f.inJob(job)).(type) {
+	case *string:
+		*to = d.Text()
+	case *[]string:
+		*to = d.Texts()
+	case *bool:
+		*to = d.Bool()
+	case *uint32:
+		*to = uint32(d.Uint())
+	case *uint64:
+		*to = d.Uint()
+	case *int64:
+		*to = d.Int()
+	}
+}
+
+func (f *boundField[T]) appendAmended(out []byte, set *abi.Amendment) []byte {
+	value := *f.inAmendment(set)
+	if value == nil {
 		return out
 	}
-	return appendJobValue(json.AppendField(out, f.name), **f.amended)
+	return appendJobValue(json.AppendField(out, f.name), *value)
 }
 
-func (f *boundField[T]) amendIfChanged(old jobField) {
-	before, after := any(*old.(*boundField[T]).value), any(*f.value)
+func (f *boundField[T]) amendIfChanged(old, job *abi.Submission, set *abi.Amendment) {
+	before, after := any(*f.inJob(old)), any(*f.inJob(job))
 	if list, isList := after.([]string); isList && !slices.Equal(list, before.([]string)) || !isList && before != after {
-		*f.amended = new(*f.value)
+		*f.inAmendment(set) = new(*f.inJob(job))
 	}
 }
 
@@ -158,20 +189,33 @@ func appendJobValue(out []byte, value any) []byte {
 }
 
 func appendAmendment(out []byte, set *abi.Amendment) []byte {
-	for _, f := range jobFields(&abi.Submission{}, set) {
-		out = f.appendAmended(out)
+	for _, f := range jobFields() {
+		out = f.appendAmended(out, set)
 	}
-	return bindField("environment", nil, &set.Environment).appendAmended(out)
+	if set.Environment != nil {
+		out = appendJobValue(json.AppendField(out, "environment"), *set.Environment)
+	}
+	return out
 }
 
-func readSubmission(v json.Value) abi.Submission {
-	job := abi.Submission{
-		ArrayElements: uint32(v.Get("array_elements").Uint(0)), Environment: v.Get("environment").Texts(),
-		PartitionList: v.Get("partition_list").Text(""), EffectiveGres: v.Get("effective_gres").Text(""),
-		Given: v.Get("given").Texts(),
-	}
-	for _, f := range jobFields(&job, &abi.Amendment{}) {
-		f.read(v)
-	}
-	return job
+func readSubmission(d *json.Decoder, job *abi.Submission) {
+	shared := jobFieldsByName()
+	d.Object(func(key string) {
+		switch key {
+		case "array_elements":
+			job.ArrayElements = uint32(d.Uint())
+		case "environment":
+			job.Environment = d.Texts()
+		case "partition_list":
+			job.PartitionList = d.Text()
+		case "effective_gres":
+			job.EffectiveGres = d.Text()
+		case "given":
+			job.Given = d.Texts()
+		default:
+			if f := shared[key]; f != nil {
+				f.read(d, job)
+			}
+		}
+	})
 }

@@ -2,9 +2,11 @@ package json
 
 import (
 	"errors"
+	"math/bits"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
+	"unsafe"
 )
 
 // maxDepth bounds how deep arrays and objects nest: a guest's stack is bounded too.
@@ -12,23 +14,20 @@ const maxDepth = 100
 
 // Parse reads one JSON document (RFC 8259).
 func Parse(src []byte) (Value, error) {
-	p := parser{src: src}
-	v := p.value(0)
-	p.space()
-	if p.err == nil && p.at < len(p.src) {
-		p.fail("unexpected text after the value")
-	}
-	if p.err != nil {
-		return Value{}, p.err
+	d := NewDecoder(src)
+	v := d.Value()
+	if err := d.End(); err != nil {
+		return Value{}, err
 	}
 	return v, nil
 }
 
 // parser reads on until something fails; then it stands at the end and reads nothing.
 type parser struct {
-	src []byte
-	at  int
-	err error
+	src   string // strings without escapes and numbers share its memory
+	at    int
+	depth int // of the arrays and objects that are open
+	err   error
 }
 
 func (p *parser) fail(what string) {
@@ -38,54 +37,49 @@ func (p *parser) fail(what string) {
 	p.at = len(p.src)
 }
 
-func (p *parser) space() {
-	for p.at < len(p.src) && (p.src[p.at] == ' ' || p.src[p.at] == '\n' || p.src[p.at] == '\t' || p.src[p.at] == '\r') {
-		p.at++
-	}
-}
-
 // next skips white space and returns the byte that follows, 0 at the end.
 func (p *parser) next() byte {
-	p.space()
-	if p.at == len(p.src) {
-		return 0
+	for ; p.at < len(p.src); p.at++ {
+		if b := p.src[p.at]; b > ' ' || b != ' ' && b != '\n' && b != '\t' && b != '\r' {
+			return b
+		}
 	}
-	return p.src[p.at]
+	return 0
 }
 
 // take reports whether the byte follows, and steps over it.
 func (p *parser) take(b byte) bool {
-	if p.next() != b || p.at == len(p.src) {
+	if p.next() != b {
 		return false
 	}
 	p.at++
 	return true
 }
 
-func (p *parser) value(depth int) Value {
-	if depth > maxDepth {
+func (p *parser) value() Value {
+	if p.depth > maxDepth {
 		p.fail("nesting too deep")
 		return Value{}
 	}
-	switch b := p.next(); {
-	case b == '{':
-		return p.object(depth)
-	case b == '[':
-		return p.array(depth)
-	case b == '"':
+	switch p.next() {
+	case '{':
+		return p.object()
+	case '[':
+		return p.array()
+	case '"':
 		return Value{kind: text, plain: p.text()}
-	case b == 't':
+	case 't':
 		return p.word("true", boolean)
-	case b == 'f':
+	case 'f':
 		return p.word("false", boolean)
-	case b == 'n':
+	case 'n':
 		return p.word("null", absent)
 	}
 	return p.number()
 }
 
 func (p *parser) word(word string, k kind) Value {
-	if len(p.src)-p.at < len(word) || string(p.src[p.at:p.at+len(word)]) != word {
+	if len(p.src)-p.at < len(word) || p.src[p.at:p.at+len(word)] != word {
 		p.fail("expected a value")
 		return Value{}
 	}
@@ -96,46 +90,56 @@ func (p *parser) word(word string, k kind) Value {
 	return Value{kind: k, plain: word}
 }
 
-func (p *parser) array(depth int) Value {
-	v := Value{kind: array}
-	p.take('[')
-	if p.take(']') {
-		return v
+// open steps into the array or object that begins here, and reports whether it has an element.
+func (p *parser) open(closing byte) bool {
+	if p.at++; p.take(closing) {
+		return false
 	}
-	for p.err == nil {
-		v.items = append(v.items, p.value(depth+1))
-		if p.take(']') {
-			return v
-		}
-		if !p.take(',') {
-			p.fail("expected a comma")
-		}
+	p.depth++
+	return true
+}
+
+// more reports whether another element follows, and otherwise steps out of the array or object.
+func (p *parser) more(closing byte) bool {
+	switch p.next() {
+	case ',':
+		p.at++
+		return true
+	case closing:
+		p.at++
+	default:
+		p.fail("expected a comma")
+	}
+	p.depth--
+	return false
+}
+
+// key reads a field's name and the colon.
+func (p *parser) key() string {
+	if p.next() != '"' {
+		p.fail("expected a key")
+		return ""
+	}
+	key := p.text()
+	if !p.take(':') {
+		p.fail("expected a colon")
+	}
+	return key
+}
+
+func (p *parser) array() Value {
+	v := Value{kind: array}
+	for more := p.open(']'); more; more = p.more(']') {
+		v.items = append(v.items, p.value())
 	}
 	return v
 }
 
-func (p *parser) object(depth int) Value {
+func (p *parser) object() Value {
 	v := Value{kind: object}
-	p.take('{')
-	if p.take('}') {
-		return v
-	}
-	for p.err == nil {
-		if p.next() != '"' {
-			p.fail("expected a key")
-			return v
-		}
-		v.keys = append(v.keys, p.text())
-		if !p.take(':') {
-			p.fail("expected a colon")
-		}
-		v.items = append(v.items, p.value(depth+1))
-		if p.take('}') {
-			return v
-		}
-		if !p.take(',') {
-			p.fail("expected a comma")
-		}
+	for more := p.open('}'); more; more = p.more('}') {
+		v.keys = append(v.keys, p.key())
+		v.items = append(v.items, p.value())
 	}
 	return v
 }
@@ -164,7 +168,7 @@ func (p *parser) number() Value {
 			p.fail("expected a digit")
 		}
 	}
-	return Value{kind: number, plain: string(p.src[start:p.at])}
+	return Value{kind: number, plain: p.src[start:p.at]}
 }
 
 func (p *parser) digits() (n int) {
@@ -178,28 +182,64 @@ func (p *parser) digits() (n int) {
 // text reads a string, which begins here. What is not UTF-8 becomes U+FFFD, as in
 // encoding/json.
 func (p *parser) text() string {
-	p.at++
-	var out []byte
+	start := p.at + 1
+	if p.at = plainEnd(p.src, start); p.at < len(p.src) && p.src[p.at] == '"' {
+		p.at++
+		return p.src[start : p.at-1]
+	}
+	out := append(make([]byte, 0, textEnd(p.src, p.at)-start), p.src[start:p.at]...)
 	for p.at < len(p.src) {
 		switch b := p.src[p.at]; {
 		case b == '"':
 			p.at++
-			return string(out)
+			return unsafe.String(unsafe.SliceData(out), len(out)) // nothing else refers to out
 		case b == '\\':
 			out = p.escape(out)
 		case b < 0x20:
 			p.fail("control character in a string")
 		case b < utf8.RuneSelf:
-			out = append(out, b)
-			p.at++
+			start, p.at = p.at, plainEnd(p.src, p.at)
+			out = append(out, p.src[start:p.at]...)
 		default:
-			r, size := utf8.DecodeRune(p.src[p.at:])
+			r, size := utf8.DecodeRuneInString(p.src[p.at:])
 			out = utf8.AppendRune(out, r)
 			p.at += size
 		}
 	}
 	p.fail("unterminated string")
 	return ""
+}
+
+// plainEnd returns the position of the first quote, backslash, control character or non-ASCII byte from at on.
+func plainEnd(src string, at int) int {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for ; at+8 <= len(src); at += 8 {
+		s := src[at : at+8]
+		w := uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
+			uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+		// A byte borrows if it is below the subtrahend. That can also mark later bytes, but never an earlier one.
+		if special := (w | (w - ones*' ') | (w ^ ones*'"' - ones) | (w ^ ones*'\\' - ones)) & highs; special != 0 {
+			return at + bits.TrailingZeros64(special)/8
+		}
+	}
+	for at < len(src) && src[at] >= ' ' && src[at] < utf8.RuneSelf && src[at] != '"' && src[at] != '\\' {
+		at++
+	}
+	return at
+}
+
+// textEnd returns the position of the quote that ends the string around at, or the length of src.
+func textEnd(src string, at int) int {
+	for at < len(src) {
+		switch src[at] {
+		case '"':
+			return at
+		case '\\':
+			at++
+		}
+		at = plainEnd(src, at+1)
+	}
+	return len(src)
 }
 
 func (p *parser) escape(out []byte) []byte {
@@ -253,7 +293,7 @@ func (p *parser) hex() rune {
 		p.fail("expected four hex digits")
 		return 0
 	}
-	n, err := strconv.ParseUint(string(p.src[p.at:p.at+4]), 16, 16)
+	n, err := strconv.ParseUint(p.src[p.at:p.at+4], 16, 16)
 	if err != nil {
 		p.fail("expected four hex digits")
 		return 0
