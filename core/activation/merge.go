@@ -1,8 +1,10 @@
 package activation
 
 import (
+	"iter"
 	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -13,13 +15,34 @@ func effectOf(set *abi.Amendment, shown *abi.Submission) *abi.Amendment {
 		return nil
 	}
 	effect := *set
-	for field, value := range reflect.ValueOf(&effect).Elem().Fields() {
-		if !value.IsNil() && reflect.DeepEqual(value.Elem().Interface(), reflect.ValueOf(shown).Elem().FieldByName(field.Name).Interface()) {
+	for i, value := range amendedIn(&effect) {
+		if reflect.DeepEqual(value.Elem().Interface(), reflect.ValueOf(shown).Elem().FieldByIndex(shownFields()[i].Index).Interface()) {
 			value.SetZero()
 		}
 	}
 	return &effect
 }
+
+// amendedIn yields the fields that an amendment sets, by index. reflect.Value.Fields would describe all the others too.
+func amendedIn(set *abi.Amendment) iter.Seq2[int, reflect.Value] {
+	return func(yield func(int, reflect.Value) bool) {
+		fields := reflect.ValueOf(set).Elem()
+		for i := range fields.NumField() {
+			if value := fields.Field(i); !value.IsNil() && !yield(i, value) {
+				return
+			}
+		}
+	}
+}
+
+// shownFields returns, for each field of an Amendment, that of a Submission with the same name.
+var shownFields = sync.OnceValue(func() (fields []reflect.StructField) {
+	for amended := range reflect.TypeFor[abi.Amendment]().Fields() {
+		shown, _ := reflect.TypeFor[abi.Submission]().FieldByName(amended.Name)
+		fields = append(fields, shown)
+	}
+	return fields
+})
 
 // merge adds one amendment to another. Where they disagree, the lower limit, the higher nice value and the later
 // begin time win; otherwise the first value does.
@@ -27,9 +50,8 @@ func merge(to, set *abi.Amendment) {
 	if set == nil {
 		return
 	}
-	for field, next := range reflect.ValueOf(set).Elem().Fields() {
-		kept := reflect.ValueOf(to).Elem().FieldByIndex(field.Index)
-		if !next.IsNil() && (kept.IsNil() || stricter(field.Name, next.Elem(), kept.Elem())) {
+	for i, next := range amendedIn(set) {
+		if kept := reflect.ValueOf(to).Elem().Field(i); kept.IsNil() || stricter(shownFields()[i].Name, next.Elem(), kept.Elem()) {
 			kept.Set(next)
 		}
 	}

@@ -36,7 +36,7 @@ func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruli
 // amendmentRoom returns the bytes by which an answer may exceed Limits.Verdict, so that a rule can amend a long script.
 func amendmentRoom(request any, size int) int64 {
 	if r, ok := request.(*abi.AdmissionRequest); ok && (r.Job.Script != "" || len(r.Job.Argv) > 0) {
-		return 3 * int64(size) // a guest may use longer JSON escapes than the host
+		return 6 * int64(size) // a guest may escape any byte as \u00XX
 	}
 	return 0
 }

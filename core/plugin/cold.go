@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -25,7 +26,9 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 	if p.Open() {
 		return errOpen, nil
 	}
-	text, err := json.Marshal(request)
+	buffer := requestBuffers.Get().(*bytes.Buffer)
+	defer requestBuffers.Put(buffer)
+	text, err := encodeRequest(buffer, request)
 	if err != nil {
 		return nil, fmt.Errorf("write the request for plugin %s: %w", p.manifest.Name, err)
 	}
@@ -56,9 +59,25 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 	return err, nil
 }
 
+var requestBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// encodeRequest returns a request's JSON in the buffer's memory. A script's <, > and & stay unescaped, which guests
+// read faster.
+func encodeRequest(buffer *bytes.Buffer, request any) ([]byte, error) {
+	buffer.Reset()
+	encoder := json.NewEncoder(buffer)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(request)
+	return bytes.TrimSuffix(buffer.Bytes(), []byte("\n")), err
+}
+
 // decodeStrictly reads an answer. What the host does not know in it was meant to say
 // something: a misspelt field must not become an answer without it.
 func decodeStrictly(src []byte, to any) error {
+	if answer, ok := to.(*abi.AdmissionAnswer); ok && string(src) == `{"verdict":"`+abi.VerdictAccept+`"}` { // most answers
+		answer.Verdict = abi.VerdictAccept
+		return nil
+	}
 	if !utf8.Valid(src) {
 		return errors.New("the response is not valid UTF-8")
 	}

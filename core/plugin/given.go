@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/sdk"
@@ -70,15 +71,23 @@ func clientDefaults(s *core.Submission, job *abi.Submission) abi.Submission {
 
 // AmendedFields returns the ABI names of the fields that an amendment sets.
 func AmendedFields(set abi.Amendment) (names []string) {
-	fields := reflect.ValueOf(set)
-	for i := range fields.NumField() {
+	fields := reflect.ValueOf(&set).Elem()
+	for i, name := range amendmentNames() {
 		if !fields.Field(i).IsNil() {
-			name, _, _ := strings.Cut(fields.Type().Field(i).Tag.Get("json"), ",")
 			names = append(names, name)
 		}
 	}
 	return names
 }
+
+// amendmentNames returns the ABI names of an Amendment's fields, by index.
+var amendmentNames = sync.OnceValue(func() (names []string) {
+	for field := range reflect.TypeFor[abi.Amendment]().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		names = append(names, name)
+	}
+	return names
+})
 
 // ChangedFields returns the ABI names of the fields in which two jobs differ.
 func ChangedFields(before, after *core.Submission) []string {
