@@ -182,6 +182,10 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 bench-peers: build ## compare Rowel's commands with Slurm's, as root; for options, PEERSFLAGS=-h
 	go run ./test/peers $(PEERSFLAGS)
 
+.PHONY: soak
+soak: build ## load three controllers with 10,000 nodes and a million jobs for over an hour, as root; for options, SOAKFLAGS=-h
+	go run ./test/soak $(SOAKFLAGS)
+
 proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
 	go run github.com/bufbuild/buf/cmd/buf@$(BUF) generate
 	go run mvdan.cc/gofumpt@$(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go

@@ -1,0 +1,164 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+const (
+	listInterval   = 5 * time.Second // between calls of sinfo, and of squeue -u
+	maxOutstanding = 20_000          // calls of one kind; later ones wait, which counts as their latency
+)
+
+// load is the clients. They are spread over the controllers, so two thirds of the calls are forwarded.
+type load struct {
+	options
+	ledger  *ledger
+	clients [controllers]*client.Client
+	abort   context.CancelCauseFunc
+
+	submit, job, nodes, user latencies
+}
+
+// fill submits the queue in batches.
+func (l *load) fill(ctx context.Context, through *client.Client) error {
+	group, ctx := errgroup.WithContext(ctx)
+	var next atomic.Int64
+	for range 2 {
+		group.Go(func() error {
+			for run := l.ledger.workload.run; ; {
+				first := int(next.Add(int64(run))) - run
+				if first >= l.Jobs {
+					return nil
+				}
+				if first > 0 && first%100_000 < run {
+					progress("%d jobs submitted", first)
+				}
+				if err := l.submitJobs(ctx, through, first, min(run, l.Jobs-first)); err != nil {
+					return fmt.Errorf("fill the queue: %w", err)
+				}
+			}
+		})
+	}
+	return group.Wait()
+}
+
+func (l *load) submitJobs(ctx context.Context, through *client.Client, first, count int) error {
+	jobs := make([]core.Submission, count)
+	for i := range jobs {
+		jobs[i] = l.ledger.workload.job(first + i)
+	}
+	response, err := through.Submit(ctx, client.NewRequestKey(), jobs)
+	l.ledger.submitted(response.Jobs)
+	return err
+}
+
+// run generates the steady load until stop is done, and waits for the calls in progress.
+func (l *load) run(ctx, stop context.Context) {
+	interval := time.Duration(float64(time.Second) / l.Turnover)
+	var all sync.WaitGroup
+	repeat := func(name string, interval time.Duration, into *latencies, call func(*client.Client, int) error) {
+		all.Go(func() {
+			openLoop(stop, interval, into, func(i int) {
+				if err := call(l.clients[i%controllers], i); err != nil {
+					l.abort(fmt.Errorf("%s: %w", name, err))
+				}
+			})
+		})
+	}
+	all.Go(func() { openLoop(stop, interval, new(latencies), func(int) { l.ledger.endOne() }) })
+	repeat("submit", interval, &l.submit, func(c *client.Client, i int) error { return l.submitJobs(ctx, c, l.Jobs+i, 1) })
+	repeat("squeue -j", interval, &l.job, func(c *client.Client, _ int) error {
+		id := l.ledger.pick()
+		jobs, err := c.Jobs(ctx, client.JobFilter{IDs: []core.JobID{id}})
+		if err == nil && len(jobs) == 0 {
+			l.ledger.missing(id)
+		}
+		return err
+	})
+	repeat("sinfo", listInterval, &l.nodes, func(c *client.Client, _ int) error {
+		if _, _, err := c.Spec(ctx); err != nil {
+			return err
+		}
+		if _, err := c.Nodes(ctx, false); err != nil {
+			return err
+		}
+		_, err := c.Jobs(ctx, client.JobFilter{States: []core.JobState{core.JobCompleting}})
+		return err
+	})
+	repeat("squeue -u", listInterval, &l.user, func(c *client.Client, i int) error {
+		_, err := c.Jobs(ctx, client.JobFilter{Users: []string{userName(i % len(l.ledger.workload.environments))}})
+		return err
+	})
+	all.Wait()
+}
+
+// openLoop starts calls on a fixed schedule, whether or not earlier ones have returned. Latency counts from the time
+// at which a call was due.
+func openLoop(stop context.Context, interval time.Duration, into *latencies, call func(i int)) {
+	var calls errgroup.Group
+	calls.SetLimit(maxOutstanding)
+	for i, began := 0, time.Now(); ; i++ {
+		due := began.Add(time.Duration(i) * interval)
+		if !sleep(stop, time.Until(due)) {
+			break
+		}
+		calls.Go(func() error {
+			call(i)
+			into.add(due, time.Since(due))
+			return nil
+		})
+	}
+	_ = calls.Wait() // none returns an error
+}
+
+type latencies struct {
+	mu    sync.Mutex
+	calls []timedCall // guarded by mu
+}
+
+type timedCall struct {
+	due  time.Time
+	took time.Duration
+}
+
+func (l *latencies) add(due time.Time, took time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.calls = append(l.calls, timedCall{due, took})
+}
+
+// latency is in milliseconds.
+type latency struct {
+	Median, P99 float64 // outside the failover window
+	Failover    float64 // the longest inside it
+}
+
+// summary separates the failover window: the calls in progress at the kill or due within resumeTarget after it.
+func (l *latencies) summary(killed time.Time) (s latency) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var outside []float64
+	for _, c := range l.calls {
+		if took := c.took.Seconds() * 1000; c.due.Add(c.took).After(killed) && c.due.Before(killed.Add(resumeTarget)) {
+			s.Failover = max(s.Failover, took)
+		} else {
+			outside = append(outside, took)
+		}
+	}
+	if slices.Sort(outside); len(outside) > 0 {
+		rank := func(share float64) float64 { return outside[int(math.Ceil(share*float64(len(outside))))-1] }
+		s.Median, s.P99 = rank(0.5), rank(0.99)
+	}
+	return s
+}

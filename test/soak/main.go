@@ -1,0 +1,169 @@
+// Command soak runs three controllers with mTLS under a steady load, kills the leader, and prints what it measured as
+// a Markdown table. Agents and clients are simulated in this process and use the real protocol. Each size runs in
+// private network and PID namespaces. It exits 1 if a target is missed. Run it with `make soak`.
+//
+// A run connects the agents, fills the queue, and then ends and submits jobs at the turnover rate for the duration.
+// The leader is killed after a quarter of the duration, and restarted once scheduling has resumed.
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// optionsVariable holds the options, as JSON, in the process that runs inside the namespaces.
+const optionsVariable = "ROWEL_SOAK_OPTIONS"
+
+type options struct {
+	Rowel       string
+	Nodes, Jobs int
+	Turnover    float64
+	Duration    time.Duration
+	Environment int
+	Keep        string
+	Work        string // the temporary directory
+}
+
+func main() {
+	var err error
+	if encoded := os.Getenv(optionsVariable); encoded != "" {
+		err = runIsolated(encoded)
+	} else {
+		err = runAll()
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "soak:", err)
+		os.Exit(1)
+	}
+}
+
+func runAll() error {
+	var o options
+	flag.StringVar(&o.Rowel, "rowel", "bin/rowel", "the rowel `binary`")
+	flag.IntVar(&o.Nodes, "nodes", 10_000, "simulated agents, each a node of 64 CPUs")
+	flag.IntVar(&o.Jobs, "jobs", 1_000_000, "jobs in the queue")
+	flag.Float64Var(&o.Turnover, "turnover", 100, "job ends, submissions and squeue -j calls per second, each")
+	flag.DurationVar(&o.Duration, "duration", 30*time.Minute, "length of the steady load at each size")
+	flag.IntVar(&o.Environment, "environment", 16<<10, "size of a job's environment in `bytes`")
+	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs and the leader's Go profiles in this `directory` (default: none)")
+	tenth := flag.Bool("tenth", true, "first run a tenth of the nodes, jobs and turnover, and print the growth of each cost")
+	flag.Parse()
+	sizes := []options{o}
+	if *tenth {
+		o.Nodes, o.Jobs, o.Turnover = o.Nodes/10, o.Jobs/10, o.Turnover/10
+		sizes = []options{o, sizes[0]}
+	}
+	if flag.NArg() > 0 {
+		return fmt.Errorf("unexpected argument %q: see -h", flag.Arg(0))
+	}
+	for _, size := range sizes {
+		if err := errors.Join(size.validate(), checkMachine(size)); err != nil {
+			return err
+		}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	var results []*result
+	var failure error
+	for _, size := range sizes {
+		var r *result
+		if r, failure = isolate(ctx, size); failure != nil {
+			break
+		}
+		results = append(results, r)
+	}
+	return errors.Join(failure, printTable(os.Stdout, results))
+}
+
+func (o options) validate() error {
+	if o.Nodes < widestJob || o.Jobs < 10*o.Nodes || !(o.Turnover >= 0.1 && o.Turnover <= 10_000) ||
+		o.Duration < time.Second || o.Environment < 0 || o.Environment > 1<<20 {
+		return fmt.Errorf("invalid size: each run, also the tenth, requires at least %d nodes, 10 jobs per node, a turnover "+
+			"of 0.1 to 10,000, a duration of at least 1s and an environment of at most 1 MiB", widestJob)
+	}
+	return nil
+}
+
+// isolate runs one size in a copy of this program. It is the first process of a PID namespace, so the controllers
+// end with it.
+func isolate(ctx context.Context, o options) (_ *result, err error) {
+	if o.Rowel, err = filepath.Abs(o.Rowel); err != nil {
+		return nil, err
+	}
+	if o.Work, err = os.MkdirTemp("", "soak"); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(o.Work)
+	defer func() {
+		logs, _ := filepath.Glob(filepath.Join(o.Work, "*.log"))
+		for _, log := range logs {
+			o.keep(filepath.Base(log), func() ([]byte, error) { return os.ReadFile(log) })
+		}
+	}()
+	encoded, err := json.Marshal(o)
+	if err != nil {
+		return nil, err
+	}
+	var output bytes.Buffer
+	self := exec.CommandContext(ctx, "/proc/self/exe")
+	self.Env, self.Stdout, self.Stderr = []string{optionsVariable + "=" + string(encoded)}, &output, os.Stderr
+	self.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL,
+	}
+	if err := self.Run(); errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("requires root, to create namespaces: %w", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("run with %d nodes: %w", o.Nodes, errors.Join(err, context.Cause(ctx)))
+	}
+	r := new(result)
+	return r, json.Unmarshal(output.Bytes(), r)
+}
+
+func runIsolated(encoded string) error {
+	var o options
+	if err := json.Unmarshal([]byte(encoded), &o); err != nil {
+		return err
+	}
+	if os.Getpid() != 1 {
+		return errors.New(optionsVariable + " is set outside the namespaces: unset it")
+	}
+	if err := errors.Join(unix.Mount("proc", "/proc", "proc", 0, ""), raiseLoopback()); err != nil {
+		return fmt.Errorf("set up the namespaces: %w", err)
+	}
+	r, err := soak(o)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(r)
+}
+
+func raiseLoopback() error {
+	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(socket)
+	request, err := unix.NewIfreq("lo")
+	if err != nil {
+		return err
+	}
+	request.SetUint16(unix.IFF_UP)
+	return unix.IoctlIfreq(socket, unix.SIOCSIFFLAGS, request)
+}
+
+func progress(format string, args ...any) {
+	_, _ = io.WriteString(os.Stderr, time.Now().Format(time.TimeOnly)+" "+fmt.Sprintf(format, args...)+"\n")
+}

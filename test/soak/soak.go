@@ -1,0 +1,232 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// run is one size in progress.
+type run struct {
+	*cluster
+	ledger  *ledger
+	fleet   *fleet
+	load    *load
+	monitor *monitor
+	result  result
+}
+
+// soak runs one size. The controllers and agents end with the process.
+func soak(o options) (*result, error) {
+	// The deadline only bounds a run that hangs.
+	ctx, cancel := context.WithTimeout(context.Background(), o.Duration+20*time.Minute+time.Duration(o.Jobs)*5*time.Millisecond)
+	defer cancel()
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	c, err := startCluster(o, abort)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{cluster: c, ledger: newLedger(newWorkload(o)), monitor: &monitor{cluster: c}, result: result{Options: o}}
+	r.load = &load{options: o, ledger: r.ledger, abort: abort}
+	for i := range c.members {
+		if r.load.clients[i], err = c.client(i); err != nil {
+			return nil, err
+		}
+	}
+	go r.monitor.run(ctx)
+	watching, stopWatching := context.WithCancel(ctx)
+	defer stopWatching()
+	var watcher sync.WaitGroup
+	watcher.Go(func() { r.result.SnapshotBytes, r.result.SnapshotSeconds = watchSnapshots(watching, c) })
+	for _, phase := range []func(context.Context) error{r.connect, r.fill, r.steady, r.verify} {
+		if err := phase(ctx); err != nil || ctx.Err() != nil {
+			return nil, cmp.Or(context.Cause(ctx), err)
+		}
+	}
+	stopWatching()
+	watcher.Wait()
+	return &r.result, nil
+}
+
+func (r *run) connect(ctx context.Context) (err error) {
+	if err := await(ctx, "the controllers", func() bool {
+		return !slices.ContainsFunc(r.members[:], func(m *controller) bool { return !m.ready() })
+	}); err != nil {
+		return err
+	}
+	progress("connecting %d agents", r.Nodes)
+	if r.fleet, err = startFleet(ctx, r.cluster, r.ledger); err != nil {
+		return err
+	}
+	return r.fleet.await(ctx, r.Nodes)
+}
+
+func (r *run) fill(ctx context.Context) error {
+	leader, err := r.leader(ctx)
+	if err != nil {
+		return err
+	}
+	progress("submitting %d jobs", r.Jobs)
+	began := time.Now()
+	if err := r.load.fill(ctx, r.load.clients[leader]); err != nil {
+		return err
+	}
+	r.result.FillSeconds = time.Since(began).Seconds()
+	return await(ctx, "the first job to start", func() (started bool) {
+		r.ledger.locked(func() { started = len(r.ledger.running) > 0 })
+		return started
+	})
+}
+
+// steady runs the load. Its first quarter ends with the kill, the second is for the recovery, and the last two are
+// for measuring CPU and memory. A slow recovery makes the run longer.
+func (r *run) steady(ctx context.Context) error {
+	progress("steady load for %v", r.Duration)
+	stop, stopLoad := context.WithCancel(ctx)
+	var clients sync.WaitGroup
+	clients.Go(func() { r.load.run(ctx, stop) })
+	defer func() { stopLoad(); clients.Wait() }()
+	began, quarter := time.Now(), r.Duration/4
+	sleep(ctx, quarter)
+	if err := r.failover(ctx); err != nil {
+		return err
+	}
+	sleep(ctx, time.Until(began.Add(2*quarter)))
+	leader, err := r.leader(ctx)
+	if err != nil {
+		return err
+	}
+	first, before := r.monitor.sample(), r.members[leader].metrics()
+	clients.Go(func() {
+		r.keepProfile(r.members[leader], "steady", fmt.Sprint("profile?seconds=", min(30, 1+int(quarter.Seconds()))))
+	})
+	sleep(ctx, 2*quarter)
+	r.measure(leader, first, before)
+	r.keepProfile(r.members[leader], "heap", "heap")
+	return nil
+}
+
+// failover kills the leader, waits for the cluster to recover, and restarts that controller.
+func (r *run) failover(ctx context.Context) error {
+	leader, err := r.leader(ctx)
+	if err != nil {
+		return err
+	}
+	victim := r.members[leader]
+	progress("killing the leader, %s", victim.name)
+	for _, m := range r.members {
+		if m != victim {
+			go r.keepProfile(m, "failover-"+m.name, "profile?seconds=10")
+		}
+	}
+	if err := victim.kill(); err != nil {
+		return err
+	}
+	killed := time.Now()
+	r.ledger.locked(func() { r.ledger.killed = killed })
+	if err := await(ctx, "scheduling to resume", func() bool {
+		r.ledger.locked(func() { r.result.ResumeSeconds = r.ledger.resumed.Seconds() })
+		return r.result.ResumeSeconds > 0
+	}); err != nil {
+		return err
+	}
+	if err := r.fleet.await(ctx, r.Nodes); err != nil {
+		return err
+	}
+	r.result.ReconnectSeconds = time.Since(killed).Seconds()
+	progress("scheduling resumed after %.1f s, all agents after %.1f s; restarting %s", r.result.ResumeSeconds, r.result.ReconnectSeconds, victim.name)
+	restarted := time.Now()
+	if err := r.start(victim); err != nil {
+		return err
+	}
+	err = await(ctx, victim.name+" to be ready", victim.ready)
+	r.result.RestartSeconds = time.Since(restarted).Seconds()
+	return err
+}
+
+// measure computes the costs since the first sample, when the leader had the metrics in before.
+func (r *run) measure(leader int, first sample, before map[string]float64) {
+	last, after, out := r.monitor.sample(), r.members[leader].metrics(), &r.result
+	period := last.at.Sub(first.at)
+	middle := first.at.Add(period / 2)
+	out.MemoryGrowth = -1
+	for i := range controllers {
+		cpu, memory := (last.of[i].cpu-first.of[i].cpu)/period.Seconds(), r.monitor.meanMemory(i, middle, last.at)
+		if i == leader {
+			out.LeaderCPU, out.LeaderMemory = cpu, memory
+		} else {
+			out.FollowerCPU, out.FollowerMemory = max(out.FollowerCPU, cpu), max(out.FollowerMemory, memory)
+		}
+		out.MemoryGrowth = max(out.MemoryGrowth, memory/max(1, r.monitor.meanMemory(i, first.at, middle))-1)
+	}
+	rise := func(metric string) float64 { return after[metric] - before[metric] }
+	out.Starts = rise("rowel_scheduler_jobs_started_total") / period.Seconds()
+	out.CycleSeconds = (rise(`rowel_scheduler_seconds_total{phase="picture"}`) + rise(`rowel_scheduler_seconds_total{phase="policy"}`)) /
+		max(1, rise("rowel_scheduler_cycles_total"))
+	peak := r.monitor.peak()
+	out.PeakRSS, out.Disk = peak.resident, peak.disk
+}
+
+// verify compares the controllers' records with the ledger once the load has stopped.
+func (r *run) verify(ctx context.Context) error {
+	l, out := r.ledger, &r.result
+	var unfinished int
+	var finished []core.JobID
+	var killed time.Time
+	if err := await(ctx, "all job ends to be acknowledged", func() (done bool) {
+		l.locked(func() {
+			unfinished, finished, killed, done = len(l.all)-len(l.finished), l.finished, l.killed, l.reporting == 0
+			out.Running = len(l.running)
+		})
+		return done
+	}); err != nil {
+		return err
+	}
+	if err := r.verifyHistory(ctx, finished); err != nil {
+		return err
+	}
+	leader, err := r.leader(ctx)
+	if err != nil {
+		return err
+	}
+	queued := 0
+	for name, value := range r.members[leader].metrics() {
+		if strings.HasPrefix(name, "rowel_queue_jobs{") {
+			queued += int(value)
+		}
+	}
+	if queued != unfinished {
+		l.fault("the leader has %d unfinished jobs instead of %d", queued, unfinished)
+	}
+	for _, m := range r.members {
+		out.NodesDown += strings.Count(m.log(), "node is down")
+		out.Elections += strings.Count(m.log(), "entering leader state")
+	}
+	l.locked(func() { out.Faults = l.faults })
+	out.Finished = len(finished)
+	out.Submit, out.Job = r.load.submit.summary(killed), r.load.job.summary(killed)
+	out.NodeList, out.UserList = r.load.nodes.summary(killed), r.load.user.summary(killed)
+	return nil
+}
+
+// verifyHistory checks that the accounting has every job that an agent ended, as completed.
+func (r *run) verifyHistory(ctx context.Context, finished []core.JobID) error {
+	for ids := range slices.Chunk(finished, 500) {
+		jobs, _, err := r.load.clients[0].History(ctx, client.HistoryFilter{IDs: ids, States: []core.JobState{core.JobCompleted}})
+		if err != nil {
+			return fmt.Errorf("read the history: %w", err)
+		}
+		if len(jobs) != len(ids) {
+			r.ledger.fault("the history has %d of %d completed jobs", len(jobs), len(ids))
+		}
+	}
+	return nil
+}

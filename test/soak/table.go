@@ -1,0 +1,129 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+)
+
+// Targets.
+const (
+	latencyTarget = 100 // milliseconds
+	resumeTarget  = 5 * time.Second
+	growthTarget  = 5 // percent
+
+	// In a shorter run, garbage collection and snapshots hide the trend of memory.
+	shortestMemoryRun = 10 * time.Minute
+)
+
+// result is what one size measured. Sizes are in bytes.
+type result struct {
+	Options options
+
+	Running, Finished, Faults, NodesDown, Elections int
+	Submit, Job, NodeList, UserList                 latency
+
+	FillSeconds, ResumeSeconds, ReconnectSeconds, RestartSeconds float64
+	Starts, CycleSeconds, LeaderCPU, FollowerCPU                 float64
+	LeaderMemory, FollowerMemory, MemoryGrowth, PeakRSS          float64
+	SnapshotBytes, SnapshotSeconds, Disk                         float64
+}
+
+type row struct {
+	title  string
+	digits int
+	value  float64
+	target string // empty: none
+	missed bool
+}
+
+func (r *result) rows() []row {
+	plain := func(title string, digits int, value float64) row {
+		return row{title: title, digits: digits, value: value}
+	}
+	atMost := func(title string, digits int, value, limit float64) row {
+		return row{title, digits, value, fmt.Sprint("at most ", limit), value > limit}
+	}
+	growth := atMost("memory growth, %", 1, 100*r.MemoryGrowth, growthTarget)
+	if r.Options.Duration < shortestMemoryRun {
+		growth.target, growth.missed = "none in a run under 10 minutes", false
+	}
+	return []row{
+		plain("nodes", 0, float64(r.Options.Nodes)),
+		plain("queued jobs", 0, float64(r.Options.Jobs)),
+		plain("running jobs at the end", 0, float64(r.Running)),
+		plain("turnover, jobs/s", 1, r.Options.Turnover),
+		plain("job starts/s", 1, r.Starts),
+		atMost("lost, twice-started or altered jobs", 0, float64(r.Faults), 0),
+		atMost("node-down log lines", 0, float64(r.NodesDown), 0),
+		plain("leaders elected (2 are planned)", 0, float64(r.Elections)),
+		plain("submit, median ms", 1, r.Submit.Median),
+		atMost("submit, p99 ms", 1, r.Submit.P99, latencyTarget),
+		plain("`squeue -j`, median ms", 1, r.Job.Median),
+		atMost("`squeue -j`, p99 ms", 1, r.Job.P99, latencyTarget),
+		plain("`sinfo`, median ms", 1, r.NodeList.Median),
+		plain("`squeue -u`, median ms", 1, r.UserList.Median),
+		plain("longest submit or `squeue -j` in the failover window, ms", 0, max(r.Submit.Failover, r.Job.Failover)),
+		atMost("kill to the next job start, s", 1, r.ResumeSeconds, resumeTarget.Seconds()),
+		plain("kill to all agents reconnected, s", 1, r.ReconnectSeconds),
+		plain("restart to ready, s", 1, r.RestartSeconds),
+		plain("filling the queue, s", 1, r.FillSeconds),
+		plain("scheduling cycle, mean ms", 1, 1000*r.CycleSeconds),
+		plain("leader CPU, cores", 2, r.LeaderCPU),
+		plain("follower CPU, cores", 2, r.FollowerCPU),
+		plain("leader memory, MB", 0, r.LeaderMemory/1e6),
+		plain("follower memory, MB", 0, r.FollowerMemory/1e6),
+		growth,
+		plain("peak RSS with mapped files, MB", 0, r.PeakRSS/1e6),
+		plain("largest snapshot, MB (0: none was due)", 1, r.SnapshotBytes/1e6),
+		plain("writing that snapshot, s", 1, r.SnapshotSeconds),
+		plain("peak disk use of a controller, MB", 0, r.Disk/1e6),
+	}
+}
+
+const method = `
+Three controllers with mTLS, environments of %d bytes, %v of steady load. No controller exited and no call failed.
+Latency is open loop: it counts from the time at which a call was due, and leaves out the start of a command's process.
+The failover window holds the calls in progress at the kill or due within %v after it; the percentiles cover all others.
+CPU and job starts are means over the second half. Memory is the mean anonymous RSS in the last quarter.
+Its growth is that over the third quarter's mean, for the controller that grew most.
+`
+
+// printTable prints a column for each size, and returns the missed targets as an error.
+func printTable(w io.Writer, results []*result) error {
+	if len(results) == 0 {
+		return nil
+	}
+	header := []string{"", "measured", "target"}
+	if len(results) == 2 {
+		header = []string{"", "a tenth", "full size", "growth", "target"}
+	}
+	line := func(cells []string) { fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | ")) }
+	line(header)
+	fmt.Fprintf(w, "|%s\n", strings.Repeat(" --- |", len(header)))
+	var misses []error
+	for i, first := range results[0].rows() {
+		cells, last := []string{first.title}, first
+		for _, r := range results {
+			last = r.rows()[i]
+			cell := fmt.Sprintf("%.*f", last.digits, last.value)
+			if last.missed {
+				misses = append(misses, fmt.Errorf("target missed with %d nodes: %s is %s, not %s", r.Options.Nodes, last.title, cell, last.target))
+				cell += " **missed**"
+			}
+			cells = append(cells, cell)
+		}
+		if len(results) == 2 {
+			growth := ""
+			if first.value > 0 && last.value > 0 {
+				growth = fmt.Sprintf("%.1f times", last.value/first.value)
+			}
+			cells = append(cells, growth)
+		}
+		line(append(cells, first.target))
+	}
+	fmt.Fprintf(w, method, results[0].Options.Environment, results[0].Options.Duration, resumeTarget)
+	return errors.Join(misses...)
+}
