@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
@@ -30,10 +32,11 @@ const (
 
 // fleet is all simulated agents.
 type fleet struct {
-	ledger    *ledger
-	connected atomic.Int64
-	dials     atomic.Int64
-	failure   atomic.Pointer[error] // of the last attempt to connect
+	ledger     *ledger
+	handshakes *semaphore.Weighted
+	connected  atomic.Int64
+	dials      atomic.Int64
+	failure    atomic.Pointer[error] // of the last attempt to connect
 }
 
 // node is a simulated agent with its own certificate and connection. It finds the leader as the real agent does.
@@ -67,14 +70,18 @@ func startFleet(ctx context.Context, c *cluster, l *ledger) (*fleet, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &fleet{ledger: l}
-	for i := range c.Nodes {
+	f := &fleet{ledger: l, handshakes: semaphore.NewWeighted(int64(cmp.Or(c.Handshakes, c.Nodes)))}
+	nodes := make([]*node, c.Nodes)
+	for i := range nodes {
 		n := &node{fleet: f, name: fmt.Sprintf("n%05d", i), ended: make(chan struct{}, 1), jobs: map[core.JobID]*attempt{}}
 		certificate, err := issue(authority, n.name)
 		if err != nil {
 			return nil, err
 		}
 		n.dial = api.AgentDialer(api.WithTLS(trust.Client(func() *tls.Certificate { return &certificate })))
+		nodes[i] = n
+	}
+	for _, n := range nodes {
 		go (&agent.Link{Controllers: c.addresses(), Converse: n.converse, Logger: hclog.NewNullLogger()}).Keep(ctx)
 	}
 	return f, nil
@@ -107,6 +114,11 @@ func issue(authority *pki.Authority, name string) (tls.Certificate, error) {
 
 // converse holds one session with a controller.
 func (n *node) converse(ctx context.Context, address string) (welcomed bool, err error) {
+	if err := n.fleet.handshakes.Acquire(ctx, 1); err != nil {
+		return false, err
+	}
+	release := sync.OnceFunc(func() { n.fleet.handshakes.Release(1) })
+	defer release()
 	n.fleet.dials.Add(1)
 	defer func() { n.fleet.failure.Store(&err) }()
 	ctx, hangUp := context.WithCancel(ctx)
@@ -119,6 +131,7 @@ func (n *node) converse(ctx context.Context, address string) (welcomed bool, err
 	}
 	_ = stream.Send(n.hello()) // Receive returns the cause of a failure
 	first, err := stream.Receive()
+	release()
 	if err != nil {
 		return false, err
 	}

@@ -18,6 +18,8 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
+	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -33,6 +35,7 @@ type options struct {
 	Turnover    float64
 	Duration    time.Duration
 	Environment int
+	Handshakes  int
 	Keep        string
 	Work        string // the temporary directory
 }
@@ -58,6 +61,8 @@ func runAll() error {
 	flag.Float64Var(&o.Turnover, "turnover", 100, "job ends, submissions and squeue -j calls per second, each")
 	flag.DurationVar(&o.Duration, "duration", 30*time.Minute, "length of the steady load at each size")
 	flag.IntVar(&o.Environment, "environment", 16<<10, "size of a job's environment in `bytes`")
+	flag.IntVar(&o.Handshakes, "handshakes", 32*runtime.NumCPU(),
+		"agents that may be connecting at once, since they share this machine's CPUs; 0: all, as real agents do")
 	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs and the leader's Go profiles in this `directory` (default: none)")
 	tenth := flag.Bool("tenth", true, "first run a tenth of the nodes, jobs and turnover, and print the growth of each cost")
 	flag.Parse()
@@ -90,9 +95,9 @@ func runAll() error {
 
 func (o options) validate() error {
 	if o.Nodes < widestJob || o.Jobs < 10*o.Nodes || !(o.Turnover >= 0.1 && o.Turnover <= 10_000) ||
-		o.Duration < time.Second || o.Environment < 0 || o.Environment > 1<<20 {
+		o.Duration < time.Second || o.Environment < 0 || o.Environment > 1<<20 || o.Handshakes < 0 {
 		return fmt.Errorf("invalid size: each run, also the tenth, requires at least %d nodes, 10 jobs per node, a turnover "+
-			"of 0.1 to 10,000, a duration of at least 1s and an environment of at most 1 MiB", widestJob)
+			"of 0.1 to 10,000, a duration of at least 1s, an environment of at most 1 MiB, and no negative value", widestJob)
 	}
 	return nil
 }
@@ -143,6 +148,7 @@ func runIsolated(encoded string) error {
 	if err := errors.Join(unix.Mount("proc", "/proc", "proc", 0, ""), raiseLoopback()); err != nil {
 		return fmt.Errorf("set up the namespaces: %w", err)
 	}
+	debug.SetGCPercent(200) // the driver competes with the controllers for CPU time
 	r, err := soak(o)
 	if err != nil {
 		return err

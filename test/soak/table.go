@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -84,7 +85,8 @@ func (r *result) rows() []row {
 }
 
 const method = `
-Three controllers with mTLS, environments of %d bytes, %v of steady load. No controller exited and no call failed.
+Three controllers with mTLS, environments of %d bytes, %v of steady load, at most %d agents connecting at once.
+No controller exited and no call failed.
 Latency is open loop: it counts from the time at which a call was due, and leaves out the start of a command's process.
 The failover window holds the calls in progress at the kill or due within %v after it; the percentiles cover all others.
 CPU and job starts are means over the second half. Memory is the mean anonymous RSS in the last quarter.
@@ -124,6 +126,7 @@ func printTable(w io.Writer, results []*result) error {
 		}
 		line(append(cells, first.target))
 	}
-	fmt.Fprintf(w, method, results[0].Options.Environment, results[0].Options.Duration, resumeTarget)
+	o := results[len(results)-1].Options
+	fmt.Fprintf(w, method, o.Environment, o.Duration, cmp.Or(o.Handshakes, o.Nodes), resumeTarget)
 	return errors.Join(misses...)
 }
