@@ -81,7 +81,7 @@ func (cs *cohorts) prune(draw uint64) {
 func sameRequest(a, b *core.JobSpec) bool {
 	spec := func(s core.JobSpec) core.JobSpec {
 		s.Name, s.Comment, s.WorkDir, s.Output, s.Error = "", "", "", "", ""
-		s.Nice, s.Hold, s.Array, s.Terms = 0, false, nil, nil
+		s.Nice, s.Hold, s.Array, s.Terms, s.Origin = 0, false, nil, nil, nil
 		return s
 	}
 	terms := func(t core.Terms) core.Terms {

@@ -84,7 +84,7 @@ func (p *picture) learned() int {
 		len(p.vacancy.buckets)
 }
 
-// forget has all records judged anew.
+// forget drops all that depends on the nodes, so that every cohort is assessed again.
 func (p *picture) forget() {
 	p.needed = 0
 	p.sites.reset(p.nodes, p.gate.rules.Features)
@@ -96,8 +96,12 @@ func (p *picture) forget() {
 	p.gate.classes = cluster.Classes{Unbounded: true}
 	p.vacancy = newVacancy()
 	p.generation++
-	for i := range p.judged.list {
-		p.judged.list[i].valid = false
+}
+
+// invalidate has all records judged again.
+func (l *judgements) invalidate() {
+	for i := range l.list {
+		l.list[i].valid = false
 	}
 }
 

@@ -139,8 +139,13 @@ func (p *picture) prepare(of scene, now time.Time) {
 	p.order = of.Priorities(now)
 	p.kin.weigh(p.order)
 	p.readOwners(of)
-	if stands = p.drawNodes(of.Nodes(), stands); !stands || p.learned() > 2*p.needed+64 {
+	nodesStand := p.drawNodes(of.Nodes(), stands)
+	if !nodesStand || p.learned() > 2*p.needed+64 {
 		p.forget()
+	}
+	// Only the job size factor makes a record depend on the nodes. They change in every cycle while agents reconnect.
+	if !stands || !nodesStand && p.order.Weights().JobSize > 0 {
+		p.judged.invalidate()
 	}
 	p.outlook.reset(p, of.Allocated)
 	clear(p.choices)
