@@ -35,6 +35,12 @@ func (l Compaction) withDefaults() Compaction {
 const (
 	idleIntervals   = 10 // without an entry, until a quiet log is compacted
 	looksAnInterval = 30 // at the log's size
+
+	// The log holds whole environments, which the state shares, so it can outgrow SnapshotSize in less time than a
+	// snapshot of a long queue takes. After a slow snapshot, size triggers the next one only after a pause.
+	slowSnapshot  = time.Second
+	pauseFactor   = 4 // the pause, in durations of that snapshot
+	overdueFactor = 8 // growth that ends the pause, in multiples of the size limit
 )
 
 // compactor takes this member's snapshots. raft's own schedule knows entries only: a log
@@ -45,6 +51,7 @@ type compactor struct {
 
 	taken    time.Time     // when the last snapshot was begun, or the member started
 	patience time.Duration // how long ago that must be for the number of entries to matter
+	paused   time.Time     // end of the pause after a slow snapshot
 	grown    time.Time     // when changed last moved
 	changed  uint64        // the last entry that is not a probe
 	base     snapshotMark  // the newest snapshot
@@ -102,7 +109,17 @@ func (c *compactor) look(r *raft.Raft) error {
 		return fmt.Errorf("choose the log entries to keep: %w", err)
 	}
 	c.member.logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.index, "bytes", c.size)
-	return r.Snapshot().Error()
+	err := r.Snapshot().Error()
+	if took := time.Since(now); took >= slowSnapshot {
+		c.paused = time.Now().Add(pauseFactor * took)
+	}
+	return err
+}
+
+// tooLarge reports whether the size of the log calls for a snapshot now.
+func (c *compactor) tooLarge(limit int64, now time.Time) bool {
+	limit = max(limit, c.base.bytes)
+	return c.size >= limit && !now.Before(c.paused) || c.size/overdueFactor >= limit
 }
 
 // measure adds up what is new in the log.
@@ -137,7 +154,7 @@ func (c *compactor) due(now time.Time) string {
 		return ""
 	case c.member.parts.keeper.IsTruncated():
 		return "the newest snapshot is corrupt"
-	case c.size >= max(limits.SnapshotSize, c.base.bytes):
+	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"
 	case c.last-c.base.index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience:
 		return "entries"

@@ -107,3 +107,23 @@ func TestQuietLogIsCompactedOnce(t *testing.T) {
 		closeVirtual(t, nodes)
 	})
 }
+
+func TestSlowSnapshotPostponesTheNextWithinABound(t *testing.T) {
+	const limit = 100
+	now := time.Now()
+	for _, tc := range []struct {
+		size  int64
+		pause time.Duration
+		want  bool
+	}{
+		{limit - 1, 0, false},
+		{limit, 0, true},
+		{overdueFactor*limit - 1, time.Second, false},
+		{overdueFactor * limit, time.Second, true},
+	} {
+		c := compactor{size: tc.size, paused: now.Add(tc.pause)}
+		if got := c.tooLarge(limit, now); got != tc.want {
+			t.Errorf("%d bytes with %v of the pause left: got %v, want %v", tc.size, tc.pause, got, tc.want)
+		}
+	}
+}
