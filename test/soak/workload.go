@@ -59,7 +59,7 @@ func (w *workload) job(serial int) core.Submission {
 		Spec: core.JobSpec{
 			Name: strconv.Itoa(serial), User: userName(user), UID: uint32(10_000 + user), GID: 10_000, WorkDir: "/home/" + userName(user),
 			Nodes: shape.nodes, Tasks: shape.nodes, CPUsPerTask: shape.cpus, MemoryMiB: uint64(shape.cpus) << (10 + random.IntN(3)),
-			TimeLimit: time.Hour << random.IntN(5),
+			TimeLimit: time.Hour << random.IntN(5), Origin: &core.Origin{Command: "/home/" + userName(user) + "/run.sh", Host: "login1"},
 		},
 		Payload: core.Payload{Script: []byte("#!/bin/sh\nexec ./simulate --case \"$SOAK_JOB\"\n"), Environment: w.environment(serial)},
 	}
