@@ -46,6 +46,8 @@ type node struct {
 	dial  agent.Dialer
 	ended chan struct{} // holds a token while a job's end may be unsent
 
+	connecting bool // it holds one of the fleet's handshakes; only converse
+
 	mu   sync.Mutex
 	jobs map[core.JobID]*attempt // guarded by mu; until the end is acknowledged
 }
@@ -114,11 +116,17 @@ func issue(authority *pki.Authority, name string) (tls.Certificate, error) {
 
 // converse holds one session with a controller.
 func (n *node) converse(ctx context.Context, address string) (welcomed bool, err error) {
-	if err := n.fleet.handshakes.Acquire(ctx, 1); err != nil {
-		return false, err
+	if !n.connecting {
+		if err := n.fleet.handshakes.Acquire(ctx, 1); err != nil {
+			return false, err
+		}
+		n.connecting = true
 	}
-	release := sync.OnceFunc(func() { n.fleet.handshakes.Release(1) })
-	defer release()
+	defer func() { // a redirected agent keeps its turn, or all would ask a follower before the first asks the leader
+		if redirect := new(agent.NotLeaderError); !errors.As(err, &redirect) || redirect.Leader == "" {
+			n.endTurn()
+		}
+	}()
 	n.fleet.dials.Add(1)
 	defer func() { n.fleet.failure.Store(&err) }()
 	ctx, hangUp := context.WithCancel(ctx)
@@ -131,13 +139,13 @@ func (n *node) converse(ctx context.Context, address string) (welcomed bool, err
 	}
 	_ = stream.Send(n.hello()) // Receive returns the cause of a failure
 	first, err := stream.Receive()
-	release()
 	if err != nil {
 		return false, err
 	}
 	if !impatience.Stop() || first.GetWelcome() == nil {
 		return false, errors.New("no welcome")
 	}
+	n.endTurn()
 	n.fleet.connected.Add(1)
 	defer n.fleet.connected.Add(-1)
 	var sender sync.WaitGroup
@@ -149,6 +157,13 @@ func (n *node) converse(ctx context.Context, address string) (welcomed bool, err
 			return true, err
 		}
 		n.handle(message)
+	}
+}
+
+func (n *node) endTurn() {
+	if n.connecting {
+		n.connecting = false
+		n.fleet.handshakes.Release(1)
 	}
 }
 
