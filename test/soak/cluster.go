@@ -45,6 +45,9 @@ api { listen = "127.0.0.1:%[3]d" }
 raft {
   listen = "127.0.0.1:%[4]d"
   peers  = ["127.0.0.1:18001", "127.0.0.1:18011", "127.0.0.1:18021"]
+
+  heartbeat_timeout = %[6]q
+  election_timeout  = %[6]q
 }
 probes { enabled = false }
 metrics {
@@ -65,7 +68,7 @@ func startCluster(o options, abort context.CancelCauseFunc) (*cluster, error) {
 		name := fmt.Sprint("c", i)
 		m := &controller{name: name, dir: filepath.Join(o.Work, name), port: 18000 + 10*i}
 		c.members[i] = m
-		config := fmt.Appendf(nil, controllerConfig, name, m.dir, m.port, m.port+1, m.port+2)
+		config := fmt.Appendf(nil, controllerConfig, name, m.dir, m.port, m.port+1, m.port+2, o.RaftTimeout)
 		if err := os.WriteFile(m.dir+".hcl", config, 0o644); err != nil {
 			return nil, err
 		}

@@ -85,7 +85,7 @@ func (r *result) rows() []row {
 }
 
 const method = `
-Three controllers with mTLS, environments of %d bytes, %v of steady load, at most %d agents connecting at once.
+Three controllers with mTLS and a Raft timeout of %v, environments of %d bytes, %v of steady load, at most %d agents connecting at once.
 No controller exited and no call failed.
 Latency is open loop: it counts from the time at which a call was due, and leaves out the start of a command's process.
 The failover window holds the calls in progress at the kill or due within %v after it; the percentiles cover all others.
@@ -127,6 +127,6 @@ func printTable(w io.Writer, results []*result) error {
 		line(append(cells, first.target))
 	}
 	o := results[len(results)-1].Options
-	fmt.Fprintf(w, method, o.Environment, o.Duration, cmp.Or(o.Handshakes, o.Nodes), resumeTarget)
+	fmt.Fprintf(w, method, o.RaftTimeout, o.Environment, o.Duration, cmp.Or(o.Handshakes, o.Nodes), resumeTarget)
 	return errors.Join(misses...)
 }
