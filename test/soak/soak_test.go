@@ -25,7 +25,7 @@ func TestTinyRunLosesNoJob(t *testing.T) {
 	testenv.Root(t, "create namespaces")
 	r, err := isolate(t.Context(), options{
 		Rowel: testenv.Binary(t), Nodes: 20, Jobs: 400, Turnover: 20, Duration: 2 * time.Second, Environment: 16 << 10,
-		RaftTimeout: time.Second,
+		RaftTimeout: 2 * time.Second,
 	})
 	if err != nil {
 		t.Fatal(err)
