@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // gate stands before everything that reads a request: who may not make a call is refused by
@@ -49,8 +50,15 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r.WithContext(ctx))
 			return
 		}
+		if limit := s.config.InFlightBytes; limit != nil && isSubmission(call) {
+			defer s.submissions.Charge(r, limit())()
+		}
 		request.Serve(next, w, r.WithContext(ctx))
 	})
+}
+
+func isSubmission(call string) bool {
+	return call == wireconnect.JobServiceSubmitProcedure || call == wireconnect.JobServiceSubmitEachProcedure
 }
 
 // admit finds out who makes a call and refuses who may not, or who asks too much. Handlers

@@ -106,6 +106,8 @@ type Config struct {
 	Statistics func() *wire.ControllerStatistics
 	// Admit returns why no job can be taken in at the moment, or nil.
 	Admit func() error
+	// InFlightBytes returns the limit on the total size of concurrent submissions; nil: there is none.
+	InFlightBytes func() int64
 	// Answered is told of every call how it ended, and how long that took; of a stream 0. It
 	// must not block.
 	Answered func(call string, code string, took time.Duration)
@@ -128,13 +130,14 @@ type Server struct {
 	refusals    refusalLog
 	revocations revocationWatch
 
-	limiter    ratelimit.Limiter
-	userLimits ratelimit.Limits // of each user and agent; tests lower them
-	accounts   accounts
-	strangers  int           // maxStrangers, but in tests
-	installs   chan struct{} // a token for each module that is being taken in
-	updates    chan struct{} // a token for the job update that is being judged and applied
-	restores   chan struct{} // a token for the snapshot that is being taken in
+	limiter     ratelimit.Limiter
+	submissions ratelimit.Budget
+	userLimits  ratelimit.Limits // of each user and agent; tests lower them
+	accounts    accounts
+	strangers   int           // maxStrangers, but in tests
+	installs    chan struct{} // a token for each module that is being taken in
+	updates     chan struct{} // a token for the job update that is being judged and applied
+	restores    chan struct{} // a token for the snapshot that is being taken in
 }
 
 // NewServer returns a server; Serve runs it.

@@ -267,6 +267,10 @@ func (k *checker) limits() {
 		k.between("accounting.max_size", k.Accounting.MaxSize, MiB, 1<<50)
 	}
 	k.between("jobs.max_script", k.Jobs.MaxScript, KiB, maxScript)
+	if k.Jobs.MaxQueued < 0 {
+		k.addf("jobs.max_queued", "must be a number of jobs, or 0 for no limit, not %d", k.Jobs.MaxQueued)
+	}
+	k.between("jobs.max_queued_bytes", k.Jobs.MaxQueuedBytes, 0, 1<<50)
 	k.atLeast("health.down_after", k.Health.DownAfter, time.Second)
 	if k.Mail.Program != "" && !filepath.IsAbs(k.Mail.Program) {
 		k.addf("mail.program", "%.80q is not an absolute path", k.Mail.Program)

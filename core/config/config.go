@@ -230,6 +230,9 @@ type Scheduler struct {
 type Jobs struct {
 	Retention time.Duration `hcl:"retention"` // of terminal jobs; then history alone has them
 	MaxScript Size          `hcl:"max_script"`
+
+	MaxQueued      int  `hcl:"max_queued"`       // unfinished jobs, counting each array element; 0: unlimited
+	MaxQueuedBytes Size `hcl:"max_queued_bytes"` // their scripts, arguments and environments as submitted; 0: unlimited
 }
 
 // Accounting says how long the history of jobs is kept, and where besides.
@@ -283,7 +286,7 @@ func Default() *Config {
 		Plugins:   Plugins{Memory: 256 * MiB, Fuel: 20_000, Deadline: 5 * time.Second, Answer: 32 * MiB, Verdict: 64 * KiB, LogLines: 600, LogBurst: 100, Strikes: 3},
 		Scheduler: Scheduler{MaxJobsPerCycle: 10_000},
 		OIDC:      OIDC{UserClaim: "preferred_username"},
-		Jobs:      Jobs{Retention: time.Hour, MaxScript: 4 * MiB},
+		Jobs:      Jobs{Retention: time.Hour, MaxScript: 4 * MiB, MaxQueued: 5_000_000, MaxQueuedBytes: 64 * GiB},
 		Health:    Health{DownAfter: time.Minute},
 		Mail:      Mail{Timeout: 30 * time.Second},
 

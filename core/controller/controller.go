@@ -16,6 +16,8 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/controller/internal/memory"
+	"github.com/rowelhq/rowel/core/controller/internal/queuelimit"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
@@ -68,23 +70,23 @@ type Controller struct {
 	dispatch  *dispatch.Dispatch
 	api       *api.Server
 	space     *space
+	memory    *memory.Governor
 	peers     *peers // nil: in the clear
 	seeder    *seeder
 	mail      *mail.Office
 
 	refusal atomic.Pointer[error] // why nothing is served any more
-	ballast []byte                // see newBallast
 }
 
 // New binds the ports, locks the data directory and opens what is in it. Nothing
 // listens to anybody before Run. The caller closes the controller.
 func New(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*Controller, error) {
 	ctl := &Controller{Exit: os.Exit, config: c, version: version, log: logger, startedAt: time.Now(), store: state.New(), timings: newTimings()}
+	ctl.memory = memory.New()
 	if err := ctl.open(ctx); err != nil {
 		ctl.Close()
 		return nil, err
 	}
-	ctl.ballast = newBallast()
 	return ctl, nil
 }
 
@@ -219,7 +221,7 @@ func (c *Controller) openRooms(context.Context) error {
 		IDToken:        c.idToken(),
 		MaxScriptBytes: int(c.config.Jobs.MaxScript),
 		SendsMail:      c.config.Mail.Program != "",
-		Replica:        c.door(),
+		Replica:        queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning),
 		View:           view,
 		Leader:         c.leader,
 		Agents:         c.dispatch,
@@ -238,6 +240,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Status:         c.status,
 		Statistics:     c.statistics,
 		Admit:          c.space.admit,
+		InFlightBytes:  c.submissionBytes,
 		Refuse:         c.refuse,
 		Answered:       c.timings.answered,
 		Logger:         c.log.Named("api"),
@@ -279,6 +282,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	defer stop()
 	parts.AddTask("membership", func(ctx context.Context) error { return c.leaveWhenRemoved(ctx, stop) })
 	parts.AddTask("space", c.space.run)
+	parts.AddTask("memory", c.watchMemory)
 	parts.AddTask("default policy", c.buildDefaultPolicy)
 	parts.AddTask("plugins", c.room.Run)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })

@@ -128,6 +128,8 @@ func newMetrics(c *Controller) *metrics {
 	gauge("failure_tolerance", "Voters that can fail without loss of quorum.", "", failureTolerance)
 	gauge("jobs", "Jobs in the replicated state, by state; each array element counts as a job.", "state", jobsByState)
 	gauge("queue_jobs", "Unfinished jobs by partition and state; each array element counts as a job.", "partition,state", queueByPartition)
+	gauge("queue_usage", "Unfinished jobs, the bytes of their scripts and environments, and the controller's memory in bytes.", "of", queueUsage)
+	gauge("queue_limit", "The usage at which submissions are refused; 0: unlimited.", "of", queueLimits)
 	gauge("nodes", "Nodes by state.", "state", nodesByState)
 	gauge("cpus", "Total and allocated CPUs of the nodes that are up.", "of", cpus)
 	gauge("disk_free_bytes", "Free disk space under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })

@@ -65,6 +65,9 @@ func (c *Controller) status() *wire.StatusResponse {
 	if c.space.low() {
 		status.Warnings = append(status.Warnings, c.space.warning())
 	}
+	if warning := c.memoryWarning(); warning != "" {
+		status.Warnings = append(status.Warnings, warning)
+	}
 	if leadership.Leading {
 		status.Policy = c.policyStatus()
 		if c.archive != nil && c.archive.Trouble() != "" {

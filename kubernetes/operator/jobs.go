@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -202,6 +203,9 @@ func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 		}
 		submission.Spec.Hold = true
 		submitted, err := r.Cluster.Submit(ctx, string(job.UID), []core.Submission{submission})
+		if queueIsFull(err) {
+			return nil // a full queue still answers a key that it has accepted
+		}
 		if err != nil {
 			return err
 		}
@@ -210,6 +214,10 @@ func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 	// The result for this one job does not matter: it may be finished or unknown.
 	_, err := r.Cluster.Cancel(ctx, core.JobSelection{Refs: []core.JobRef{{ID: id}}})
 	return err
+}
+
+func queueIsFull(err error) bool {
+	return core.KindOf(err) == core.Exhausted && strings.Contains(err.Error(), "queue limit exceeded")
 }
 
 // temporary reports whether a retry can succeed.

@@ -68,6 +68,9 @@ func (r *Jobs) enqueue(ctx context.Context, job *v1alpha1.RowelJob, submission c
 		job.Status.JobID, job.Status.State, job.Status.Message = int64(submitted.Jobs[0]), core.JobPending.String(), ""
 		set(job, v1alpha1.Submitted, metav1.ConditionTrue, "Accepted", fmt.Sprintf("submitted as job %d", submitted.Jobs[0]))
 		return fastPoll
+	case core.KindOf(err) == core.Exhausted:
+		postpone(job, "LimitExceeded", err.Error())
+		return slowPoll
 	case temporary(err):
 		postpone(job, "Unreachable", err.Error())
 		return slowPoll

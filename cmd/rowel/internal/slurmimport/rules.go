@@ -21,7 +21,7 @@ func jobRules() []rule {
 
 func globalRules() []rule {
 	return append(jobRules(), []rule{
-		{Restriction, "maxjobcount", "", "not enforced: use limits.group.submitted of an account or QOS"},
+		{Restriction, "maxjobcount", "", "not enforced: set jobs.max_queued on the controllers"},
 		{Restriction, "maxstepcount maxtaskspernode maxnodecount vsizefactor", unset, "Rowel has no such limit"},
 		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
 		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},

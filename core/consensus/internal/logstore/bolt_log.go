@@ -120,6 +120,7 @@ func (s *boltStore) DeleteRange(lowest, highest uint64) error {
 	if err := s.flushThrough(highest); err != nil {
 		return fmt.Errorf("delete log entries %d to %d: %w", lowest, highest, err)
 	}
+	defer s.unmapPages()
 	for lowest <= highest {
 		from, to := lowest, min(highest, lowest+deleteChunk-1)
 		if prefix {

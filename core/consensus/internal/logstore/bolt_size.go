@@ -8,6 +8,7 @@ import (
 )
 
 func (s *boltStore) SizeFrom(index uint64) (bytes int64, last uint64, err error) {
+	defer s.unmapPages() // the compactor calls this shortly after every append
 	flushed, unflushed := s.splitAtFlush()
 	err = catchFaults(func() error {
 		return s.db.View(func(tx *bolt.Tx) error {

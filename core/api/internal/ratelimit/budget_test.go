@@ -1,0 +1,36 @@
+package ratelimit
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+)
+
+func TestBudgetIsSharedByConcurrentRequests(t *testing.T) {
+	var budget Budget
+	send := func(size int, encoding string, fits bool) (release func()) {
+		t.Helper()
+		r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(strings.Repeat("x", size)))
+		r.Header.Set("Content-Encoding", encoding)
+		release = budget.Charge(r, 10_000)
+		if _, err := io.ReadAll(r.Body); (err == nil) != fits || err != nil && core.KindOf(rpc.FromStatus(err)) != core.Exhausted {
+			t.Errorf("%d bytes, %q: %v", size, encoding, err)
+		}
+		return release
+	}
+	first := send(6000, "", true)
+	send(4001, "", false)()
+	send(4000, "identity", true)()
+	send(100, "gzip", false)()
+	first()
+	send(100, "gzip", true)()
+	send(10_001, "", false)()
+	if used := budget.used.Load(); used != 0 {
+		t.Errorf("%d bytes remain charged", used)
+	}
+}

@@ -1,0 +1,138 @@
+// Package memory keeps a controller within its memory. It paces Go's garbage collector, returns memory to the system
+// when the process is idle, and says when there is too little for more jobs. The collector's settings are those of
+// the whole process.
+package memory
+
+import (
+	"context"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	tick        = 100 * time.Millisecond
+	systemTicks = 10 // between readings of /proc and the cgroup
+
+	// Go collects when the heap has doubled, which a busy controller with few jobs would do ten times a second.
+	extraGarbage = 64 << 20
+
+	idleTicks     = 5                     // without work, before memory is returned
+	idleBytes     = 256 << 10             // a tick that allocates less is idle
+	leastReturned = 8 << 20               // of garbage
+	restPerMiB    = 50 * time.Millisecond // of live heap, between forced collections: they take a few percent of a CPU
+)
+
+// Usage compares a process's memory with its limit, in bytes.
+type Usage struct {
+	Used   int64 // live heap and other anonymous memory; without garbage and page cache
+	Limit  int64 // the cgroup's limit, or what the machine can give to this process
+	Cgroup bool  // the cgroup sets Limit
+}
+
+// Most returns the usage at which the queue must stop growing. The other half of the memory is for garbage, for
+// requests, and for the second state that a follower holds while it installs a snapshot.
+func (u Usage) Most() int64 { return u.Limit / 2 }
+
+// Full reports whether the queue must not grow.
+func (u Usage) Full() bool { return u.Used >= u.Most() }
+
+// Governor watches the process's memory. Usage may be called from any goroutine.
+type Governor struct {
+	usage atomic.Pointer[Usage]
+
+	// Only New and Run use the rest.
+	system    system
+	percent   int // the last GOGC and GOMEMLIMIT that were set
+	softLimit int64
+	idle      int       // ticks
+	allocated int64     // total at the last tick
+	collected int64     // total at the last forced collection
+	restUntil time.Time // of the next forced collection
+}
+
+// New takes the first reading and sets Go's soft memory limit.
+func New() *Governor {
+	g := &Governor{system: readSystem()}
+	g.adjust(readHeap())
+	return g
+}
+
+// Usage returns the last reading.
+func (g *Governor) Usage() Usage { return *g.usage.Load() }
+
+// Run follows the process's memory until ctx is done. It calls changed when the memory becomes full, and when it is
+// clearly below that again.
+func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	for n, full := 1, false; ; n++ {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		h := readHeap()
+		collect := g.due(h, g.Usage().Full(), time.Now())
+		if collect {
+			h = g.collect()
+		}
+		if collect || n%systemTicks == 0 {
+			g.system = readSystem()
+		}
+		g.pace(h)
+		if usage := g.adjust(h); !full && usage.Full() || full && usage.Used < usage.Most()/10*9 {
+			full = !full
+			changed(usage)
+		}
+	}
+}
+
+// pace sets GOGC, unless the environment does. It suits only the present heap, so it must be called often.
+func (g *Governor) pace(h heap) {
+	percent := 100 + int(100*extraGarbage/max(h.live, extraGarbage/4))
+	if os.Getenv("GOGC") == "" && differs(percent, g.percent, 10) {
+		g.percent = percent
+		debug.SetGCPercent(percent)
+	}
+}
+
+// adjust publishes the usage, and sets GOMEMLIMIT unless the environment does.
+func (g *Governor) adjust(h heap) Usage {
+	usage := g.system.usage(h)
+	g.usage.Store(&usage)
+	if limit := g.system.softLimit(); os.Getenv("GOMEMLIMIT") == "" && differs(limit, g.softLimit, 50) {
+		g.softLimit = limit
+		debug.SetMemoryLimit(limit)
+	}
+	return usage
+}
+
+// differs reports whether a setting is off by more than one part. Changing one stops the world.
+func differs[N int | int64](wanted, set, parts N) bool {
+	return max(wanted-set, set-wanted) > set/parts
+}
+
+// due reports whether to force a collection: to return garbage when work has ended, or to learn whether a full
+// process has room again.
+func (g *Governor) due(h heap, full bool, now time.Time) bool {
+	if g.idle++; h.allocated-g.allocated > idleBytes {
+		g.idle = 0
+	}
+	g.allocated = h.allocated
+	if now.Before(g.restUntil) {
+		return false
+	}
+	return full || g.idle >= idleTicks && h.allocated-g.collected > max(leastReturned, h.live/8)
+}
+
+func (g *Governor) collect() heap {
+	runtime.GC() // sync.Pool keeps its buffers for one cycle
+	debug.FreeOSMemory()
+	h := readHeap()
+	g.allocated, g.collected = h.allocated, h.allocated
+	g.restUntil = time.Now().Add(max(time.Second, time.Duration(h.live>>20)*restPerMiB))
+	return h
+}

@@ -1,0 +1,73 @@
+package memory
+
+import (
+	"runtime/debug"
+	"testing"
+	"time"
+)
+
+func TestUsageTakesTheLowerLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		system system
+		want   Usage
+		full   bool
+	}{
+		"cgroup":       {system{cgroup: 1000, available: 8000, foreign: 100}, Usage{500, 1000, true}, true},
+		"busy machine": {system{cgroup: 4000, available: 700}, Usage{400, 700, false}, true},
+		"no cgroup":    {system{cgroup: unknown, available: 8000}, Usage{400, 8000, false}, false},
+	} {
+		if got := c.system.usage(heap{live: 400}); got != c.want || got.Full() != c.full {
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestReadingsArePlausible(t *testing.T) {
+	s, h := readSystem(), readHeap()
+	if s.machine == unknown || s.available <= 0 || h.resident <= 0 || h.live > h.resident {
+		t.Errorf("read %+v and %+v", s, h)
+	}
+}
+
+func TestEnvironmentOverridesTheCollectorsSettings(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(77))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(5 << 30))
+	for _, c := range []struct {
+		gogc, gomemlimit string
+		percent          int
+		limit            int64
+	}{{"77", "5GiB", 77, 5 << 30}, {"", "", 200, 3<<30 - 100}} {
+		t.Setenv("GOGC", c.gogc)
+		t.Setenv("GOMEMLIMIT", c.gomemlimit)
+		g := &Governor{system: system{cgroup: 4 << 30, machine: 8 << 30, available: 8 << 30, foreign: 100}}
+		g.pace(heap{live: extraGarbage})
+		g.adjust(heap{live: extraGarbage})
+		if percent, limit := debug.SetGCPercent(77), debug.SetMemoryLimit(-1); percent != c.percent || limit != c.limit {
+			t.Errorf("%+v: GOGC is %d and GOMEMLIMIT %d", c, percent, limit)
+		}
+	}
+}
+
+func TestGarbageIsReturnedOnlyWhenIdle(t *testing.T) {
+	var g Governor
+	h, now := heap{live: 50 << 20}, time.Now()
+	for range 100 {
+		if h.allocated += 1 << 20; g.due(h, false, now) {
+			t.Fatal("a busy process collects")
+		}
+	}
+	for n := 1; n <= idleTicks; n++ {
+		if got := g.due(h, false, now); got != (n == idleTicks) {
+			t.Fatalf("after %d idle ticks: %v", n, got)
+		}
+	}
+	if g.collected = h.allocated; g.due(h, false, now) {
+		t.Error("it collects without new garbage")
+	}
+	if !g.due(h, true, now) {
+		t.Error("a full process does not look for freed memory")
+	}
+	if g.restUntil = now.Add(time.Second); g.due(h, true, now) {
+		t.Error("it collects without a rest")
+	}
+}

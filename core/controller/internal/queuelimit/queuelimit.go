@@ -1,0 +1,185 @@
+// Package queuelimit refuses submissions that would exceed the limits of the queue. It does so before they are
+// proposed, because the limits are local configuration, which Apply must not depend on.
+package queuelimit
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// prefix starts the message of every refusal. The Kubernetes operator takes it as proof that an idempotency key has
+// not been accepted.
+const prefix = "queue limit exceeded: "
+
+// Replica is the write path.
+type Replica interface {
+	ProposeEach(ctx context.Context, commands []core.Command) []core.Result
+	Barrier(ctx context.Context) error
+}
+
+// Limiter is a Replica that enforces the limits. It is safe for concurrent use.
+type Limiter struct {
+	Replica
+	limits config.Jobs
+	view   func() *state.View
+	memory func() string
+
+	turns    *semaphore.Weighted // one unit for each call with submissions under way
+	mu       sync.Mutex
+	reserved amount // guarded by mu; by those calls
+}
+
+const allTurns = math.MaxInt32
+
+// amount is a share of the queue, as state.View.Queued counts it.
+type amount struct{ jobs, bytes uint64 }
+
+func (a amount) plus(b amount) amount { return amount{a.jobs + b.jobs, a.bytes + b.bytes} }
+
+// New returns a limiter. memory returns why the controller has no memory for more jobs, or "".
+func New(replica Replica, limits config.Jobs, view func() *state.View, memory func() string) *Limiter {
+	return &Limiter{Replica: replica, limits: limits, view: view, memory: memory, turns: semaphore.NewWeighted(allTurns)}
+}
+
+// Propose is ProposeEach for one command.
+func (l *Limiter) Propose(ctx context.Context, command core.Command) (core.Result, error) {
+	result := l.ProposeEach(ctx, []core.Command{command})[0]
+	if err, failed := result.(error); failed {
+		return nil, err
+	}
+	return result, nil
+}
+
+// ProposeEach proposes the commands that fit. The result of any other is an Exhausted error.
+func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []core.Result {
+	requests := requestsOf(commands)
+	if len(requests) == 0 {
+		return l.Replica.ProposeEach(ctx, commands)
+	}
+	taken, refusals, err := l.reserve(ctx, requests)
+	if err == nil {
+		defer l.release(taken)
+	}
+	if err == nil && len(refusals) == 0 {
+		return l.Replica.ProposeEach(ctx, commands)
+	}
+	results := make([]core.Result, len(commands))
+	var admitted []core.Command
+	var places []int
+	for i, command := range commands {
+		switch {
+		case err != nil:
+			results[i] = core.Errorf(core.Unavailable, "command was not replicated: %w", err)
+		case refusals[i] != nil:
+			results[i] = refusals[i]
+		default:
+			admitted, places = append(admitted, command), append(places, i)
+		}
+	}
+	for n, result := range l.Replica.ProposeEach(ctx, admitted) {
+		results[places[n]] = result
+	}
+	return results
+}
+
+// request is a submission among the commands of one call.
+type request struct {
+	place int
+	key   string
+	amount
+}
+
+func requestsOf(commands []core.Command) (requests []request) {
+	for i, command := range commands {
+		if audited, ok := command.(core.Audited); ok {
+			command = audited.Command
+		}
+		submit, ok := command.(core.SubmitJobs)
+		if !ok {
+			continue
+		}
+		r := request{place: i, key: submit.RequestKey}
+		for j := range submit.Jobs {
+			elements := uint32(1)
+			if array := submit.Jobs[j].Spec.Array; array != nil {
+				elements = array.Indices.Len()
+			}
+			r.amount = r.plus(amount{uint64(elements), uint64(submit.Jobs[j].Payload.Size())})
+		}
+		requests = append(requests, r)
+	}
+	return requests
+}
+
+// reserve takes a turn and room for the requests that fit. A submission counts twice between its commit and its
+// release, and one under way may be the original of a retry. So a refusal stands only once no other is under way.
+func (l *Limiter) reserve(ctx context.Context, requests []request) (amount, map[int]error, error) {
+	if err := l.turns.Acquire(ctx, 1); err != nil {
+		return amount{}, nil, err
+	}
+	if taken, refusals, certain := l.judge(requests); certain {
+		return taken, refusals, nil
+	}
+	l.turns.Release(1)
+	if err := l.turns.Acquire(ctx, allTurns); err != nil {
+		return amount{}, nil, err
+	}
+	defer l.turns.Release(allTurns - 1)
+	taken, refusals, _ := l.judge(requests)
+	return taken, refusals, nil
+}
+
+// judge reserves room for the requests that fit, unless the verdict is uncertain.
+func (l *Limiter) judge(requests []request) (taken amount, refusals map[int]error, certain bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	view, queued := l.view(), amount{}
+	queued.jobs, queued.bytes = view.Queued()
+	for _, r := range requests {
+		if view.Requested(r.key) {
+			continue
+		}
+		problem := l.problem(queued.plus(l.reserved).plus(taken), r.amount)
+		switch {
+		case problem == "":
+			taken = taken.plus(r.amount)
+		case l.reserved != amount{}:
+			return amount{}, nil, false
+		default:
+			if refusals == nil {
+				refusals = map[int]error{}
+			}
+			refusals[r.place] = core.Errorf(core.Exhausted, "%s%s", prefix, problem)
+		}
+	}
+	l.reserved = l.reserved.plus(taken)
+	return taken, refusals, true
+}
+
+func (l *Limiter) release(taken amount) {
+	l.mu.Lock()
+	l.reserved = amount{l.reserved.jobs - taken.jobs, l.reserved.bytes - taken.bytes}
+	l.mu.Unlock()
+	l.turns.Release(1)
+}
+
+// problem says which limit more jobs would exceed, or returns "".
+func (l *Limiter) problem(queued, more amount) string {
+	const remedy = "wait for jobs to finish, cancel some, or raise the limit in the controllers' configuration"
+	if most := uint64(l.limits.MaxQueued); most > 0 && queued.jobs+more.jobs > most {
+		return fmt.Sprintf("jobs.max_queued is %d, %d jobs are unfinished and the submission adds %d; %s", most, queued.jobs, more.jobs, remedy)
+	}
+	if most := l.limits.MaxQueuedBytes; most > 0 && queued.bytes+more.bytes > uint64(most) {
+		return fmt.Sprintf("jobs.max_queued_bytes is %v, the scripts and environments of unfinished jobs have %d bytes and the submission adds %d; %s",
+			most, queued.bytes, more.bytes, remedy)
+	}
+	return l.memory()
+}
