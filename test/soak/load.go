@@ -81,8 +81,9 @@ func (l *load) run(ctx, stop context.Context) {
 	repeat("squeue -j", interval, &l.job, func(c *client.Client, _ int) error {
 		id := l.ledger.pick()
 		jobs, err := c.Jobs(ctx, client.JobFilter{IDs: []core.JobID{id}})
-		if err == nil && len(jobs) == 0 {
+		if err == nil && len(jobs) == 0 || core.KindOf(err) == core.NotFound {
 			l.ledger.missing(id)
+			return nil
 		}
 		return err
 	})
