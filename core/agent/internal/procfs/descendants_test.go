@@ -6,11 +6,13 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestWalkFindsTheSameDescendantsAsAScan(t *testing.T) {
 	if !hasChildrenFiles() {
-		t.Skip("the kernel has no /proc/PID/task/TID/children")
+		testenv.Missing(t, "a kernel with /proc/PID/task/TID/children")
 	}
 	shell := exec.Command("sh", "-c", "sleep 600 & (sleep 600 & echo started; wait) & wait")
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
