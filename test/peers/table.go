@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // printTable measures the selected rows. The first system is Slurm.
@@ -31,6 +32,7 @@ func printTable(systems []*system, o options) error {
 
 // medians lets the systems take turns, so that a change in the machine's speed affects all of them.
 func (r row) medians(systems []*system) ([]float64, error) {
+	time.Sleep(r.rest)
 	values := make([][]float64, len(systems))
 	for range r.runs {
 		for i, s := range systems {
