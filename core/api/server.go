@@ -194,6 +194,10 @@ const (
 	maxHeaderBytes = 64 << 10
 	maxStrangers   = 1024 // unauthenticated connections per listener
 	maxStreams     = 4096 // requests at once on one connection
+
+	// Longer than the clients' interval, so that an idle connection is pinged from one end only. Pings are most of
+	// the cost of an idle agent.
+	serverPingInterval = rpc.PingInterval + 500*time.Millisecond
 )
 
 // Serve answers on the listeners, on TCP in TLS if there are credentials, until ctx is done.
@@ -214,7 +218,7 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{InferLevels: false, ForceLevel: hclog.Debug}),
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: maxStreams,
-			SendPingTimeout:      rpc.PingInterval,
+			SendPingTimeout:      serverPingInterval,
 			PingTimeout:          rpc.PingTimeout,
 			WriteByteTimeout:     ratelimit.IOTimeout,
 		},
