@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -209,76 +208,6 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 	}
 	slices.Sort(notes)
 	return slices.Compact(notes), nil
-}
-
-// List lists jobs.
-func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-			return l.Jobs.List
-		}, s.list)
-}
-
-func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {
-	view := s.config.View()
-	var found []*core.Job
-	sight := s.sightOf(ctx)
-	keep := func(job *core.Job) {
-		// To list jobs by user would tell whose they are.
-		if matches(job, q.GetStates(), q.GetUsers()) && (len(q.GetUsers()) == 0 || sight.whole(job)) {
-			found = append(found, job)
-		}
-	}
-	if len(q.GetIds()) > 0 {
-		for _, id := range q.GetIds() {
-			jobs, err := view.Resolve(core.JobRef{ID: core.JobID(id)})
-			if err != nil {
-				return nil, err
-			}
-			for _, job := range jobs {
-				keep(job)
-			}
-		}
-	} else {
-		for job := range view.Allocated() {
-			keep(job)
-		}
-		for job := range view.Pending() {
-			keep(job)
-		}
-		if q.GetAll() || slices.ContainsFunc(q.GetStates(), func(s wire.JobState) bool { return core.JobState(s).Terminal() }) {
-			for job := range view.Terminal() {
-				keep(job)
-			}
-		}
-	}
-	found = weighed(view.Priorities(time.Now()), found)
-	slices.SortStableFunc(found, queueOrder)
-	return &wire.ListJobsResponse{Jobs: sight.show(found), Index: view.Index()}, nil
-}
-
-// queueOrder puts running jobs first, then pending ones as they are queued, then those
-// that are over.
-func queueOrder(a, b *core.Job) int {
-	phase := func(j *core.Job) int {
-		switch {
-		case j.State.Allocated():
-			return 0
-		case j.State == core.JobPending:
-			return 1
-		}
-		return 2
-	}
-	order := cmp.Compare(phase(a), phase(b))
-	if order == 0 && a.State == core.JobPending && b.State == core.JobPending {
-		order = cmp.Compare(b.Priority, a.Priority)
-	}
-	return cmp.Or(order, cmp.Compare(a.ID, b.ID))
-}
-
-func matches(job *core.Job, states []wire.JobState, users []string) bool {
-	return (len(states) == 0 || slices.Contains(states, wire.JobState(job.State))) &&
-		(len(users) == 0 || slices.Contains(users, job.Spec.User))
 }
 
 // Get returns one job or array.

@@ -164,6 +164,7 @@ func (s *Server) Handler() http.Handler {
 		connect.WithSendMaxBytes(MaxMessageBytes),
 		connect.WithCodec(textCodec{}),
 		connect.WithCompressMinBytes(compressFrom),
+		fastGzip(),
 		connect.WithInterceptors(&guard{server: s}),
 	}
 	mux := http.NewServeMux()

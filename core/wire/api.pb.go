@@ -360,8 +360,9 @@ type ListJobsRequest struct {
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                 // read this controller's replica, which may lag
 	States        []JobState             `protobuf:"varint,2,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"` // none: all unfinished states
 	Users         []string               `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
-	Ids           []uint64               `protobuf:"varint,4,rep,packed,name=ids,proto3" json:"ids,omitempty"` // an array's ID gives all its records
-	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`        // include finished jobs that are still retained
+	Ids           []uint64               `protobuf:"varint,4,rep,packed,name=ids,proto3" json:"ids,omitempty"`  // an array's ID gives all its records
+	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`         // include finished jobs that are still retained
+	Summary       bool                   `protobuf:"varint,6,opt,name=summary,proto3" json:"summary,omitempty"` // allow a response with rows, which is much smaller for a long queue
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -431,10 +432,18 @@ func (x *ListJobsRequest) GetAll() bool {
 	return false
 }
 
+func (x *ListJobsRequest) GetSummary() bool {
+	if x != nil {
+		return x.Summary
+	}
+	return false
+}
+
 type ListJobsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`    // running first, then pending by priority, then the rest
 	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // log index of the state that was read
+	Rows          *JobRows               `protobuf:"bytes,3,opt,name=rows,proto3" json:"rows,omitempty"`    // if set, these are the jobs, in the same order, and `jobs` holds their templates
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -483,6 +492,99 @@ func (x *ListJobsResponse) GetIndex() uint64 {
 	return 0
 }
 
+func (x *ListJobsResponse) GetRows() *JobRows {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+// JobRows has one entry for each job in each list. A job is its template with the other values filled in. Templates of
+// pending jobs may omit paths, the comment, the message, dependencies, log indexes and terms other than partitions.
+type JobRows struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Templates       []uint32               `protobuf:"varint,1,rep,packed,name=templates,proto3" json:"templates,omitempty"`                                      // position in ListJobsResponse.jobs
+	IdDeltas        []int64                `protobuf:"zigzag64,2,rep,packed,name=id_deltas,json=idDeltas,proto3" json:"id_deltas,omitempty"`                      // difference from the previous row, or from 0
+	SubmittedDeltas []int64                `protobuf:"zigzag64,3,rep,packed,name=submitted_deltas,json=submittedDeltas,proto3" json:"submitted_deltas,omitempty"` // likewise, of the submission time in Unix nanoseconds
+	Priorities      []uint32               `protobuf:"varint,4,rep,packed,name=priorities,proto3" json:"priorities,omitempty"`
+	Names           []uint32               `protobuf:"varint,5,rep,packed,name=names,proto3" json:"names,omitempty"` // position in name_table
+	NameTable       []string               `protobuf:"bytes,6,rep,name=name_table,json=nameTable,proto3" json:"name_table,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *JobRows) Reset() {
+	*x = JobRows{}
+	mi := &file_core_wire_api_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobRows) ProtoMessage() {}
+
+func (x *JobRows) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobRows.ProtoReflect.Descriptor instead.
+func (*JobRows) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *JobRows) GetTemplates() []uint32 {
+	if x != nil {
+		return x.Templates
+	}
+	return nil
+}
+
+func (x *JobRows) GetIdDeltas() []int64 {
+	if x != nil {
+		return x.IdDeltas
+	}
+	return nil
+}
+
+func (x *JobRows) GetSubmittedDeltas() []int64 {
+	if x != nil {
+		return x.SubmittedDeltas
+	}
+	return nil
+}
+
+func (x *JobRows) GetPriorities() []uint32 {
+	if x != nil {
+		return x.Priorities
+	}
+	return nil
+}
+
+func (x *JobRows) GetNames() []uint32 {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *JobRows) GetNameTable() []string {
+	if x != nil {
+		return x.NameTable
+	}
+	return nil
+}
+
 type GetJobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
@@ -493,7 +595,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[8]
+	mi := &file_core_wire_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +607,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[8]
+	mi := &file_core_wire_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +620,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetJobRequest) GetRef() *JobRef {
@@ -545,7 +647,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[9]
+	mi := &file_core_wire_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +659,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[9]
+	mi := &file_core_wire_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +672,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetJobResponse) GetJobs() []*Job {
@@ -597,7 +699,7 @@ type CancelRequest struct {
 
 func (x *CancelRequest) Reset() {
 	*x = CancelRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[10]
+	mi := &file_core_wire_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +711,7 @@ func (x *CancelRequest) String() string {
 func (*CancelRequest) ProtoMessage() {}
 
 func (x *CancelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[10]
+	mi := &file_core_wire_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +724,7 @@ func (x *CancelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CancelRequest) GetRefs() []*JobRef {
@@ -649,7 +751,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[11]
+	mi := &file_core_wire_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +763,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[11]
+	mi := &file_core_wire_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +776,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CancelResponse) GetOutcomes() []*CancelOutcome {
@@ -701,7 +803,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[12]
+	mi := &file_core_wire_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +815,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[12]
+	mi := &file_core_wire_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +828,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HoldRequest) GetJobs() *JobSelection {
@@ -752,7 +854,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[13]
+	mi := &file_core_wire_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -764,7 +866,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[13]
+	mi := &file_core_wire_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -777,7 +879,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReleaseRequest) GetJobs() *JobSelection {
@@ -797,7 +899,7 @@ type RequeueRequest struct {
 
 func (x *RequeueRequest) Reset() {
 	*x = RequeueRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[14]
+	mi := &file_core_wire_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +911,7 @@ func (x *RequeueRequest) String() string {
 func (*RequeueRequest) ProtoMessage() {}
 
 func (x *RequeueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[14]
+	mi := &file_core_wire_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +924,7 @@ func (x *RequeueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueRequest.ProtoReflect.Descriptor instead.
 func (*RequeueRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RequeueRequest) GetJobs() *JobSelection {
@@ -849,7 +951,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[15]
+	mi := &file_core_wire_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -861,7 +963,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[15]
+	mi := &file_core_wire_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -874,7 +976,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateRequest) GetJobs() *JobSelection {
@@ -900,7 +1002,7 @@ type SuspendJobsRequest struct {
 
 func (x *SuspendJobsRequest) Reset() {
 	*x = SuspendJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[16]
+	mi := &file_core_wire_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -912,7 +1014,7 @@ func (x *SuspendJobsRequest) String() string {
 func (*SuspendJobsRequest) ProtoMessage() {}
 
 func (x *SuspendJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[16]
+	mi := &file_core_wire_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -925,7 +1027,7 @@ func (x *SuspendJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobsRequest.ProtoReflect.Descriptor instead.
 func (*SuspendJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SuspendJobsRequest) GetJobs() *JobSelection {
@@ -944,7 +1046,7 @@ type ResumeJobsRequest struct {
 
 func (x *ResumeJobsRequest) Reset() {
 	*x = ResumeJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[17]
+	mi := &file_core_wire_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1058,7 @@ func (x *ResumeJobsRequest) String() string {
 func (*ResumeJobsRequest) ProtoMessage() {}
 
 func (x *ResumeJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[17]
+	mi := &file_core_wire_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1071,7 @@ func (x *ResumeJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobsRequest.ProtoReflect.Descriptor instead.
 func (*ResumeJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResumeJobsRequest) GetJobs() *JobSelection {
@@ -990,7 +1092,7 @@ type SignalJobsRequest struct {
 
 func (x *SignalJobsRequest) Reset() {
 	*x = SignalJobsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[18]
+	mi := &file_core_wire_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1104,7 @@ func (x *SignalJobsRequest) String() string {
 func (*SignalJobsRequest) ProtoMessage() {}
 
 func (x *SignalJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[18]
+	mi := &file_core_wire_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1117,7 @@ func (x *SignalJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJobsRequest.ProtoReflect.Descriptor instead.
 func (*SignalJobsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SignalJobsRequest) GetJobs() *JobSelection {
@@ -1050,7 +1152,7 @@ type ControlResponse struct {
 
 func (x *ControlResponse) Reset() {
 	*x = ControlResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[19]
+	mi := &file_core_wire_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1164,7 @@ func (x *ControlResponse) String() string {
 func (*ControlResponse) ProtoMessage() {}
 
 func (x *ControlResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[19]
+	mi := &file_core_wire_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1177,7 @@ func (x *ControlResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlResponse.ProtoReflect.Descriptor instead.
 func (*ControlResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ControlResponse) GetOutcomes() []*CancelOutcome {
@@ -1108,7 +1210,7 @@ type CancelOutcome struct {
 
 func (x *CancelOutcome) Reset() {
 	*x = CancelOutcome{}
-	mi := &file_core_wire_api_proto_msgTypes[20]
+	mi := &file_core_wire_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1222,7 @@ func (x *CancelOutcome) String() string {
 func (*CancelOutcome) ProtoMessage() {}
 
 func (x *CancelOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[20]
+	mi := &file_core_wire_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1235,7 @@ func (x *CancelOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelOutcome.ProtoReflect.Descriptor instead.
 func (*CancelOutcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CancelOutcome) GetError() string {
@@ -1153,7 +1255,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[21]
+	mi := &file_core_wire_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1267,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[21]
+	mi := &file_core_wire_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1280,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WaitRequest) GetRef() *JobRef {
@@ -1205,7 +1307,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[22]
+	mi := &file_core_wire_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1319,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[22]
+	mi := &file_core_wire_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1332,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WaitResponse) GetDone() bool {
@@ -1260,7 +1362,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[23]
+	mi := &file_core_wire_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1374,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[23]
+	mi := &file_core_wire_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1387,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LogsRequest) GetRef() *JobRef {
@@ -1334,7 +1436,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[24]
+	mi := &file_core_wire_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1346,7 +1448,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[24]
+	mi := &file_core_wire_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1461,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LogsResponse) GetStream() OutputStream {
@@ -1392,7 +1494,7 @@ type PostStepsRequest struct {
 
 func (x *PostStepsRequest) Reset() {
 	*x = PostStepsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[25]
+	mi := &file_core_wire_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1506,7 @@ func (x *PostStepsRequest) String() string {
 func (*PostStepsRequest) ProtoMessage() {}
 
 func (x *PostStepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[25]
+	mi := &file_core_wire_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1519,7 @@ func (x *PostStepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostStepsRequest.ProtoReflect.Descriptor instead.
 func (*PostStepsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PostStepsRequest) GetMessages() []*StepMessage {
@@ -1435,7 +1537,7 @@ type PostStepsResponse struct {
 
 func (x *PostStepsResponse) Reset() {
 	*x = PostStepsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[26]
+	mi := &file_core_wire_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1447,7 +1549,7 @@ func (x *PostStepsResponse) String() string {
 func (*PostStepsResponse) ProtoMessage() {}
 
 func (x *PostStepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[26]
+	mi := &file_core_wire_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1460,7 +1562,7 @@ func (x *PostStepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostStepsResponse.ProtoReflect.Descriptor instead.
 func (*PostStepsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{27}
 }
 
 type FollowStepsRequest struct {
@@ -1472,7 +1574,7 @@ type FollowStepsRequest struct {
 
 func (x *FollowStepsRequest) Reset() {
 	*x = FollowStepsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[27]
+	mi := &file_core_wire_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1586,7 @@ func (x *FollowStepsRequest) String() string {
 func (*FollowStepsRequest) ProtoMessage() {}
 
 func (x *FollowStepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[27]
+	mi := &file_core_wire_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1599,7 @@ func (x *FollowStepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowStepsRequest.ProtoReflect.Descriptor instead.
 func (*FollowStepsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FollowStepsRequest) GetCaller() string {
@@ -1529,7 +1631,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[28]
+	mi := &file_core_wire_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1643,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[28]
+	mi := &file_core_wire_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1656,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HistoryRequest) GetIds() []uint64 {
@@ -1665,7 +1767,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[29]
+	mi := &file_core_wire_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +1779,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[29]
+	mi := &file_core_wire_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +1792,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HistoryResponse) GetJobs() []*Job {
@@ -1717,7 +1819,7 @@ type EndedRequest struct {
 
 func (x *EndedRequest) Reset() {
 	*x = EndedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[30]
+	mi := &file_core_wire_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1831,7 @@ func (x *EndedRequest) String() string {
 func (*EndedRequest) ProtoMessage() {}
 
 func (x *EndedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[30]
+	mi := &file_core_wire_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1844,7 @@ func (x *EndedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedRequest.ProtoReflect.Descriptor instead.
 func (*EndedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EndedRequest) GetAfter() []byte {
@@ -1769,7 +1871,7 @@ type EndedResponse struct {
 
 func (x *EndedResponse) Reset() {
 	*x = EndedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[31]
+	mi := &file_core_wire_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1883,7 @@ func (x *EndedResponse) String() string {
 func (*EndedResponse) ProtoMessage() {}
 
 func (x *EndedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[31]
+	mi := &file_core_wire_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1896,7 @@ func (x *EndedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedResponse.ProtoReflect.Descriptor instead.
 func (*EndedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EndedResponse) GetJobs() []*Job {
@@ -1826,7 +1928,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[32]
+	mi := &file_core_wire_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1940,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[32]
+	mi := &file_core_wire_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1953,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReportRequest) GetSince() *timestamppb.Timestamp {
@@ -1922,7 +2024,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[33]
+	mi := &file_core_wire_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2036,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[33]
+	mi := &file_core_wire_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2049,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReportResponse) GetSince() *timestamppb.Timestamp {
@@ -2044,7 +2146,7 @@ type ReportSum struct {
 
 func (x *ReportSum) Reset() {
 	*x = ReportSum{}
-	mi := &file_core_wire_api_proto_msgTypes[34]
+	mi := &file_core_wire_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2158,7 @@ func (x *ReportSum) String() string {
 func (*ReportSum) ProtoMessage() {}
 
 func (x *ReportSum) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[34]
+	mi := &file_core_wire_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2171,7 @@ func (x *ReportSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSum.ProtoReflect.Descriptor instead.
 func (*ReportSum) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReportSum) GetName() string {
@@ -2137,7 +2239,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2251,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2264,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExplainRequest) GetRef() *JobRef {
@@ -2191,7 +2293,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2203,7 +2305,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2216,7 +2318,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExplainResponse) GetJob() *Job {
@@ -2300,7 +2402,7 @@ type RuleCount struct {
 
 func (x *RuleCount) Reset() {
 	*x = RuleCount{}
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2312,7 +2414,7 @@ func (x *RuleCount) String() string {
 func (*RuleCount) ProtoMessage() {}
 
 func (x *RuleCount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2325,7 +2427,7 @@ func (x *RuleCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleCount.ProtoReflect.Descriptor instead.
 func (*RuleCount) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RuleCount) GetRule() string {
@@ -2357,7 +2459,7 @@ type ExpectedRequest struct {
 
 func (x *ExpectedRequest) Reset() {
 	*x = ExpectedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2369,7 +2471,7 @@ func (x *ExpectedRequest) String() string {
 func (*ExpectedRequest) ProtoMessage() {}
 
 func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2382,7 +2484,7 @@ func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedRequest.ProtoReflect.Descriptor instead.
 func (*ExpectedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
 }
 
 type ExpectedResponse struct {
@@ -2394,7 +2496,7 @@ type ExpectedResponse struct {
 
 func (x *ExpectedResponse) Reset() {
 	*x = ExpectedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2508,7 @@ func (x *ExpectedResponse) String() string {
 func (*ExpectedResponse) ProtoMessage() {}
 
 func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2521,7 @@ func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedResponse.ProtoReflect.Descriptor instead.
 func (*ExpectedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ExpectedResponse) GetStarts() []*ExpectedStart {
@@ -2440,7 +2542,7 @@ type ExpectedStart struct {
 
 func (x *ExpectedStart) Reset() {
 	*x = ExpectedStart{}
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2452,7 +2554,7 @@ func (x *ExpectedStart) String() string {
 func (*ExpectedStart) ProtoMessage() {}
 
 func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2465,7 +2567,7 @@ func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedStart.ProtoReflect.Descriptor instead.
 func (*ExpectedStart) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ExpectedStart) GetJob() uint64 {
@@ -2501,7 +2603,7 @@ type PrioritiesRequest struct {
 
 func (x *PrioritiesRequest) Reset() {
 	*x = PrioritiesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2615,7 @@ func (x *PrioritiesRequest) String() string {
 func (*PrioritiesRequest) ProtoMessage() {}
 
 func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2628,7 @@ func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesRequest.ProtoReflect.Descriptor instead.
 func (*PrioritiesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PrioritiesRequest) GetIds() []uint64 {
@@ -2567,7 +2669,7 @@ type PrioritiesResponse struct {
 
 func (x *PrioritiesResponse) Reset() {
 	*x = PrioritiesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2579,7 +2681,7 @@ func (x *PrioritiesResponse) String() string {
 func (*PrioritiesResponse) ProtoMessage() {}
 
 func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2592,7 +2694,7 @@ func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesResponse.ProtoReflect.Descriptor instead.
 func (*PrioritiesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PrioritiesResponse) GetJobs() []*JobPriority {
@@ -2619,7 +2721,7 @@ type JobPriority struct {
 
 func (x *JobPriority) Reset() {
 	*x = JobPriority{}
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2733,7 @@ func (x *JobPriority) String() string {
 func (*JobPriority) ProtoMessage() {}
 
 func (x *JobPriority) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2746,7 @@ func (x *JobPriority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPriority.ProtoReflect.Descriptor instead.
 func (*JobPriority) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *JobPriority) GetJob() *Job {
@@ -2677,7 +2779,7 @@ type Factors struct {
 
 func (x *Factors) Reset() {
 	*x = Factors{}
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2689,7 +2791,7 @@ func (x *Factors) String() string {
 func (*Factors) ProtoMessage() {}
 
 func (x *Factors) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2702,7 +2804,7 @@ func (x *Factors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Factors.ProtoReflect.Descriptor instead.
 func (*Factors) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Factors) GetBase() uint32 {
@@ -2764,7 +2866,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2878,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +2891,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -2817,7 +2919,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2931,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2944,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -2877,7 +2979,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2889,7 +2991,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2902,7 +3004,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NodeLoad) GetLoadAverage() float64 {
@@ -2929,7 +3031,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +3043,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3056,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -2987,7 +3089,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3101,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3114,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3081,7 +3183,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3093,7 +3195,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3106,7 +3208,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -3131,7 +3233,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3245,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3258,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 type ResumeRequest struct {
@@ -3168,7 +3270,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3180,7 +3282,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3193,7 +3295,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -3212,7 +3314,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3224,7 +3326,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3237,7 +3339,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -3257,7 +3359,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3371,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3384,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -3308,7 +3410,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3320,7 +3422,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3333,7 +3435,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -3352,7 +3454,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3466,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3479,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -3420,7 +3522,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3432,7 +3534,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3445,7 +3547,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3644,7 +3746,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3656,7 +3758,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3669,7 +3771,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -3767,7 +3869,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3779,7 +3881,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3792,7 +3894,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -3826,7 +3928,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +3940,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +3953,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -3877,7 +3979,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3889,7 +3991,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3902,7 +4004,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -3927,7 +4029,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4041,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4054,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -4021,7 +4123,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4033,7 +4135,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4046,7 +4148,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -4137,16 +4239,28 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\rSubmitOutcome\x124\n" +
 	"\bresponse\x18\x01 \x01(\v2\x18.rowel.v1.SubmitResponseR\bresponse\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
-	"\x04kind\x18\x03 \x01(\tR\x04kind\"\x8d\x01\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\"\xa7\x01\n" +
 	"\x0fListJobsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12*\n" +
 	"\x06states\x18\x02 \x03(\x0e2\x12.rowel.v1.JobStateR\x06states\x12\x14\n" +
 	"\x05users\x18\x03 \x03(\tR\x05users\x12\x10\n" +
 	"\x03ids\x18\x04 \x03(\x04R\x03ids\x12\x10\n" +
-	"\x03all\x18\x05 \x01(\bR\x03all\"K\n" +
+	"\x03all\x18\x05 \x01(\bR\x03all\x12\x18\n" +
+	"\asummary\x18\x06 \x01(\bR\asummary\"r\n" +
 	"\x10ListJobsResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"I\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12%\n" +
+	"\x04rows\x18\x03 \x01(\v2\x11.rowel.v1.JobRowsR\x04rows\"\xc4\x01\n" +
+	"\aJobRows\x12\x1c\n" +
+	"\ttemplates\x18\x01 \x03(\rR\ttemplates\x12\x1b\n" +
+	"\tid_deltas\x18\x02 \x03(\x12R\bidDeltas\x12)\n" +
+	"\x10submitted_deltas\x18\x03 \x03(\x12R\x0fsubmittedDeltas\x12\x1e\n" +
+	"\n" +
+	"priorities\x18\x04 \x03(\rR\n" +
+	"priorities\x12\x14\n" +
+	"\x05names\x18\x05 \x03(\rR\x05names\x12\x1d\n" +
+	"\n" +
+	"name_table\x18\x06 \x03(\tR\tnameTable\"I\n" +
 	"\rGetJobRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"`\n" +
@@ -4498,7 +4612,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
@@ -4508,230 +4622,232 @@ var (
 		(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
 		(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
 		(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
-		(*GetJobRequest)(nil),         // 8: rowel.v1.GetJobRequest
-		(*GetJobResponse)(nil),        // 9: rowel.v1.GetJobResponse
-		(*CancelRequest)(nil),         // 10: rowel.v1.CancelRequest
-		(*CancelResponse)(nil),        // 11: rowel.v1.CancelResponse
-		(*HoldRequest)(nil),           // 12: rowel.v1.HoldRequest
-		(*ReleaseRequest)(nil),        // 13: rowel.v1.ReleaseRequest
-		(*RequeueRequest)(nil),        // 14: rowel.v1.RequeueRequest
-		(*UpdateRequest)(nil),         // 15: rowel.v1.UpdateRequest
-		(*SuspendJobsRequest)(nil),    // 16: rowel.v1.SuspendJobsRequest
-		(*ResumeJobsRequest)(nil),     // 17: rowel.v1.ResumeJobsRequest
-		(*SignalJobsRequest)(nil),     // 18: rowel.v1.SignalJobsRequest
-		(*ControlResponse)(nil),       // 19: rowel.v1.ControlResponse
-		(*CancelOutcome)(nil),         // 20: rowel.v1.CancelOutcome
-		(*WaitRequest)(nil),           // 21: rowel.v1.WaitRequest
-		(*WaitResponse)(nil),          // 22: rowel.v1.WaitResponse
-		(*LogsRequest)(nil),           // 23: rowel.v1.LogsRequest
-		(*LogsResponse)(nil),          // 24: rowel.v1.LogsResponse
-		(*PostStepsRequest)(nil),      // 25: rowel.v1.PostStepsRequest
-		(*PostStepsResponse)(nil),     // 26: rowel.v1.PostStepsResponse
-		(*FollowStepsRequest)(nil),    // 27: rowel.v1.FollowStepsRequest
-		(*HistoryRequest)(nil),        // 28: rowel.v1.HistoryRequest
-		(*HistoryResponse)(nil),       // 29: rowel.v1.HistoryResponse
-		(*EndedRequest)(nil),          // 30: rowel.v1.EndedRequest
-		(*EndedResponse)(nil),         // 31: rowel.v1.EndedResponse
-		(*ReportRequest)(nil),         // 32: rowel.v1.ReportRequest
-		(*ReportResponse)(nil),        // 33: rowel.v1.ReportResponse
-		(*ReportSum)(nil),             // 34: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),        // 35: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),       // 36: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),             // 37: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),       // 38: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),      // 39: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),         // 40: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),     // 41: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),    // 42: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),           // 43: rowel.v1.JobPriority
-		(*Factors)(nil),               // 44: rowel.v1.Factors
-		(*ListNodesRequest)(nil),      // 45: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),     // 46: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),              // 47: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),        // 48: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),       // 49: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),          // 50: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 51: rowel.v1.DrainResponse
-		(*ResumeRequest)(nil),         // 52: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 53: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),    // 54: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),   // 55: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),         // 56: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 57: rowel.v1.StatusResponse
-		(*ControllerStatistics)(nil),  // 58: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),        // 59: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),         // 60: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 61: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 62: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 63: rowel.v1.PolicyStatus
-		nil,                           // 64: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                           // 65: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 66: rowel.v1.StatusResponse.NodesEntry
-		nil,                           // 67: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),            // 68: rowel.v1.Submission
-		JobState(0),                   // 69: rowel.v1.JobState
-		(*Job)(nil),                   // 70: rowel.v1.Job
-		(*JobRef)(nil),                // 71: rowel.v1.JobRef
-		(*Payload)(nil),               // 72: rowel.v1.Payload
-		(*JobFilter)(nil),             // 73: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 74: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 75: rowel.v1.JobChanges
-		SignalScope(0),                // 76: rowel.v1.SignalScope
-		OutputStream(0),               // 77: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 78: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 79: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 80: google.protobuf.Duration
-		(*Resources)(nil),             // 81: rowel.v1.Resources
-		(*Node)(nil),                  // 82: rowel.v1.Node
-		(*CertificateStatus)(nil),     // 83: rowel.v1.CertificateStatus
-		(*CheckReport)(nil),           // 84: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 85: rowel.v1.MemberStatus
-		(*CertificateSummary)(nil),    // 86: rowel.v1.CertificateSummary
+		(*JobRows)(nil),               // 8: rowel.v1.JobRows
+		(*GetJobRequest)(nil),         // 9: rowel.v1.GetJobRequest
+		(*GetJobResponse)(nil),        // 10: rowel.v1.GetJobResponse
+		(*CancelRequest)(nil),         // 11: rowel.v1.CancelRequest
+		(*CancelResponse)(nil),        // 12: rowel.v1.CancelResponse
+		(*HoldRequest)(nil),           // 13: rowel.v1.HoldRequest
+		(*ReleaseRequest)(nil),        // 14: rowel.v1.ReleaseRequest
+		(*RequeueRequest)(nil),        // 15: rowel.v1.RequeueRequest
+		(*UpdateRequest)(nil),         // 16: rowel.v1.UpdateRequest
+		(*SuspendJobsRequest)(nil),    // 17: rowel.v1.SuspendJobsRequest
+		(*ResumeJobsRequest)(nil),     // 18: rowel.v1.ResumeJobsRequest
+		(*SignalJobsRequest)(nil),     // 19: rowel.v1.SignalJobsRequest
+		(*ControlResponse)(nil),       // 20: rowel.v1.ControlResponse
+		(*CancelOutcome)(nil),         // 21: rowel.v1.CancelOutcome
+		(*WaitRequest)(nil),           // 22: rowel.v1.WaitRequest
+		(*WaitResponse)(nil),          // 23: rowel.v1.WaitResponse
+		(*LogsRequest)(nil),           // 24: rowel.v1.LogsRequest
+		(*LogsResponse)(nil),          // 25: rowel.v1.LogsResponse
+		(*PostStepsRequest)(nil),      // 26: rowel.v1.PostStepsRequest
+		(*PostStepsResponse)(nil),     // 27: rowel.v1.PostStepsResponse
+		(*FollowStepsRequest)(nil),    // 28: rowel.v1.FollowStepsRequest
+		(*HistoryRequest)(nil),        // 29: rowel.v1.HistoryRequest
+		(*HistoryResponse)(nil),       // 30: rowel.v1.HistoryResponse
+		(*EndedRequest)(nil),          // 31: rowel.v1.EndedRequest
+		(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
+		(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
+		(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
+		(*ReportSum)(nil),             // 35: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),        // 36: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),       // 37: rowel.v1.ExplainResponse
+		(*RuleCount)(nil),             // 38: rowel.v1.RuleCount
+		(*ExpectedRequest)(nil),       // 39: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),      // 40: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),         // 41: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),     // 42: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),    // 43: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),           // 44: rowel.v1.JobPriority
+		(*Factors)(nil),               // 45: rowel.v1.Factors
+		(*ListNodesRequest)(nil),      // 46: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),     // 47: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),              // 48: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),        // 49: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
+		(*ResumeRequest)(nil),         // 53: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),        // 54: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),    // 55: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),   // 56: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),         // 57: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 58: rowel.v1.StatusResponse
+		(*ControllerStatistics)(nil),  // 59: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),        // 60: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),         // 61: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 62: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 63: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 64: rowel.v1.PolicyStatus
+		nil,                           // 65: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                           // 66: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 67: rowel.v1.StatusResponse.NodesEntry
+		nil,                           // 68: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),            // 69: rowel.v1.Submission
+		JobState(0),                   // 70: rowel.v1.JobState
+		(*Job)(nil),                   // 71: rowel.v1.Job
+		(*JobRef)(nil),                // 72: rowel.v1.JobRef
+		(*Payload)(nil),               // 73: rowel.v1.Payload
+		(*JobFilter)(nil),             // 74: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 75: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 76: rowel.v1.JobChanges
+		SignalScope(0),                // 77: rowel.v1.SignalScope
+		OutputStream(0),               // 78: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 79: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 80: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 81: google.protobuf.Duration
+		(*Resources)(nil),             // 82: rowel.v1.Resources
+		(*Node)(nil),                  // 83: rowel.v1.Node
+		(*CertificateStatus)(nil),     // 84: rowel.v1.CertificateStatus
+		(*CheckReport)(nil),           // 85: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 86: rowel.v1.MemberStatus
+		(*CertificateSummary)(nil),    // 87: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	68,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	69,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
-	36,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
+	37,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	69,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	70,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
-	71,  // 8: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	70,  // 9: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	72,  // 10: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	71,  // 11: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	73,  // 12: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
-	20,  // 13: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	74,  // 14: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 15: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 16: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 17: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 18: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	74,  // 19: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 20: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	74,  // 21: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 22: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
-	20,  // 23: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	71,  // 24: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	70,  // 25: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	71,  // 26: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	77,  // 27: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	77,  // 28: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	78,  // 29: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	69,  // 30: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	79,  // 31: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	79,  // 32: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	70,  // 33: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	70,  // 34: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	79,  // 35: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	79,  // 36: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	79,  // 37: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	79,  // 38: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	34,  // 39: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	34,  // 40: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	34,  // 41: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	34,  // 42: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	70,  // 43: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	80,  // 44: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	71,  // 45: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	70,  // 46: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	81,  // 47: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	37,  // 48: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	40,  // 49: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	40,  // 50: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	79,  // 51: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	43,  // 52: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	44,  // 53: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	70,  // 54: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	44,  // 55: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	82,  // 56: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	64,  // 57: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	83,  // 58: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	82,  // 59: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	70,  // 60: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	79,  // 61: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	80,  // 62: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	84,  // 63: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	83,  // 64: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	85,  // 65: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	65,  // 66: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	66,  // 67: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	63,  // 68: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	79,  // 69: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	58,  // 70: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	86,  // 71: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	67,  // 72: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	59,  // 73: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	79,  // 74: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	62,  // 75: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	79,  // 76: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	47,  // 77: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 78: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 79: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 80: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	8,   // 81: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	10,  // 82: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	12,  // 83: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	13,  // 84: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	14,  // 85: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	15,  // 86: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	16,  // 87: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	17,  // 88: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	18,  // 89: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	21,  // 90: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	23,  // 91: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	25,  // 92: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	27,  // 93: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	28,  // 94: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	30,  // 95: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	32,  // 96: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	35,  // 97: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	38,  // 98: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	41,  // 99: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	45,  // 100: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	48,  // 101: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	50,  // 102: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	52,  // 103: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	54,  // 104: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	56,  // 105: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	60,  // 106: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,   // 107: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 108: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 109: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	9,   // 110: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	11,  // 111: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	19,  // 112: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	19,  // 113: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	19,  // 114: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	19,  // 115: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	19,  // 116: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	19,  // 117: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	19,  // 118: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	22,  // 119: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	24,  // 120: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	26,  // 121: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	78,  // 122: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	29,  // 123: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	31,  // 124: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	33,  // 125: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	36,  // 126: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	39,  // 127: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	42,  // 128: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	46,  // 129: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	49,  // 130: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	51,  // 131: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	53,  // 132: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	55,  // 133: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	57,  // 134: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	61,  // 135: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	107, // [107:136] is the sub-list for method output_type
-	78,  // [78:107] is the sub-list for method input_type
-	78,  // [78:78] is the sub-list for extension type_name
-	78,  // [78:78] is the sub-list for extension extendee
-	0,   // [0:78] is the sub-list for field type_name
+	70,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	71,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
+	72,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	71,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	73,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	72,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	74,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	75,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	75,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	75,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	77,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	72,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	71,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	72,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	78,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	78,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	79,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	70,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	80,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	80,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	71,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	71,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	80,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	80,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	80,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	80,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	35,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	35,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	35,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	35,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	71,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	81,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	72,  // 46: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	71,  // 47: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	82,  // 48: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	38,  // 49: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	41,  // 50: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	41,  // 51: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	80,  // 52: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	44,  // 53: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	45,  // 54: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	71,  // 55: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	45,  // 56: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	83,  // 57: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	65,  // 58: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	84,  // 59: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	83,  // 60: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	71,  // 61: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	80,  // 62: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	81,  // 63: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	85,  // 64: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	84,  // 65: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	86,  // 66: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	66,  // 67: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	67,  // 68: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	64,  // 69: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	80,  // 70: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	59,  // 71: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	87,  // 72: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	68,  // 73: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	60,  // 74: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	80,  // 75: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	63,  // 76: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	80,  // 77: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	48,  // 78: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 79: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 80: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 81: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 82: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 83: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 84: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 85: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 86: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 87: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 88: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 89: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 90: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 91: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 92: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 93: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 94: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 95: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 96: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 97: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	36,  // 98: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	39,  // 99: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	42,  // 100: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	46,  // 101: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	49,  // 102: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	51,  // 103: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	53,  // 104: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	55,  // 105: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	57,  // 106: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	61,  // 107: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,   // 108: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 109: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 110: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 111: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 112: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 113: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 114: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 115: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 116: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 117: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 118: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 119: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 120: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 121: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 122: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	79,  // 123: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 124: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 125: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 126: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	37,  // 127: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	40,  // 128: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	43,  // 129: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	47,  // 130: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	50,  // 131: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	52,  // 132: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	54,  // 133: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	56,  // 134: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	58,  // 135: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	62,  // 136: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	108, // [108:137] is the sub-list for method output_type
+	79,  // [79:108] is the sub-list for method input_type
+	79,  // [79:79] is the sub-list for extension type_name
+	79,  // [79:79] is the sub-list for extension extendee
+	0,   // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -4751,7 +4867,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

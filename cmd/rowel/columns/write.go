@@ -9,24 +9,74 @@ import (
 
 // Write prints one line for each record, with the widths and the literal text of the format.
 func (l *Layout[T]) Write(w io.Writer, records []T, header bool) error {
-	var b strings.Builder
-	line := func(cell func(int) string) {
-		b.WriteString(l.start)
-		for i, c := range l.columns {
-			b.WriteString(fit(cell(i), c.width, ""))
-			b.WriteString(c.after)
-		}
-		b.WriteByte('\n')
-	}
+	const chunk = 64 << 10
+	var out []byte
 	if header {
-		line(func(i int) string { return l.columns[i].Title })
+		out = append(out, l.start...)
+		for _, c := range l.columns {
+			out = append(append(out, fit(c.Title, c.width, "")...), c.after...)
+		}
+		out = append(out, '\n')
 	}
 	delimiters := l.delimiters()
-	for _, record := range records {
-		line(func(i int) string { return l.columns[i].cell(record, delimiters[i]) })
+	plain := make([]byteSet, len(l.columns))
+	for i := range plain {
+		plain[i] = plainBytes(delimiters[i])
 	}
-	_, err := io.WriteString(w, b.String())
+	for _, record := range records {
+		if len(out) >= chunk {
+			if _, err := w.Write(out); err != nil {
+				return err
+			}
+			out = out[:0]
+		}
+		out = append(out, l.start...)
+		for i, c := range l.columns {
+			if value := c.Value(record); plain[i].hasAll(value) {
+				out = appendASCII(out, value, c.width)
+			} else {
+				out = append(out, fit(c.clean(value, delimiters[i]), c.width, "")...)
+			}
+			out = append(out, c.after...)
+		}
+		out = append(out, '\n')
+	}
+	_, err := w.Write(out)
 	return err
+}
+
+type byteSet [256]bool
+
+// plainBytes returns the ASCII characters that clean never replaces.
+func plainBytes(delimiters string) (set byteSet) {
+	for b := byte(' '); b <= '~'; b++ {
+		set[b] = strings.IndexByte(delimiters, b) < 0
+	}
+	return set
+}
+
+func (s *byteSet) hasAll(text string) bool {
+	for i := range len(text) {
+		if !s[text[i]] {
+			return false
+		}
+	}
+	return true
+}
+
+// appendASCII appends what fit returns for ASCII text without a mark.
+func appendASCII(out []byte, text string, width int) []byte {
+	if size := max(width, -width); size > 0 && len(text) > size {
+		text = text[:size]
+	}
+	for range width - len(text) {
+		out = append(out, ' ')
+	}
+	out = append(out, text...)
+	for range -width - len(text) {
+		out = append(out, ' ')
+	}
+	return out
 }
 
 // delimiters returns, for each column, the characters that would shift the columns if its value contained them:
@@ -112,9 +162,13 @@ func (l *Layout[T]) WriteSeparated(w io.Writer, records []T, header bool, separa
 	return err
 }
 
-// cell returns a record's value without control characters and, if a user chose it, without delimiters. A space
-// among the delimiters stands for all white space.
 func (f *Field[T]) cell(record T, delimiters string) string {
+	return f.clean(f.Value(record), delimiters)
+}
+
+// clean returns a value without control characters and, if a user chose it, without delimiters. A space
+// among the delimiters stands for all white space.
+func (f *Field[T]) clean(value, delimiters string) string {
 	unprintable, substitute := '?', '_'
 	if strings.ContainsRune(delimiters, '?') {
 		unprintable = '#'
@@ -131,7 +185,7 @@ func (f *Field[T]) cell(record T, delimiters string) string {
 			return substitute
 		}
 		return r
-	}, f.Value(record))
+	}, value)
 }
 
 // fit truncates or pads text to a width. mark ends a truncated text.

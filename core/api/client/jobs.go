@@ -74,7 +74,20 @@ type JobFilter struct {
 
 // Jobs lists jobs: running first, then pending by priority, then the rest.
 func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
-	request := &wire.ListJobsRequest{Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States)}
+	return c.listJobs(ctx, f, false)
+}
+
+// JobSummaries is [Client.Jobs], but much faster for a long queue. Pending jobs may lack Message, Awaits, ModifyIndex,
+// RequeuedBy and, in their Spec, Comment, WorkDir, Output, Error, Origin and all Terms but Partitions. Jobs may share a
+// Spec, so do not modify it.
+func (c *Client) JobSummaries(ctx context.Context, f JobFilter) ([]*core.Job, error) {
+	return c.listJobs(ctx, f, true)
+}
+
+func (c *Client) listJobs(ctx context.Context, f JobFilter, summary bool) ([]*core.Job, error) {
+	request := &wire.ListJobsRequest{
+		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States), Summary: summary,
+	}
 	var jobs []*core.Job
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs.List(ctx, connect.NewRequest(request))
@@ -82,6 +95,9 @@ func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
 			return err
 		}
 		jobs, err = toJobs(response.Msg.GetJobs())
+		if rows := response.Msg.GetRows(); err == nil && rows != nil { // an older controller sends none
+			jobs, err = expandRows(jobs, rows)
+		}
 		return err
 	})
 	return jobs, err

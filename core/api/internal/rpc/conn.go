@@ -8,6 +8,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
+// maxListBytes bounds a list of jobs after decompression. Compressed, it is within MaxMessageBytes.
+const maxListBytes = 1 << 30
+
 // Conn holds the generated clients for one controller. It is safe for concurrent use, and does not retry.
 type Conn struct {
 	*endpoint
@@ -45,7 +48,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 	uncompressed := connect.WithAcceptCompression("gzip", nil, nil)
 	return &Conn{
 		endpoint:  e,
-		Jobs:      wireconnect.NewJobServiceClient(e.client, e.baseURL, options),
+		Jobs:      wireconnect.NewJobServiceClient(e.client, e.baseURL, options, connect.WithReadMaxBytes(maxListBytes)),
 		Steps:     wireconnect.NewStepServiceClient(e.client, e.baseURL, options),
 		Nodes:     wireconnect.NewNodeServiceClient(e.client, e.baseURL, options),
 		NodeAdmin: wireconnect.NewNodeAdminServiceClient(e.client, e.baseURL, options),

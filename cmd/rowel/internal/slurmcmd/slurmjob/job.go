@@ -36,9 +36,10 @@ func Of(record *core.Job) *Job { return &Job{Job: record} }
 
 // Wrap returns a Job for each record.
 func Wrap(records []*core.Job, cluster string) []*Job {
-	jobs := make([]*Job, len(records))
+	jobs, values := make([]*Job, len(records)), make([]Job, len(records))
 	for i, record := range records {
-		jobs[i] = &Job{Job: record, Cluster: cluster}
+		values[i] = Job{Job: record, Cluster: cluster}
+		jobs[i] = &values[i]
 	}
 	return jobs
 }

@@ -121,14 +121,21 @@ func variables(c *cli.Context) map[string]string {
 }
 
 // help returns the lines of --helpformat, --helpFormat or --helpstate, or nil.
-func help(c *cli.Context) (lines []string) {
+func help(c *cli.Context) []string {
 	if c.Bool("helpstate") {
 		return view.JobStateNames()
 	}
 	if !c.Bool("helpformat") && !c.Bool("helpFormat") {
 		return nil
 	}
-	for _, f := range JobFields(Style{}) {
+	if c.IsSet("steps") {
+		return fieldHelp(c, StepFields(time.Time{}, nil))
+	}
+	return fieldHelp(c, JobFields(Style{}))
+}
+
+func fieldHelp[T any](c *cli.Context, fields []columns.Field[T]) (lines []string) {
+	for _, f := range fields {
 		if c.Bool("helpFormat") {
 			lines = append(lines, f.Name)
 		} else if f.Letter != "" {
@@ -156,16 +163,26 @@ func parseFormat[T any](
 	return layout, compare, nil
 }
 
-// shows reports whether one of the named fields is printed, or may be sorted by.
-func shows[T any](c *cli.Context, layout *columns.Layout[T], fields []columns.Field[T], names ...string) bool {
-	keys := strings.FieldsFunc(c.String("sort"), func(r rune) bool { return strings.ContainsRune(",+-", r) })
-	for _, f := range fields {
-		sorted := func(key string) bool { return key == f.Letter || strings.EqualFold(key, f.Name) }
-		if slices.Contains(names, f.Name) && slices.ContainsFunc(keys, sorted) {
-			return true
+// usedFields returns the names of the fields that are printed, or that --sort names.
+func usedFields[T any](c *cli.Context, layout *columns.Layout[T], fields []columns.Field[T]) (names []string) {
+	for _, key := range strings.Split(c.String("sort"), ",") {
+		key = strings.TrimLeft(key, "+-")
+		named := func(name string) bool { return strings.EqualFold(key, name) }
+		for _, f := range fields {
+			if key != "" && (key == f.Letter || named(f.Name) || slices.ContainsFunc(f.Aliases, named)) {
+				names = append(names, f.Name)
+			}
 		}
 	}
-	return slices.ContainsFunc(layout.Fields(), func(f *columns.Field[T]) bool { return slices.Contains(names, f.Name) })
+	for _, f := range layout.Fields() {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+// shows reports whether one of the named fields is printed, or may be sorted by.
+func shows[T any](c *cli.Context, layout *columns.Layout[T], fields []columns.Field[T], names ...string) bool {
+	return overlap(usedFields(c, layout, fields), names)
 }
 
 // query connects and calls list. It fetches the cluster's name only if the output or --clusters needs it.

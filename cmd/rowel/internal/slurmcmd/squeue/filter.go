@@ -186,19 +186,27 @@ func (f *filter) passes(j *core.Job) bool {
 		!slices.ContainsFunc(f.tests, func(test func(*core.Job) bool) bool { return !test(j) })
 }
 
-// fetch returns the jobs that pass the filter, each once.
-func (f *filter) fetch(c *cli.Context, from *client.Client) ([]*core.Job, error) {
+// fetch returns the jobs that pass the filter, each once. With summary, they may be those of
+// [client.Client.JobSummaries].
+func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*core.Job, error) {
+	list := from.Jobs
+	if summary && !c.IsSet("reservation") && !c.IsSet("licenses") {
+		list = from.JobSummaries
+	}
 	request := client.JobFilter{IDs: slices.Sorted(maps.Keys(f.refs)), Users: f.owners.Names(), States: f.states}
-	jobs, err := from.Jobs(c.Context, request)
+	jobs, err := list(c.Context, request)
 	if core.KindOf(err) == core.NotFound { // the controller fails the whole request for one unknown ID
 		if f.single {
 			return nil, slurmcli.Failf(c, "slurm_load_jobs error: %s", slurmjob.InvalidID)
 		}
 		request.IDs = nil
-		jobs, err = from.Jobs(c.Context, request)
+		jobs, err = list(c.Context, request)
 	}
-	seen := make(map[core.JobID]bool, len(jobs))
+	seen := map[core.JobID]bool{}
 	return slices.DeleteFunc(jobs, func(j *core.Job) bool {
+		if len(request.IDs) < 2 { // only an array and one of its elements give a job twice
+			return !f.passes(j)
+		}
 		repeated := seen[j.ID]
 		seen[j.ID] = true
 		return repeated || !f.passes(j)

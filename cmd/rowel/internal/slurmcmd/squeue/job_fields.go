@@ -13,6 +13,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+func verbatim(text string) string { return text }
+
 func identityFields(style Style) []jobField {
 	id := field("JobArrayID JOBID i", job.DisplayID)
 	id.Compare = func(a, b job) int {
@@ -35,7 +37,7 @@ func identityFields(style Style) []jobField {
 		text("GroupName GROUP g", null, func(j job) string { return slurmfmt.GroupName(j.Spec.GID) }),
 		number("GroupID GROUP G", func(j job) uint32 { return j.Spec.GID }),
 		text("Account ACCOUNT a", null, func(j job) string { return j.Spec.Account }),
-		ordered("Partition PARTITION P", strings.Clone, job.Partitions),
+		ordered("Partition PARTITION P", verbatim, job.Partitions),
 		text("QOS QOS q", null, func(j job) string { return j.Spec.QOS }),
 		text("Reservation RESERVATION v", null, func(j job) string { return j.Spec.On().Reservation }),
 		text("WCKey WCKEY w", null, func(j job) string { return j.Spec.On().WCKey }),
@@ -53,8 +55,15 @@ func identityFields(style Style) []jobField {
 
 func stateFields() []jobField {
 	fraction := func(p uint32) string { return strconv.FormatFloat(float64(p)/math.MaxUint32, 'f', 14, 64) }
+	code := field("StateCompact ST t", func(j job) string { return j.State.Code() })
+	code.Compare = func(a, b job) int {
+		if a.State == b.State {
+			return 0
+		}
+		return strings.Compare(a.State.Code(), b.State.Code())
+	}
 	return []jobField{
-		ordered("StateCompact ST t", strings.Clone, func(j job) string { return j.State.Code() }),
+		code,
 		field("State STATE T", func(j job) string { return j.State.String() }),
 		field("Reason REASON r", func(j job) string { return j.Reason.String() }),
 		field("ReasonList NODELIST(REASON) R", func(j job) string {

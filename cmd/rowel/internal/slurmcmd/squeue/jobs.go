@@ -1,6 +1,8 @@
 package squeue
 
 import (
+	"cmp"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -32,8 +34,11 @@ func listJobs(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	summary := !c.Bool("start") && !slurmcli.WantsDocument(c) &&
+		!slices.ContainsFunc(usedFields(c, layout, fields), func(name string) bool { return !inSummary(name) })
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // nearly all that is allocated is needed until the end
 	return query(c, shows(c, layout, fields, "Cluster"), func(from *client.Client, cluster string) error {
-		records, err := wanted.fetch(c, from)
+		records, err := wanted.fetch(c, from, summary)
 		if err != nil {
 			return err
 		}
@@ -47,7 +52,7 @@ func listJobs(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		slices.SortStableFunc(jobs, compare)
+		sortStable(jobs, compare)
 		switch {
 		case !slurmcli.WantsDocument(c):
 			return writeTable(c, layout, jobs, cluster, now)
@@ -56,6 +61,34 @@ func listJobs(c *cli.Context, now time.Time) error {
 		}
 		return slurmjob.WriteDocument(c, from, cluster, jobs, now)
 	})
+}
+
+// inSummary reports whether the value of a field is the same for a job from [client.Client.JobSummaries].
+func inSummary(field string) bool {
+	switch field {
+	case "JobArrayID", "JobID", "ArrayJobID", "ArrayTaskID", "Name", "UserName", "UserID", "GroupName", "GroupID",
+		"Account", "Partition", "QOS", "Cluster", "StateCompact", "State", "Reason", "ReasonList", "NodeList", "BatchHost",
+		"Priority", "PriorityLong", "Nice", "TimeLimit", "TimeLeft", "TimeUsed", "PendingTime", "SubmitTime", "NumNodes",
+		"MaxNodes", "NumTasks", "cpus-per-task", "MinMemory", "tres-per-node":
+		return true
+	}
+	return false
+}
+
+// sortStable needs far fewer comparisons than slices.SortStableFunc, above all for a list that is nearly sorted.
+func sortStable(jobs []job, compare func(a, b job) int) {
+	type numbered struct {
+		job
+		position int
+	}
+	list := make([]numbered, len(jobs))
+	for i, j := range jobs {
+		list[i] = numbered{j, i}
+	}
+	slices.SortFunc(list, func(a, b numbered) int { return cmp.Or(compare(a.job, b.job), a.position-b.position) })
+	for i := range list {
+		jobs[i] = list[i].job
+	}
 }
 
 func statesJSON(jobs []*slurmjob.Job) []slurmfmt.Object {
@@ -68,10 +101,10 @@ func statesJSON(jobs []*slurmjob.Job) []slurmfmt.Object {
 
 // rows returns one record for each line of output.
 func (f *filter) rows(c *cli.Context, records []*core.Job) []*core.Job {
-	var rows []*core.Job
+	rows, byPartition := make([]*core.Job, 0, len(records)), c.Bool("priority")
 	for _, j := range records {
 		versions := []*core.Job{j}
-		if c.Bool("priority") && j.State == core.JobPending {
+		if byPartition && j.State == core.JobPending {
 			versions = f.byPartition(j)
 		}
 		for _, j := range versions {

@@ -40,7 +40,7 @@ func listSteps(c *cli.Context, now time.Time) error {
 	nodes, _ := listedNodes(c) // parseFilter has reported the error
 	return query(c, shows(c, layout, fields, "Cluster"), func(from *client.Client, cluster string) error {
 		clusterName = cluster
-		jobs, err := wanted.fetch(c, from)
+		jobs, err := wanted.fetch(c, from, true) // only pending jobs are abridged
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,95 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// List lists jobs.
+func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
+	return read(ctx, s.Server, request.Msg.GetStale(), request,
+		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
+			return l.Jobs.List
+		}, s.list)
+}
+
+func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {
+	view := s.config.View()
+	var found []*core.Job
+	sight := s.sightOf(ctx)
+	keep := func(job *core.Job) {
+		// To list jobs by user would tell whose they are.
+		if matches(job, q.GetStates(), q.GetUsers()) && (len(q.GetUsers()) == 0 || sight.whole(job)) {
+			found = append(found, job)
+		}
+	}
+	if len(q.GetIds()) > 0 {
+		for _, id := range q.GetIds() {
+			jobs, err := view.Resolve(core.JobRef{ID: core.JobID(id)})
+			if err != nil {
+				return nil, err
+			}
+			for _, job := range jobs {
+				keep(job)
+			}
+		}
+	} else {
+		for job := range view.Allocated() {
+			keep(job)
+		}
+		if len(q.GetStates()) == 0 || slices.Contains(q.GetStates(), wire.FromState(core.JobPending)) {
+			for job := range view.Pending() {
+				keep(job)
+			}
+		}
+		if q.GetAll() || slices.ContainsFunc(q.GetStates(), func(s wire.JobState) bool { return core.JobState(s).Terminal() }) {
+			for job := range view.Terminal() {
+				keep(job)
+			}
+		}
+	}
+	if q.GetSummary() {
+		answer := summarize(sight, view.Priorities(time.Now()), found)
+		answer.Index = view.Index()
+		return answer, nil
+	}
+	found = weighed(view.Priorities(time.Now()), found)
+	slices.SortFunc(found, queueOrder)
+	return &wire.ListJobsResponse{Jobs: sight.show(found), Index: view.Index()}, nil
+}
+
+// queueOrder puts running jobs first, then pending ones by priority, then finished ones.
+func queueOrder(a, b *core.Job) int { return placeOf(a, a.Priority).compare(placeOf(b, b.Priority)) }
+
+// queuePlace is the sort key of queueOrder.
+type queuePlace struct {
+	rank uint64
+	id   core.JobID
+}
+
+func placeOf(job *core.Job, priority uint32) queuePlace {
+	switch {
+	case job.State.Allocated():
+		return queuePlace{0, job.ID}
+	case job.State == core.JobPending:
+		return queuePlace{1<<32 - uint64(priority), job.ID}
+	}
+	return queuePlace{1<<32 + 1, job.ID}
+}
+
+func (p queuePlace) compare(other queuePlace) int {
+	return cmp.Or(cmp.Compare(p.rank, other.rank), cmp.Compare(p.id, other.id))
+}
+
+func matches(job *core.Job, states []wire.JobState, users []string) bool {
+	return (len(states) == 0 || slices.Contains(states, wire.JobState(job.State))) &&
+		(len(users) == 0 || slices.Contains(users, job.Spec.User))
+}

@@ -1,0 +1,144 @@
+package api
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// summaryKey holds what the pending jobs that share a template have in common.
+type summaryKey struct {
+	spec        core.JobSpec // without the name and all that a summary omits
+	partitions  string
+	reason      core.Reason
+	attempt     uint32
+	held        core.Hold
+	interactive bool
+}
+
+// summaryKeyOf returns false for a job that is sent whole.
+func summaryKeyOf(job *core.Job) (summaryKey, bool) {
+	if job.State != core.JobPending || job.ArrayID != 0 || len(job.Placements) > 0 || job.Pause != nil ||
+		!job.StartedAt.IsZero() || !job.EndedAt.IsZero() {
+		return summaryKey{}, false
+	}
+	key := summaryKey{*job.Spec, job.Spec.On().Partitions, job.Reason, job.Attempt, job.Held, job.Interactive}
+	spec := &key.spec
+	spec.Name, spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms, spec.Origin = "", "", "", "", "", nil, nil
+	return key, true
+}
+
+func (k summaryKey) job() *core.Job {
+	if k.partitions != "" {
+		k.spec.Terms = &core.Terms{Partitions: k.partitions}
+	}
+	return &core.Job{
+		Spec: &k.spec, State: core.JobPending, Reason: k.reason, Attempt: k.attempt, Held: k.held, Interactive: k.interactive,
+	}
+}
+
+// template is a record in a response.
+type template struct {
+	position       uint32
+	visible, named bool // to the caller: the job, and its name
+}
+
+// summarizer builds a response with rows.
+type summarizer struct {
+	sight     sight
+	answer    *wire.ListJobsResponse
+	templates map[summaryKey]template
+	names     map[string]uint32
+
+	// Of the previous row.
+	key       summaryKey
+	template  *template
+	id        core.JobID
+	submitted int64
+}
+
+// summarize returns jobs in queueOrder with their present priorities, as the caller may see them.
+func summarize(sight sight, priorities *cluster.Priorities, jobs []*core.Job) *wire.ListJobsResponse {
+	type entry struct {
+		place    queuePlace
+		job      *core.Job
+		priority uint32
+	}
+	entries := make([]entry, len(jobs))
+	for i, job := range jobs {
+		priority := job.Priority
+		if !job.State.Terminal() {
+			priority = priorities.Of(job)
+		}
+		entries[i] = entry{placeOf(job, priority), job, priority}
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return a.place.compare(b.place) })
+
+	n := len(jobs)
+	rows := &wire.JobRows{
+		Templates: make([]uint32, 0, n), IdDeltas: make([]int64, 0, n), SubmittedDeltas: make([]int64, 0, n),
+		Priorities: make([]uint32, 0, n), Names: make([]uint32, 0, n),
+	}
+	s := summarizer{
+		sight: sight, answer: &wire.ListJobsResponse{Rows: rows}, templates: map[summaryKey]template{}, names: map[string]uint32{},
+	}
+	for _, e := range entries {
+		s.addRow(e.job, e.priority)
+	}
+	return s.answer
+}
+
+func (s *summarizer) addRow(job *core.Job, priority uint32) {
+	t := s.templateOf(job)
+	if !t.visible {
+		return
+	}
+	name := ""
+	if t.named {
+		name = job.Spec.Name
+	}
+	rows, submitted := s.answer.Rows, unixNanoseconds(job.SubmittedAt)
+	position, known := s.names[name]
+	if !known {
+		position = uint32(len(rows.NameTable))
+		s.names[name], rows.NameTable = position, append(rows.NameTable, name)
+	}
+	rows.Templates = append(rows.Templates, t.position)
+	rows.IdDeltas = append(rows.IdDeltas, int64(job.ID-s.id))
+	rows.SubmittedDeltas = append(rows.SubmittedDeltas, submitted-s.submitted)
+	rows.Priorities = append(rows.Priorities, priority)
+	rows.Names = append(rows.Names, position)
+	s.id, s.submitted = job.ID, submitted
+}
+
+func unixNanoseconds(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixNano()
+}
+
+func (s *summarizer) templateOf(job *core.Job) template {
+	key, shared := summaryKeyOf(job)
+	if !shared {
+		return s.addTemplate(job)
+	}
+	if s.template == nil || key != s.key { // neighbours are often alike, and comparing is cheaper than hashing
+		t, known := s.templates[key]
+		if !known {
+			t = s.addTemplate(key.job())
+			s.templates[key] = t
+		}
+		s.key, s.template = key, &t
+	}
+	return *s.template
+}
+
+func (s *summarizer) addTemplate(job *core.Job) template {
+	position, shown := len(s.answer.Jobs), s.sight.show([]*core.Job{job})
+	s.answer.Jobs = append(s.answer.Jobs, shown...)
+	return template{position: uint32(position), visible: len(shown) > 0, named: s.sight.whole(job)}
+}

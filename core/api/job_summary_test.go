@@ -1,0 +1,75 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/testing/protocmp"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// submitVaried adds pending, running and finished jobs of the user hugo.
+func submitVaried(r *replica) {
+	for i := range 24 {
+		job := sleepJob(ownerUID)
+		job.Spec.Name, job.Spec.User, job.Spec.Comment = fmt.Sprint("zeppelin", i/3), "hugo", "omitted"
+		job.Spec.Nice, job.Spec.Hold, job.Spec.Account = uint32(i%2), i%5 == 4, "physics"
+		id := r.must(core.SubmitJobs{RequestKey: fmt.Sprint("v", i), Jobs: []core.Submission{job}}).(core.Submitted).Jobs[0]
+		if i%10 == 1 {
+			r.start(id)
+		}
+		if i == 11 {
+			r.end(id, 1)
+		}
+	}
+}
+
+func TestJobSummariesLackOnlyWhatIsDocumented(t *testing.T) {
+	r := alone(t, false)
+	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Accounts: []core.Account{{Name: "physics"}}}})
+	submitVaried(r)
+	whole, err := r.local().Jobs(t.Context(), JobFilter{All: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	summaries, err := r.local().JobSummaries(t.Context(), JobFilter{All: true})
+	if err != nil || len(summaries) != 24 {
+		t.Fatalf("got %d jobs, %v", len(summaries), err)
+	}
+	for i, job := range whole {
+		want := wire.FromJob(job)
+		if spec := want.Spec; job.State == core.JobPending {
+			want.Message, want.ModifyIndex = "", 0
+			spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms = "", "", "", "", nil
+		}
+		if diff := cmp.Diff(want, wire.FromJob(summaries[i]), protocmp.Transform()); diff != "" {
+			t.Errorf("row %d: %s", i, diff)
+		}
+	}
+}
+
+func TestJobSummariesKeepJobsPrivate(t *testing.T) {
+	for others, wantRows := range map[string]int{core.OthersRedacted: 22, core.OthersHidden: 0} {
+		r, _ := populated(t, others)
+		submitVaried(r)
+		view := r.store.View()
+		jobs := slices.Collect(view.Pending())[:21]
+		jobs = append(jobs, slices.Collect(view.Allocated())[0])
+		other := sight{identity{UID: 7003, User: "7003", Role: core.RoleUser}, view.Rules()}
+		answer := summarize(other, view.Priorities(time.Now()), jobs)
+		if got := len(answer.Rows.Templates); got != wantRows {
+			t.Errorf("%s: %d rows, want %d", others, got, wantRows)
+		}
+		for _, secret := range []string{"zeppelin", "hugo", "physics"} {
+			if strings.Contains(answer.String(), secret) {
+				t.Errorf("%s: the response contains %q", others, secret)
+			}
+		}
+	}
+}
