@@ -39,12 +39,15 @@ help: ## list the targets
 # What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
 deb image: REPRODUCIBLE = -trimpath
 
+# Without this tag, a Markdown library that Rowel does not call is initialised at every start.
+TAGS = -tags urfave_cli_no_docs
+
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite.buildID
 
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
-	go build $(REPRODUCIBLE) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
-	go build $(REPRODUCIBLE) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go tool buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
+	go build $(REPRODUCIBLE) $(TAGS) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
+	go build $(REPRODUCIBLE) $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go tool buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 

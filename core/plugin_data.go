@@ -3,6 +3,7 @@ package core
 import (
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -29,11 +30,13 @@ type Feed struct {
 	Content   []byte // nil in listings
 }
 
-var feedName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,62}$`)
+var feedName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,62}$`)
+})
 
 // ValidateFeedName returns an Invalid error unless a feed can have the name.
 func ValidateFeedName(name string) error {
-	if !feedName.MatchString(name) {
+	if !feedName().MatchString(name) {
 		return Errorf(Invalid, "invalid feed name %.80q: use 1 to 63 of a-z, 0-9, '.', '_' and '-', starting with a letter or digit", name)
 	}
 	return nil

@@ -3,11 +3,14 @@ package core
 import (
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // recipient is a user or an address that no mail program takes for an option, a file or a
 // command.
-var recipient = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._+-]*(@[A-Za-z0-9][A-Za-z0-9.-]*)?$`)
+var recipient = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._+-]*(@[A-Za-z0-9][A-Za-z0-9.-]*)?$`)
+})
 
 // maxRecipients bounds whom one job writes to.
 const maxRecipients = 10
@@ -24,7 +27,7 @@ func (s *JobSpec) Recipients() ([]string, error) {
 		return nil, Errorf(Invalid, "too many mail addresses: the limit is %d, got %d", maxRecipients, len(list))
 	}
 	for _, address := range list {
-		if !recipient.MatchString(address) {
+		if !recipient().MatchString(address) {
 			return nil, Errorf(Invalid, "invalid mail address %.80q: use a form such as ann@example.org", address)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemoncmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/litecmds"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/plugincmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/raftcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
@@ -45,15 +46,19 @@ func main() {
 
 // run executes a command line and returns the exit code of the process.
 func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	app := newApp(now)
+	var app *cli.App
+	if commands := (litecmds.Set{Now: now, FormatSpec: config.FormatSpec}).For(words[1:]); commands != nil {
+		app = command.NewApp(buildinfo.Version(version), remote.GlobalFlags(), commands)
+	} else {
+		app = newApp(now)
+	}
 	app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
 	return command.RunWith(app, words[1:], slurmcmd.StrictExitCode)
 }
 
 // newApp lists every command. Help shows them by category, in this order.
 func newApp(now command.Clock) *cli.App {
-	flags := []cli.Flag{remote.AddressFlag(), remote.PatienceFlag(), command.JSONFlag()}
-	return command.NewApp(buildinfo.Version(version), flags, []*cli.Command{
+	return command.NewApp(buildinfo.Version(version), remote.GlobalFlags(), []*cli.Command{
 		runcmd.Submit(now),
 		runcmd.Run(now),
 		runcmd.Alloc(now),

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
@@ -283,7 +284,7 @@ func (k *checker) limits() {
 func (k *checker) seeds() {
 	for i, seed := range k.Seeds {
 		key := "plugin." + seed.Name
-		if !seedName.MatchString(seed.Name) {
+		if !seedName().MatchString(seed.Name) {
 			k.addf(key, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", seed.Name)
 		}
 		if slices.ContainsFunc(k.Seeds[:i], func(s Seed) bool { return s.Name == seed.Name }) {
@@ -298,7 +299,9 @@ func (k *checker) seeds() {
 	}
 }
 
-var seedName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var seedName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+})
 
 // withoutSockets leaves out the addresses that are a Unix socket's, "unix:/path".
 func withoutSockets(list []string) []string {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -95,11 +96,13 @@ type injection struct {
 	ask func(address string, p transport.Purpose, h transport.Hello) (transport.Reply, error)
 }
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var validName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+})
 
 // withDefaults returns the configuration completed, or an error of kind Invalid.
 func (c Config) withDefaults() (Config, error) {
-	if !validName.MatchString(c.Name) {
+	if !validName().MatchString(c.Name) {
 		return c, core.Errorf(core.Invalid, `invalid controller name %q: use 1 to 63 letters, digits, ".", "_" or "-"`, c.Name)
 	}
 	if c.Encode == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -22,11 +23,15 @@ const (
 const maxGrants = 16
 
 var (
-	pluginName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+	pluginName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+	})
 	// semver is the expression that semver.org recommends, without its groups.
-	semver = regexp.MustCompile(`^(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)` +
-		`(?:-(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?` +
-		`(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$`)
+	semver = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)` +
+			`(?:-(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?` +
+			`(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$`)
+	})
 )
 
 // parseManifest reads how a guest describes itself. Fields that this version does not
@@ -47,9 +52,9 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 		return m, fmt.Errorf("the manifest declares ABI %d, this controller supports ABI %d", m.ABI, abi.Major)
 	case workExport[m.Kind] == "":
 		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check or admission", shorten(m.Kind))
-	case !pluginName.MatchString(m.Name):
+	case !pluginName().MatchString(m.Name):
 		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'", shorten(m.Name))
-	case len(m.Version) > 64 || !semver.MatchString(m.Version):
+	case len(m.Version) > 64 || !semver().MatchString(m.Version):
 		return m, fmt.Errorf("the version %q is not a semantic version such as 1.0.0", shorten(m.Version))
 	case len(m.Description) > maxDescription:
 		return m, fmt.Errorf("description too long: %d bytes, the limit is %d", len(m.Description), maxDescription)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"text/template"
 
 	"golang.org/x/mod/modfile"
@@ -37,7 +38,9 @@ type Module struct {
 var templates embed.FS
 
 // pluginName is what core/plugin takes from a manifest.
-var pluginName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var pluginName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+})
 
 // New writes the module into a directory that it makes, or that is empty. What it writes
 // builds with its language's toolchain alone, and its test passes.
@@ -45,7 +48,7 @@ func New(dir string, m Module) error {
 	if !m.Kind.Known() {
 		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use policy, check or admission", m.Kind)
 	}
-	if !pluginName.MatchString(m.Name) {
+	if !pluginName().MatchString(m.Name) {
 		return core.Errorf(core.Invalid, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", m.Name)
 	}
 	if err := m.findSDK(); err != nil {

@@ -38,6 +38,9 @@ func StaleFlag() cli.Flag {
 	}
 }
 
+// GlobalFlags returns the flags that may precede a command's name.
+func GlobalFlags() []cli.Flag { return []cli.Flag{AddressFlag(), PatienceFlag(), command.JSONFlag()} }
+
 // Flags returns a command's own flags followed by --address and --patience.
 func Flags(own ...cli.Flag) []cli.Flag {
 	return append(own, AddressFlag(), PatienceFlag())

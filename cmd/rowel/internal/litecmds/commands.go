@@ -1,0 +1,106 @@
+// Package litecmds lists the commands of rowel-lite. They start often, so both programs construct only those that a
+// command line needs.
+package litecmds
+
+import (
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/clustercmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacct"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sdiag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/seff"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sprio"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
+	"github.com/rowelhq/rowel/core"
+)
+
+// Set constructs the commands.
+type Set struct {
+	Now        command.Clock
+	FormatSpec func(*core.ClusterSpec) []byte // see [scontrol.Command]
+}
+
+// entry is a command that is not constructed yet.
+type entry struct {
+	name, alias string
+	build       func() *cli.Command
+}
+
+func (s Set) timed(build func(command.Clock) *cli.Command) func() *cli.Command {
+	return func() *cli.Command { return build(s.Now) }
+}
+
+func (s Set) entries() []entry {
+	return []entry{
+		{"submit", "sbatch", s.timed(runcmd.Submit)},
+		{"run", "srun", s.timed(runcmd.Run)},
+		{"alloc", "salloc", s.timed(runcmd.Alloc)},
+
+		{"shim", "", runcmd.Shim},
+		{"host", "", runcmd.Host},
+		{"contain", "", runcmd.Contain},
+		{"task", "", runcmd.Task},
+		{"receive-file", "", runcmd.ReceiveFile},
+
+		{"squeue", "", s.timed(squeue.Command)},
+		{"scontrol", "", func() *cli.Command { return scontrol.Command(s.Now, s.FormatSpec) }},
+		{"scancel", "", scancel.Command},
+		{"sinfo", "", s.timed(sinfo.Command)},
+		{"sacct", "", s.timed(sacct.Command)},
+		{"sstat", "", sstat.Command},
+		{"seff", "", s.timed(seff.Command)},
+		{"sprio", "", sprio.Command},
+		{"sshare", "", sshare.Command},
+		{"sacctmgr", "", s.timed(sacctmgr.Command)},
+		{"sdiag", "", s.timed(sdiag.Command)},
+		{"sbcast", "", runcmd.Broadcast},
+		{"sattach", "", runcmd.Sattach},
+
+		{"version", "", command.Version},
+	}
+}
+
+// ofScontrol returns the commands that scontrol runs to make a change.
+func (s Set) ofScontrol() []*cli.Command {
+	return []*cli.Command{
+		jobcmd.Hold(), jobcmd.Release(), jobcmd.Requeue(), jobcmd.Suspend(), jobcmd.Resume(), jobcmd.Update(s.Now),
+		clustercmd.Node(s.Now), clustercmd.Partition(),
+	}
+}
+
+// All returns every command of rowel-lite.
+func (s Set) All() []*cli.Command {
+	commands := s.ofScontrol()
+	for _, e := range s.entries() {
+		commands = append(commands, e.build())
+	}
+	return append(commands, command.Help())
+}
+
+// For returns the commands that the words after the program name need, or nil if the first word does not tell.
+func (s Set) For(words []string) []*cli.Command {
+	if len(words) == 0 || words[0] == "" {
+		return nil
+	}
+	for _, e := range s.entries() {
+		if words[0] != e.name && words[0] != e.alias {
+			continue
+		}
+		if e.name == "scontrol" && (len(words) < 2 || !slices.Contains([]string{"show", "ping"}, words[1])) {
+			return append(s.ofScontrol(), e.build())
+		}
+		return []*cli.Command{e.build()}
+	}
+	return nil
+}

@@ -1,0 +1,18 @@
+package litecmds
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestEntriesHaveTheNamesOfTheirCommands(t *testing.T) {
+	set := Set{Now: time.Now}
+	for _, e := range set.entries() {
+		for _, name := range e.build().Names() {
+			if commands := set.For([]string{name}); commands == nil || !slices.Contains(commands[len(commands)-1].Names(), e.name) {
+				t.Errorf("%s does not select the entry %s", name, e.name)
+			}
+		}
+	}
+}
