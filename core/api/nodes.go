@@ -29,6 +29,15 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 				return &wire.ListNodesResponse{Loads: s.loads()}, nil
 			}
 			answer := &wire.ListNodesResponse{}
+			if len(q.GetNames()) > 0 {
+				view := s.config.View()
+				for _, name := range slices.Compact(slices.Sorted(slices.Values(q.GetNames()))) {
+					if node := view.Node(name); node != nil {
+						answer.Nodes = append(answer.Nodes, wire.FromNode(node))
+					}
+				}
+				return answer, nil
+			}
 			for node := range s.config.View().Nodes() {
 				answer.Nodes = append(answer.Nodes, wire.FromNode(node))
 			}

@@ -22,7 +22,7 @@ const (
 // batcher combines concurrent submissions to one controller into one request, like group commit: under load, requests
 // cost more than the disk. A lone submission is sent at once. Each submission gets its own result.
 type batcher struct {
-	jobs wireconnect.JobServiceClient
+	jobs func() wireconnect.JobServiceClient
 
 	mu       sync.Mutex
 	inFlight int             // guarded by mu
@@ -62,7 +62,7 @@ func (b *batcher) submit(ctx context.Context, request *wire.SubmitRequest) (*wir
 }
 
 func (b *batcher) sendOne(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
-	response, err := b.jobs.Submit(ctx, connect.NewRequest(request))
+	response, err := b.jobs().Submit(ctx, connect.NewRequest(request))
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (b *batcher) sendBatch(batch []*queuedSubmit) bool {
 	for i, item := range batch {
 		request.Requests[i] = item.request
 	}
-	response, err := b.jobs.SubmitEach(ctx, connect.NewRequest(request))
+	response, err := b.jobs().SubmitEach(ctx, connect.NewRequest(request))
 	switch kind := core.KindOf(rpc.FromStatus(err)); {
 	case err == nil && len(response.Msg.GetOutcomes()) != len(batch):
 		return false

@@ -44,7 +44,7 @@ func (c *Client) Remote() bool {
 
 // endpoint is the connection to one controller, with its submission queue.
 type endpoint struct {
-	*rpc.Conn
+	*rpc.LazyConn
 	batcher *batcher
 }
 
@@ -61,7 +61,7 @@ func New(addresses []string, options ...Option) (*Client, error) {
 	}
 	c := &Client{retryTimeout: cmp.Or(o.RetryTimeout, DefaultRetryTimeout)}
 	for _, address := range addresses {
-		conn, err := rpc.NewConn(address, o)
+		conn, err := rpc.NewLazyConn(address, o)
 		if err != nil {
 			return nil, err
 		}

@@ -19,7 +19,7 @@ func (c *Client) Cancel(ctx context.Context, jobs core.JobSelection) (core.Contr
 	}
 	request := &wire.CancelRequest{Refs: wire.FromJobRefs(jobs.Refs), Filter: filter}
 	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		response, err := e.Jobs.Cancel(ctx, connect.NewRequest(request))
+		response, err := e.Jobs().Cancel(ctx, connect.NewRequest(request))
 		if err != nil {
 			return nil, err
 		}
@@ -36,7 +36,7 @@ func (c *Client) Hold(ctx context.Context, jobs core.JobSelection, releasable bo
 	}
 	request := &wire.HoldRequest{Jobs: selection, Releasable: releasable}
 	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Hold(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Hold(ctx, connect.NewRequest(request)))
 	})
 }
 
@@ -48,7 +48,7 @@ func (c *Client) Release(ctx context.Context, jobs core.JobSelection) (core.Cont
 	}
 	request := &wire.ReleaseRequest{Jobs: selection}
 	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Release(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Release(ctx, connect.NewRequest(request)))
 	})
 }
 
@@ -61,7 +61,7 @@ func (c *Client) Requeue(ctx context.Context, jobs core.JobSelection, hold bool)
 	}
 	request := &wire.RequeueRequest{Jobs: selection, Hold: hold}
 	return c.control(ctx, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Requeue(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Requeue(ctx, connect.NewRequest(request)))
 	})
 }
 
@@ -73,7 +73,7 @@ func (c *Client) SuspendJobs(ctx context.Context, jobs core.JobSelection) (core.
 	}
 	request := &wire.SuspendJobsRequest{Jobs: selection}
 	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Suspend(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Suspend(ctx, connect.NewRequest(request)))
 	})
 }
 
@@ -85,7 +85,7 @@ func (c *Client) ResumeJobs(ctx context.Context, jobs core.JobSelection) (core.C
 	}
 	request := &wire.ResumeJobsRequest{Jobs: selection}
 	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Resume(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Resume(ctx, connect.NewRequest(request)))
 	})
 }
 
@@ -97,7 +97,7 @@ func (c *Client) Signal(ctx context.Context, jobs core.JobSelection, signal int3
 	}
 	request := &wire.SignalJobsRequest{Jobs: selection, Signal: signal, Scope: scope}
 	return c.control(ctx, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Signal(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Signal(ctx, connect.NewRequest(request)))
 	})
 }
 
@@ -112,7 +112,7 @@ func (c *Client) Update(ctx context.Context, jobs core.JobSelection, changes cor
 		return core.Controlled{}, err
 	}
 	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs.Update(ctx, connect.NewRequest(request)))
+		return message(e.Jobs().Update(ctx, connect.NewRequest(request)))
 	})
 }
 

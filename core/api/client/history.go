@@ -40,7 +40,7 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 		Attempts: f.Attempts, Archive: f.Archive,
 	}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs.History(ctx, connect.NewRequest(request))
+		response, err := e.Jobs().History(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire.ReportResponse, error) {
 	var report *wire.ReportResponse
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs.Report(ctx, connect.NewRequest(request))
+		response, err := e.Jobs().Report(ctx, connect.NewRequest(request))
 		if err == nil {
 			report = response.Msg
 		}
@@ -68,7 +68,7 @@ func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire
 // last one. It reads the connected controller's own history. Controllers use it to fill gaps in theirs.
 func (c *Client) Ended(ctx context.Context, after core.HistoryCursor, limit int) (jobs []*core.Job, last core.HistoryCursor, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs.Ended(ctx, connect.NewRequest(&wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}))
+		response, err := e.Jobs().Ended(ctx, connect.NewRequest(&wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err
 		}

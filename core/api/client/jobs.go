@@ -90,7 +90,7 @@ func (c *Client) listJobs(ctx context.Context, f JobFilter, summary bool) ([]*co
 	}
 	var jobs []*core.Job
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs.List(ctx, connect.NewRequest(request))
+		response, err := e.Jobs().List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.
 	)
 	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale}
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs.Get(ctx, connect.NewRequest(request))
+		response, err := e.Jobs().Get(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -131,7 +131,7 @@ func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error)
 	for {
 		var response *connect.Response[wire.WaitResponse]
 		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
-			response, err = e.Jobs.Wait(ctx, connect.NewRequest(request))
+			response, err = e.Jobs().Wait(ctx, connect.NewRequest(request))
 			return err
 		})
 		if err != nil {
@@ -151,7 +151,7 @@ func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStr
 	for {
 		before := request.GetStdoutOffset() + request.GetStderrOffset()
 		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Jobs.Logs(ctx, connect.NewRequest(request))
+			stream, err := e.Jobs().Logs(ctx, connect.NewRequest(request))
 			if err != nil {
 				return err
 			}

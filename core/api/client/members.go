@@ -15,7 +15,7 @@ import (
 // contacts with. A stale read is less complete: only the leader tracks replication.
 func (c *Client) Members(ctx context.Context, stale bool) (members []*wire.MemberStatus, at time.Time, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Members.List(ctx, connect.NewRequest(&wire.ListMembersRequest{Stale: stale}))
+		response, err := e.Members().List(ctx, connect.NewRequest(&wire.ListMembersRequest{Stale: stale}))
 		if err == nil {
 			members, at = response.Msg.GetMembers(), response.Msg.GetAt().AsTime()
 		}
@@ -28,7 +28,7 @@ func (c *Client) Members(ctx context.Context, stale bool) (members []*wire.Membe
 func (c *Client) AddMember(ctx context.Context, raftAddress string) (*wire.MemberStatus, error) {
 	var member *wire.MemberStatus
 	err := c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Members.Add(ctx, connect.NewRequest(&wire.AddMemberRequest{RaftAddress: raftAddress}))
+		response, err := e.Members().Add(ctx, connect.NewRequest(&wire.AddMemberRequest{RaftAddress: raftAddress}))
 		if err == nil {
 			member = response.Msg.GetMember()
 		}
@@ -40,7 +40,7 @@ func (c *Client) AddMember(ctx context.Context, raftAddress string) (*wire.Membe
 // PromoteMember makes a controller a voter. The server is its name, ID or Raft address.
 func (c *Client) PromoteMember(ctx context.Context, server string) error {
 	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Members.Promote(ctx, connect.NewRequest(&wire.PromoteMemberRequest{Server: server}))
+		_, err := e.Members().Promote(ctx, connect.NewRequest(&wire.PromoteMemberRequest{Server: server}))
 		return err
 	})
 }
@@ -48,7 +48,7 @@ func (c *Client) PromoteMember(ctx context.Context, server string) error {
 // DemoteMember makes a controller a non-voter. The server is its name, ID or Raft address.
 func (c *Client) DemoteMember(ctx context.Context, server string) error {
 	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Members.Demote(ctx, connect.NewRequest(&wire.DemoteMemberRequest{Server: server}))
+		_, err := e.Members().Demote(ctx, connect.NewRequest(&wire.DemoteMemberRequest{Server: server}))
 		return err
 	})
 }
@@ -58,7 +58,7 @@ func (c *Client) DemoteMember(ctx context.Context, server string) error {
 func (c *Client) RemoveMember(ctx context.Context, server string) error {
 	maybeApplied := false
 	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Members.Remove(ctx, connect.NewRequest(&wire.RemoveMemberRequest{Server: server}))
+		_, err := e.Members().Remove(ctx, connect.NewRequest(&wire.RemoveMemberRequest{Server: server}))
 		kind := core.KindOf(rpc.FromStatus(err))
 		if maybeApplied && kind == core.NotFound {
 			return nil
@@ -72,7 +72,7 @@ func (c *Client) RemoveMember(ctx context.Context, server string) error {
 // the new leader's name.
 func (c *Client) TransferLeadership(ctx context.Context, server string) (leader string, err error) {
 	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Members.Transfer(ctx, connect.NewRequest(&wire.TransferLeadershipRequest{Server: server}))
+		response, err := e.Members().Transfer(ctx, connect.NewRequest(&wire.TransferLeadershipRequest{Server: server}))
 		if err == nil {
 			leader = response.Msg.GetLeader()
 		}
@@ -85,7 +85,7 @@ func (c *Client) TransferLeadership(ctx context.Context, server string) (leader 
 func (c *Client) Status(ctx context.Context) (*wire.StatusResponse, error) {
 	var status *wire.StatusResponse
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Cluster.Status(ctx, connect.NewRequest(&wire.StatusRequest{}))
+		response, err := e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{}))
 		if err == nil {
 			status = response.Msg
 		}

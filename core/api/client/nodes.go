@@ -16,13 +16,36 @@ func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 	return nodes, err
 }
 
+// NodesByName returns those of the named nodes that exist.
+func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*core.Node, error) {
+	var nodes []*core.Node
+	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Names: names}))
+		if err == nil {
+			nodes, err = toNodes(response.Msg.GetNodes())
+		}
+		return err
+	})
+	listed := make(map[string]*core.Node, len(nodes)) // an older controller lists all
+	for _, node := range nodes {
+		listed[node.Name] = node
+	}
+	found := make(map[string]*core.Node, len(names))
+	for _, name := range names {
+		if node := listed[name]; node != nil {
+			found[name] = node
+		}
+	}
+	return found, err
+}
+
 // NodesAndCertificates lists all nodes and the certificates of all agents, including those of login nodes. Both are
 // sorted by name.
 func (c *Client) NodesAndCertificates(
 	ctx context.Context, stale bool,
 ) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes.List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
+		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -49,7 +72,7 @@ type NodeDetail struct {
 func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail, error) {
 	var detail *NodeDetail
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes.Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
+		response, err := e.Nodes().Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -77,7 +100,7 @@ func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail
 // Drain stops new jobs from starting on the named nodes. Running jobs continue.
 func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
 	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Nodes.Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
+		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
 		return err
 	})
 }
@@ -85,7 +108,7 @@ func (c *Client) Drain(ctx context.Context, names []string, reason string) error
 // Resume returns drained nodes to service. The notes are messages for the operator.
 func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes.Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
+		response, err := e.Nodes().Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
 		if err == nil {
 			notes = response.Msg.GetNotes()
 		}
@@ -98,7 +121,7 @@ func (c *Client) Resume(ctx context.Context, names []string) (notes []string, er
 // The notes are messages for the operator.
 func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (notes []string, err error) {
 	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.NodeAdmin.Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
+		response, err := message(e.NodeAdmin().Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
 		notes = response.GetNotes()
 		return err
 	})

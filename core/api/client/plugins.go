@@ -21,7 +21,7 @@ import (
 func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, progress func(int)) (plugin *core.Plugin, duplicate bool, err error) {
 	header := &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := rpc.ModuleUpload.Send(e.Plugins.Install(ctx), header, module, progress)
+		response, err := rpc.ModuleUpload.Send(e.Plugins().Install(ctx), header, module, progress)
 		if err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signa
 // RemovePlugin uninstalls a plugin that is not active.
 func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
 	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Plugins.Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
+		_, err := e.Plugins().Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
 		return err
 	})
 }
@@ -48,7 +48,7 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
 	}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins.Activate(ctx, connect.NewRequest(request))
+		response, err := e.Plugins().Activate(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 // DeactivatePlugin removes a plugin from its slot. The partition applies to policies only.
 func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) error {
 	return c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Plugins.Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
+		_, err := e.Plugins().Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
 		return err
 	})
 }
@@ -71,7 +71,7 @@ func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) e
 // effect, or nil if the slot is empty.
 func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (activation *core.Activation, err error) {
 	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins.Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
+		response, err := e.Plugins().Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
 		if err != nil || response.Msg.GetActivation() == nil {
 			return err
 		}
@@ -84,7 +84,7 @@ func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (ac
 // ResetPlugin closes a plugin's circuit breaker wherever the plugin runs.
 func (c *Client) ResetPlugin(ctx context.Context, name string) error {
 	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Plugins.Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
+		_, err := e.Plugins().Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
 		return err
 	})
 }
@@ -101,7 +101,7 @@ func toActivation(message *wire.Activation) (*core.Activation, error) {
 func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 	var list *PluginList
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins.List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
+		response, err := e.Plugins().List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList, error) {
 	var list *PluginList
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins.Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
+		response, err := e.Plugins().Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
 		if err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList,
 func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*core.PluginEvent, error) {
 	var events []*core.PluginEvent
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins.History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
+		response, err := e.Plugins().History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err
 		}
@@ -190,7 +190,7 @@ func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, 
 	var packed bytes.Buffer
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		packed.Reset()
-		stream, err := e.Plugins.Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
+		stream, err := e.Plugins().Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ import (
 func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
 	var explanation core.Explanation
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs.Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
+		response, err := message(e.Jobs().Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
 		if err == nil {
 			explanation, err = wire.ToExplanation(response)
 		}
@@ -30,7 +30,7 @@ func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation
 func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (forecast core.Explanation, notes []string, err error) {
 	request := &wire.SubmitRequest{TestOnly: true, Options: givenOptions(*job), Jobs: []*wire.Submission{wire.FromSubmission(job)}}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs.Submit(ctx, connect.NewRequest(request)))
+		response, err := message(e.Jobs().Submit(ctx, connect.NewRequest(request)))
 		if err == nil {
 			notes = response.GetNotes()
 			forecast, err = wire.ToExplanation(response.GetForecast())
@@ -44,7 +44,7 @@ func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (fore
 func (c *Client) Expected(ctx context.Context) ([]core.ExpectedStart, error) {
 	var starts []core.ExpectedStart
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs.Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
+		response, err := message(e.Jobs().Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []
 		request.Ids = append(request.Ids, uint64(id))
 	}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs.Priorities(ctx, connect.NewRequest(request)))
+		response, err := message(e.Jobs().Priorities(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
 		}
@@ -103,7 +103,7 @@ func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []
 func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, error) {
 	var shares []cluster.FairShare
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Spec.Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
+		response, err := message(e.Spec().Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (c *Client) RecordCycles(ctx context.Context, started func() error, each fu
 	for {
 		received := false
 		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Cycles.Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{}))
+			stream, err := e.Cycles().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{}))
 			if err != nil {
 				return err
 			}
@@ -166,7 +166,7 @@ func (c *Client) RecordCycles(ctx context.Context, started func() error, each fu
 func (c *Client) ShadowReport(ctx context.Context) (core.ShadowReport, error) {
 	var report core.ShadowReport
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins.ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
+		response, err := e.Plugins().ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
 		if err != nil {
 			return err
 		}

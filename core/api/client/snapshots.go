@@ -17,7 +17,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size i
 	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		from, err := e.Snapshots.Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
+		from, err := e.Snapshots().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o Restore
 	var restored core.Restored
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
 	err := c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
-		response, err := rpc.SnapshotUpload.Send(e.Snapshots.Restore(ctx), header, snapshot, progress)
+		response, err := rpc.SnapshotUpload.Send(e.Snapshots().Restore(ctx), header, snapshot, progress)
 		if err != nil {
 			return err
 		}

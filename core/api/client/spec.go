@@ -26,7 +26,7 @@ func (c *Client) SlurmSettings(ctx context.Context) (core.SlurmSettings, error) 
 
 func (c *Client) spec(ctx context.Context, q *wire.GetSpecRequest) (spec *core.ClusterSpec, index uint64, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec.Get(ctx, connect.NewRequest(q))
+		response, err := e.Spec().Get(ctx, connect.NewRequest(q))
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (c *Client) ReplaceSpec(ctx context.Context, spec *core.ClusterSpec, seen u
 	}
 	var replaced core.SpecReplaced
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec.Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{
+		response, err := e.Spec().Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{
 			Spec: text, Seen: seen, DryRun: dryRun, FeatureLevel: wire.FeatureLevel,
 		}))
 		if err == nil {
@@ -70,7 +70,7 @@ type LimitUsage struct {
 func (c *Client) Limits(ctx context.Context, stale bool) ([]LimitUsage, error) {
 	var limits []LimitUsage
 	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec.Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale}))
+		response, err := e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}

@@ -39,7 +39,7 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 		for more := true; more; more = request.From != nil {
 			var page *wire.ListStepsResponse
 			err := c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
-				page, err = message(e.Steps.List(ctx, connect.NewRequest(request)))
+				page, err = message(e.Steps().List(ctx, connect.NewRequest(request)))
 				return unlessUnimplemented(err)
 			})
 			if err != nil {
@@ -69,7 +69,7 @@ func (c *Client) SignalStep(
 	}
 	request := &wire.SignalStepRequest{Jobs: selection, Step: uint32(step), Signal: signal}
 	return c.control(ctx, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		response, err := message(e.Steps.Signal(ctx, connect.NewRequest(request)))
+		response, err := message(e.Steps().Signal(ctx, connect.NewRequest(request)))
 		if connect.CodeOf(err) == connect.CodeUnimplemented {
 			return nil, core.Errorf(core.Conflict, "job steps are not supported by this controller: upgrade it")
 		}
@@ -84,7 +84,7 @@ func (c *Client) EndedSteps(
 	request := &wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}
 	var response *wire.EndedStepsResponse
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
-		response, err = message(e.Steps.Ended(ctx, connect.NewRequest(request)))
+		response, err = message(e.Steps().Ended(ctx, connect.NewRequest(request)))
 		return unlessUnimplemented(err)
 	})
 	for _, m := range response.GetBatches() {

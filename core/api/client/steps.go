@@ -28,7 +28,7 @@ func (c *Client) OpenStepLinks(
 ) (links *wire.OpenStepLinksResponse, err error) {
 	request := &wire.OpenStepLinksRequest{Job: uint64(job), Attempt: attempt, Key: key}
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
-		links, err = message(e.StepLinks.Open(ctx, connect.NewRequest(request)))
+		links, err = message(e.StepLinks().Open(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return links, err
@@ -64,7 +64,7 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 	startSending := sync.OnceFunc(func() { go w.send(ctx) })
 	for {
 		err := w.client.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Jobs.FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
+			stream, err := e.Jobs().FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
 			if err != nil {
 				return err
 			}
@@ -108,7 +108,7 @@ func (w *StepWay) send(ctx context.Context) {
 		}
 		bounded, cancel := context.WithTimeout(ctx, postTimeout)
 		_ = w.client.call(bounded, true, func(ctx context.Context, e *endpoint) error { // senders retransmit
-			_, err := e.Jobs.PostSteps(ctx, connect.NewRequest(request))
+			_, err := e.Jobs().PostSteps(ctx, connect.NewRequest(request))
 			return err
 		})
 		cancel()

@@ -69,6 +69,23 @@ func setDefaults(c *cli.Command) {
 	for _, sub := range c.Subcommands {
 		setDefaults(sub)
 	}
+	if before := c.Before; c.Subcommands == nil {
+		c.Before = func(c *cli.Context) error {
+			hideFlagDefinitions(c)
+			if before == nil {
+				return nil
+			}
+			return before(c)
+		}
+	}
+}
+
+// hideFlagDefinitions makes c.IsSet fast once the flags are parsed. For an unset flag, urfave runs a regular expression
+// over the names of all flags to look for EnvVars and FilePath, which Rowel's flags do not use.
+func hideFlagDefinitions(c *cli.Context) {
+	parsed := *c.Command
+	parsed.Flags = nil
+	c.Command = &parsed
 }
 
 // Name returns the running command's name for error messages, such as "node drain".

@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -22,11 +23,7 @@ func jobVariables(ctx context.Context, client *api.Client, job *core.Job, submit
 		return err
 	})
 	group.Go(func() error {
-		nodes, err := client.Nodes(ctx, false)
-		byName := make(map[string]*core.Node, len(nodes))
-		for _, node := range nodes {
-			byName[node.Name] = node
-		}
+		byName, err := client.NodesByName(ctx, view.PlacementNodes(job))
 		for _, placement := range job.Placements {
 			node := byName[placement.Node]
 			if node == nil {

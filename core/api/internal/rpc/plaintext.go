@@ -11,8 +11,8 @@ import (
 
 // RequiresTLS reports whether the last request failed because it was sent in plaintext to a TLS port. A TLS server
 // closes such a connection without a reply, so after that RequiresTLS connects again to look for a handshake.
-func (c *Conn) RequiresTLS(ctx context.Context) bool {
-	if !c.hungUp.Load() {
+func (e *endpoint) RequiresTLS(ctx context.Context) bool {
+	if !e.hungUp.Load() {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
@@ -22,7 +22,7 @@ func (c *Conn) RequiresTLS(ctx context.Context) bool {
 		InsecureSkipVerify: true, // the handshake is always aborted
 		VerifyConnection:   func(tls.ConnectionState) error { return answered },
 	}}
-	_, err := probe.DialContext(ctx, "tcp", strings.TrimPrefix(c.baseURL, "http://"))
+	_, err := probe.DialContext(ctx, "tcp", strings.TrimPrefix(e.baseURL, "http://"))
 	return errors.Is(err, answered)
 }
 

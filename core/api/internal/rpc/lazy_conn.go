@@ -1,0 +1,73 @@
+package rpc
+
+import (
+	"strings"
+	"sync"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// maxListBytes bounds a list of jobs after decompression. Compressed, it is within MaxMessageBytes.
+const maxListBytes = 1 << 30
+
+// LazyConn is a Conn that creates each generated client on first use. Creating all takes a tenth of a short command.
+type LazyConn struct {
+	*endpoint
+	Jobs         func() wireconnect.JobServiceClient
+	Steps        func() wireconnect.StepServiceClient
+	Nodes        func() wireconnect.NodeServiceClient
+	NodeAdmin    func() wireconnect.NodeAdminServiceClient
+	Cluster      func() wireconnect.ClusterServiceClient
+	Agents       func() wireconnect.AgentServiceClient
+	Plugins      func() wireconnect.PluginServiceClient
+	Members      func() wireconnect.MemberServiceClient
+	Snapshots    func() wireconnect.SnapshotServiceClient
+	Cycles       func() wireconnect.CycleServiceClient
+	Data         func() wireconnect.DataServiceClient
+	StepLinks    func() wireconnect.StepLinkServiceClient
+	Spec         func() wireconnect.SpecServiceClient
+	Access       func() wireconnect.AccessServiceClient
+	Certificates func() wireconnect.CertificateServiceClient
+}
+
+// NewLazyConn is like [NewConn].
+func NewLazyConn(address string, o Options) (*LazyConn, error) {
+	e, err := newEndpoint(strings.TrimSpace(address), o)
+	if err != nil {
+		return nil, err
+	}
+	options := connect.WithClientOptions(
+		connect.WithInterceptors(newCredentials(e.token)),
+		connect.WithReadMaxBytes(MaxMessageBytes),
+		connect.WithSendMaxBytes(MaxMessageBytes),
+	)
+	// Compressing recorded cycles would take CPU time from the leader's scheduler.
+	uncompressed := connect.WithAcceptCompression("gzip", nil, nil)
+	return &LazyConn{
+		endpoint:  e,
+		Jobs:      lazily(wireconnect.NewJobServiceClient, e, options, connect.WithReadMaxBytes(maxListBytes)),
+		Steps:     lazily(wireconnect.NewStepServiceClient, e, options),
+		Nodes:     lazily(wireconnect.NewNodeServiceClient, e, options),
+		NodeAdmin: lazily(wireconnect.NewNodeAdminServiceClient, e, options),
+		Cluster:   lazily(wireconnect.NewClusterServiceClient, e, options),
+		Agents:    lazily(wireconnect.NewAgentServiceClient, e, options),
+		Plugins:   lazily(wireconnect.NewPluginServiceClient, e, options),
+		Members:   lazily(wireconnect.NewMemberServiceClient, e, options),
+		Snapshots: lazily(wireconnect.NewSnapshotServiceClient, e, options),
+		Data:      lazily(wireconnect.NewDataServiceClient, e, options, uncompressed),
+		Cycles:    lazily(wireconnect.NewCycleServiceClient, e, options, uncompressed),
+		StepLinks: lazily(wireconnect.NewStepLinkServiceClient, e, options),
+		Spec:      lazily(wireconnect.NewSpecServiceClient, e, options),
+		Access:    lazily(wireconnect.NewAccessServiceClient, e, options),
+
+		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
+	}, nil
+}
+
+func lazily[C any](
+	create func(connect.HTTPClient, string, ...connect.ClientOption) C, e *endpoint, options ...connect.ClientOption,
+) func() C {
+	return sync.OnceValue(func() C { return create(e.client, e.baseURL, options...) })
+}
