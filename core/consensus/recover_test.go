@@ -169,7 +169,7 @@ func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := plan(t, one.cfg.DataDir)
-	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), others[0].cfg.Name+" at "+others[0].cfg.Advertise+" answers") {
+	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), others[0].cfg.Name+" at "+others[0].cfg.Advertise+" is running") {
 		t.Errorf("plan: %v", err)
 	}
 	others[0].close()

@@ -51,7 +51,7 @@ func TestEachKindOfBadGuestIsAFaultOfItsKind(t *testing.T) {
 		cause string
 	}{
 		"panic":             {seedPanic, FaultTrap, "panic: it  [31mhurts at main.go:"},
-		"exit 0":            {seedExit, FaultExit, "exit code 0"},
+		"exit 0":            {seedExit, FaultExit, "exited with code 0"},
 		"3 GiB at once":     {seedGrab, FaultMemory, "memory limit of 128 MiB"},
 		"its own memory":    {seedScribble, FaultTrap, ""},
 		"node that is not":  {seedNoSuchNode, FaultMalformed, "names node 4000000000 of 2"},
