@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -46,7 +48,7 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 			keep(job)
 		}
 		if len(q.GetStates()) == 0 || slices.Contains(q.GetStates(), wire.FromState(core.JobPending)) {
-			for job := range view.Pending() {
+			for job := range pendingOf(view, q.GetUsers()) {
 				keep(job)
 			}
 		}
@@ -64,6 +66,22 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	found = weighed(view.Priorities(time.Now()), found)
 	slices.SortFunc(found, queueOrder)
 	return &wire.ListJobsResponse{Jobs: sight.show(found), Index: view.Index()}, nil
+}
+
+// pendingOf yields the pending jobs of some users, or of all if none is named.
+func pendingOf(view *state.View, users []string) iter.Seq[*core.Job] {
+	if len(users) == 0 {
+		return view.Pending()
+	}
+	return func(yield func(*core.Job) bool) {
+		for _, user := range slices.Compact(slices.Sorted(slices.Values(users))) {
+			for job := range view.PendingOf(user) {
+				if !yield(job) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // queueOrder puts running jobs first, then pending ones by priority, then finished ones.

@@ -159,19 +159,18 @@ func cyclePhases(c *Controller) map[string]float64 {
 	}
 }
 
-// queueByPartition looks at every job that is not over: a tenth of a second for a million,
-// which no call waits for.
 func queueByPartition(c *Controller) map[string]float64 {
 	view, values := c.store.View(), make(map[string]float64)
 	for _, partition := range view.Rules().Spec().Partitions {
 		values[partition.Name+labelSeparator+core.JobPending.String()] = 0
 		values[partition.Name+labelSeparator+core.JobRunning.String()] = 0
 	}
-	for job := range view.Pending() {
-		values[job.Spec.Partition+labelSeparator+job.State.String()] += float64(max(1, job.ArrayPending.Len()))
-	}
-	for job := range view.Allocated() {
-		values[job.Spec.Partition+labelSeparator+job.State.String()]++
+	for partition, counts := range view.QueuedByPartition() {
+		for state, n := range counts {
+			if n > 0 {
+				values[partition+labelSeparator+core.JobState(state).String()] = float64(n)
+			}
+		}
 	}
 	return values
 }

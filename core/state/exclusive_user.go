@@ -15,6 +15,9 @@ func ownerKeys(j *core.Job) []named {
 	return nodeKeys(j)
 }
 
+// HasOwnedNodes reports whether any job with --exclusive=user holds resources.
+func (v *View) HasOwnedNodes() bool { return v.tables.jobs.owners.tree.Len() > 0 }
+
 // conflictingJob returns a job of another user that keeps a job off a node, or nil. It ignores the jobs for which
 // leaves returns true. Jobs with --exclusive=user must not be staged, and for such a job nothing may be.
 func (e *entry) conflictingJob(spec *core.JobSpec, node string, leaves func(*core.Job) bool) *core.Job {

@@ -24,6 +24,7 @@ type orderedSet[T any] interface {
 	Ascend(from T, yield func(T) bool)
 	Scan(yield func(T) bool)
 	Reverse(yield func(T) bool)
+	Len() int
 	clone() orderedSet[T]
 }
 

@@ -59,6 +59,7 @@ func compareWithModel(t *testing.T, m *model, v *View) {
 func checkInvariants(t *testing.T, v *View) {
 	t.Helper()
 	jobs := slices.Collect(v.Jobs())
+	checkQueueIndexes(t, v, jobs)
 	var counts Counts
 	held := map[string]core.Resources{}
 	unfinished := map[core.JobID]uint32{}

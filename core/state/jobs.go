@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -17,6 +18,9 @@ type jobTable struct {
 	owners   index[named, core.Job]  // likewise, those with --exclusive=user
 	modified index[pair, core.Job]   // last change, then ID
 	ended    index[pair, core.Job]   // jobs that are over: when, then ID
+	users    index[pair, core.Job]   // pending jobs: a hash of the user's name, then ID
+
+	queued index[string, Counts] // of unfinished jobs, by partition
 
 	// Jobs that are not over by user and name, in the order of submission: a hash of both,
 	// the PayloadID, then the ID.
@@ -35,6 +39,8 @@ func newJobTable() jobTable {
 		owners:   newIndex[named, core.Job](named.less),
 		modified: newIndex[pair, core.Job](pair.less),
 		ended:    newIndex[pair, core.Job](pair.less),
+		users:    newIndex[pair, core.Job](pair.less),
+		queued:   newIndex[string, Counts](cmp.Less[string]),
 		names:    newIndex[triple, core.Job](triple.less),
 		waiting:  newIndex[triple, core.Job](triple.less),
 	}
@@ -45,6 +51,7 @@ func (t jobTable) copied() jobTable {
 		ids: t.ids.copied(), phases: t.phases.copied(), arrays: t.arrays.copied(),
 		nodes: t.nodes.copied(), modified: t.modified.copied(), ended: t.ended.copied(),
 		names: t.names.copied(), waiting: t.waiting.copied(), owners: t.owners.copied(),
+		users: t.users.copied(), queued: t.queued.copied(),
 	}
 }
 
@@ -67,6 +74,8 @@ func (t jobTable) arrange(before, job *core.Job) {
 	arrange(t.modified, before, job, modifiedKey)
 	arrange(t.ended, before, job, endedKey)
 	arrange(t.names, before, job, nameKey)
+	arrange(t.users, before, job, userKey)
+	t.count(before, job)
 	arrangeAll(t.nodes, before, job, nodeKeys)
 	arrangeAll(t.owners, before, job, ownerKeys)
 	arrangeAll(t.waiting, before, job, waitingKeys)
@@ -198,10 +207,12 @@ func nameKey(j *core.Job) (triple, bool) {
 }
 
 // nameHash is FNV-1a of a job's name and user. Who looks by it compares both.
-func nameHash(s *core.JobSpec) uint64 {
-	h := uint64(14695981039346656037) ^ uint64(s.UID)
-	for i := range len(s.Name) {
-		h = (h ^ uint64(s.Name[i])) * 1099511628211
+func nameHash(s *core.JobSpec) uint64 { return fnv(s.UID, s.Name) }
+
+func fnv(seed uint32, text string) uint64 {
+	h := uint64(14695981039346656037) ^ uint64(seed)
+	for i := range len(text) {
+		h = (h ^ uint64(text[i])) * 1099511628211
 	}
 	return h
 }

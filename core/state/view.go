@@ -49,6 +49,9 @@ func (v *View) Node(name string) *core.Node { return v.tables.nodes.names.get(na
 // Nodes yields all nodes by name.
 func (v *View) Nodes() iter.Seq[*core.Node] { return records(v.tables.nodes.names) }
 
+// NodeCount returns the number of nodes.
+func (v *View) NodeCount() int { return v.tables.nodes.names.tree.Len() }
+
 // ClaimedNodes yields the nodes that a check has to itself, by name.
 func (v *View) ClaimedNodes() iter.Seq[*core.Node] { return records(v.tables.nodes.claimed) }
 
