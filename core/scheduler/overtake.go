@@ -55,16 +55,28 @@ func (l *ledger) orderOf(plan *abi.Plan) (byPriority, byAge bool) {
 type contention struct {
 	nodes   nodeSet
 	checked []bool // by node set: a hidden job of this set was compared with nodes
+	added   []bool // by node set: nodes has it
+}
+
+func newContention(words, sets int) contention {
+	return contention{make(nodeSet, words), make([]bool, sets), make([]bool, sets)}
+}
+
+func (c *contention) add(set uint32, nodes nodeSet) {
+	if !c.added[set] {
+		c.added[set] = true
+		c.nodes.add(nodes)
+	}
 }
 
 // findOvertakers replays the plan along the whole queue.
 func (l *ledger) findOvertakers(line []entry) {
 	p := l.picture
 	words, sets := p.shapes.words, len(p.shapes.sizes)
-	all := contention{make(nodeSet, words), make([]bool, sets)}
-	fitting := contention{make(nodeSet, words), make([]bool, sets)} // a job that is too large says nothing about one that fits
-	owed := make(nodeSet, words)                                    // to hidden jobs
-	starting := make([]bool, len(p.vacancy.buckets))                // the last visible job of the bucket started
+	all := newContention(words, sets)
+	fitting := newContention(words, sets)            // a job that is too large says nothing about one that fits
+	owed := make(nodeSet, words)                     // to hidden jobs
+	starting := make([]bool, len(p.vacancy.buckets)) // the last visible job of the bucket started
 	used := slices.Clone(p.gate.taken)
 	for i, left := 0, len(p.jobs); left > 0; i++ {
 		e, like := &line[i], &all
@@ -97,8 +109,8 @@ func (l *ledger) findOvertakers(line []entry) {
 			used.add(c.takes)
 		}
 		if started < c.count && used.allows(c.takes) {
-			all.nodes.add(nodes)
-			like.nodes.add(nodes)
+			all.add(e.set, nodes)
+			like.add(e.set, nodes)
 		}
 	}
 }

@@ -45,6 +45,10 @@ func findOwners(allocated iter.Seq[*core.Job]) (found owners) {
 
 // readOwners finds the owned nodes of a scene and what is free on them.
 func (p *picture) readOwners(of scene) {
+	if view, ok := of.(interface{ HasOwnedNodes() bool }); ok && !view.HasOwnedNodes() {
+		p.owners = nil // without a pass over all running jobs
+		return
+	}
 	if p.owners = findOwners(of.Allocated()); p.owners == nil {
 		return
 	}
