@@ -37,10 +37,11 @@ const (
 	looksAnInterval = 30 // at the log's size
 
 	// The log holds whole environments, which the state shares, so it can outgrow SnapshotSize in less time than a
-	// snapshot of a long queue takes. After a slow snapshot, size triggers the next one only after a pause.
+	// snapshot of a long queue takes. After a slow snapshot the next one waits, which keeps snapshots to a twentieth of a
+	// CPU unless the log grows very fast.
 	slowSnapshot  = time.Second
-	pauseFactor   = 4 // the pause, in durations of that snapshot
-	overdueFactor = 8 // growth that ends the pause, in multiples of the size limit
+	pauseFactor   = 20 // the pause, in durations of that snapshot
+	overdueFactor = 16 // growth that ends the pause, in multiples of the size limit
 )
 
 // compactor takes this member's snapshots. raft's own schedule knows entries only: a log
@@ -156,7 +157,7 @@ func (c *compactor) due(now time.Time) string {
 		return "the newest snapshot is corrupt"
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"
-	case c.last-c.base.index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience:
+	case c.last-c.base.index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience && !now.Before(c.paused):
 		return "entries"
 	case c.changed > c.base.index && now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.patience:
 		return "idle"
