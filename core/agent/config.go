@@ -140,7 +140,7 @@ type Stream interface {
 // Dialer opens a stream to a controller's address, "host:port". The stream lives until
 // ctx is done. A refusal by a controller that does not lead should carry a
 // *NotLeaderError, from the Dialer or from the stream's Receive. A Dialer should notice
-// a peer that vanished without a word (HTTP/2 pings): the agent sends heartbeats and
+// a peer that vanished without a word: the agent sends heartbeats and
 // expects no answer to them.
 type Dialer func(ctx context.Context, address string) (Stream, error)
 
@@ -161,6 +161,8 @@ func (e *NotLeaderError) Error() string {
 type pace struct {
 	backoffMin  time.Duration // between attempts to find a leader
 	backoffMax  time.Duration
+	busyMin     time.Duration // between attempts while the controller is overloaded
+	busyMax     time.Duration
 	welcome     time.Duration // from dialling to the leader's first word
 	send        time.Duration // one message, before the stream counts as stuck
 	steady      time.Duration // a stream this old proves the link, backoff starts anew
@@ -173,6 +175,8 @@ func defaultPace() pace {
 	return pace{
 		backoffMin:  50 * time.Millisecond,
 		backoffMax:  3 * time.Second,
+		busyMin:     2 * time.Second,
+		busyMax:     15 * time.Second,
 		welcome:     10 * time.Second,
 		send:        30 * time.Second,
 		steady:      5 * time.Second,

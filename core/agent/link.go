@@ -39,8 +39,9 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		refusals  = map[string]time.Time{} // by address: when its refusal was last logged
 	)
 	backoff := retry.New(pace.backoffMin, pace.backoffMax, retry.FullJitter)
+	busy := retry.New(pace.busyMin, pace.busyMax, retry.FullJitter)
 	for ctx.Err() == nil {
-		address := leader
+		address, redirected := leader, leader != ""
 		if address == "" {
 			address = l.Controllers[next%len(l.Controllers)]
 			next++
@@ -53,6 +54,7 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		leader = ""
 		if welcomed && time.Since(began) > pace.steady {
 			backoff.Reset()
+			busy.Reset()
 			redirects = 0
 		}
 		var elsewhere *NotLeaderError
@@ -74,7 +76,14 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 			continue
 		}
 		redirects = 0
-		if !retry.Sleep(ctx, backoff.Next()) {
+		delay := backoff.Next()
+		if !welcomed && core.KindOf(err) == core.Exhausted {
+			// Frequent retries of a whole cluster would keep the controller overloaded.
+			if delay = busy.Next(); redirected {
+				leader = address
+			}
+		}
+		if !retry.Sleep(ctx, delay) {
 			return
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -124,6 +125,26 @@ func TestNotLeaderIsFollowedToTheLeader(t *testing.T) {
 	}
 	second.welcome()
 	fence(t, second)
+}
+
+func TestOverloadedLeaderIsRetriedSlowlyAndDirectly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		defer cancel()
+		asked := map[string]int{}
+		link := Link{Controllers: []string{"follower"}, Logger: hclog.NewNullLogger()}
+		link.Converse = func(_ context.Context, address string) (bool, error) {
+			if asked[address]++; address == "follower" {
+				return false, &NotLeaderError{Leader: "leader"}
+			}
+			return false, core.Errorf(core.Exhausted, "overloaded")
+		}
+		link.Keep(ctx)
+		// The mean delay is 7.5 s; after other errors it is 1.5 s.
+		if asked["follower"] != 1 || asked["leader"] < 40 || asked["leader"] > 160 {
+			t.Errorf("attempts in ten minutes: %v", asked)
+		}
+	})
 }
 
 func TestEveryControllerIsTriedInTurn(t *testing.T) {

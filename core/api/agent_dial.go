@@ -4,30 +4,78 @@ import (
 	"context"
 	"errors"
 	"io"
+	"syscall"
 
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api/internal/agentconn"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// AgentDialer returns what opens an agent's stream to the controller at an address, each on a
-// connection of its own that ends with the stream.
+// AgentDialer returns a dialer of agent streams. Each stream has its own connection, which ends with the dialer's
+// context. An invalid address is the dialer's error; the stream's Receive returns all others.
 func AgentDialer(options ...Option) agent.Dialer {
 	var o rpc.Options
 	for _, option := range options {
 		option(&o)
 	}
 	return func(ctx context.Context, address string) (agent.Stream, error) {
-		conn, err := rpc.NewConn(address, o)
-		if err != nil {
+		conn, request, err := rpc.DialHTTP1(ctx, address, o, wireconnect.AgentServiceConnectProcedure)
+		switch {
+		case err != nil && !rpc.IsDialError(err):
 			return nil, err
+		case errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET): // this is how a controller sheds load
+			return failedStream{core.Errorf(core.Exhausted, "the controller closed the connection and may be overloaded: %w", err)}, nil
+		case err != nil:
+			return failedStream{core.Errorf(core.Unavailable, "%w", err)}, nil
 		}
-		context.AfterFunc(ctx, conn.Close)
-		return &agentStream{conn.Agents.Connect(ctx)}, nil
+		stream, err := agentconn.Upgrade(ctx, conn, request)
+		var refusal *agentconn.Refusal
+		switch {
+		case err == nil:
+			return upgradedStream{stream}, nil
+		case errors.Is(err, agentconn.ErrUnsupported):
+			return dialHTTP2(ctx, address, o)
+		case !errors.As(err, &refusal):
+			return failedStream{core.Errorf(core.Unavailable, "open the agent's stream: %w", err)}, nil
+		case refusal.Kind == core.NotLeader:
+			return failedStream{&agent.NotLeaderError{Leader: refusal.Leader}}, nil
+		}
+		return failedStream{core.Errorf(refusal.Kind, "%s", refusal.Message)}, nil
 	}
+}
+
+// upgradedStream reports the end of a leadership as a Connect stream does.
+type upgradedStream struct{ *agentconn.Client }
+
+func (s upgradedStream) Receive() (*wire.ControllerMessage, error) {
+	message, err := s.Client.Receive()
+	if err != nil && core.KindOf(err) == core.NotLeader {
+		return nil, &agent.NotLeaderError{}
+	}
+	return message, err
+}
+
+// failedStream is a stream that could not be opened.
+type failedStream struct{ cause error }
+
+func (failedStream) Send(*wire.AgentMessage) error               { return io.EOF }
+func (s failedStream) Receive() (*wire.ControllerMessage, error) { return nil, s.cause }
+func (failedStream) CloseRequest() error                         { return nil }
+func (failedStream) CloseResponse() error                        { return nil }
+
+// dialHTTP2 opens a Connect stream, which is all that a 0.1.0 controller offers.
+func dialHTTP2(ctx context.Context, address string, o rpc.Options) (agent.Stream, error) {
+	conn, err := rpc.NewLazyConn(address, o)
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, conn.Close)
+	return &agentStream{conn.Agents().Connect(ctx)}, nil
 }
 
 type clientStream = connect.BidiStreamForClient[wire.AgentMessage, wire.ControllerMessage]

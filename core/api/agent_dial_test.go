@@ -1,12 +1,22 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
+	"connectrpc.com/connect"
+
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -23,5 +33,101 @@ func TestAgentsHearWhyTheirStreamIsRefused(t *testing.T) {
 	}
 	if _, err := stream.Receive(); core.KindOf(err) != core.Conflict {
 		t.Errorf("the reason is %v", err)
+	}
+}
+
+func echoHello(stream dispatch.Stream) error {
+	message, err := stream.Receive()
+	if err != nil {
+		return err
+	}
+	welcome := &wire.Welcome{Leader: message.GetHello().GetNode().GetName()}
+	if err := stream.Send(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Welcome{Welcome: welcome}}); err != nil {
+		return err
+	}
+	return core.Errorf(core.NotLeader, "leadership lost")
+}
+
+func TestAgentStreamsWorkWithAndWithoutTheUpgrade(t *testing.T) {
+	r := alone(t, true)
+	r.agents.serve = echoHello
+	// Without Serve's connections, the handler answers as 0.1.0 does.
+	old := httptest.NewUnstartedServer(r.server.Handler())
+	old.Config.Protocols = new(http.Protocols)
+	old.Config.Protocols.SetHTTP1(true)
+	old.Config.Protocols.SetUnencryptedHTTP2(true)
+	old.Start()
+	defer old.Close()
+	oldAgent := func(ctx context.Context, address string) (agent.Stream, error) {
+		return dialHTTP2(ctx, address, rpc.Options{})
+	}
+	for name, c := range map[string]struct {
+		dial     agent.Dialer
+		address  string
+		upgraded bool
+	}{
+		"TCP":            {AgentDialer(), r.address, true},
+		"Unix socket":    {AgentDialer(), "unix:" + r.socket, true},
+		"old controller": {AgentDialer(), old.Listener.Addr().String(), false},
+		"old agent":      {oldAgent, r.address, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			stream, err := c.dial(t.Context(), c.address)
+			if _, upgraded := stream.(upgradedStream); err != nil || upgraded != c.upgraded {
+				t.Fatalf("stream %T: %v", stream, err)
+			}
+			_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{Node: &wire.RegisterNode{Name: "n1"}}}})
+			if message, err := stream.Receive(); message.GetWelcome().GetLeader() != "n1" {
+				t.Errorf("received %v, %v", message, err)
+			}
+			if _, err := stream.Receive(); !errors.As(err, new(*agent.NotLeaderError)) {
+				t.Errorf("the stream ended with %v", err)
+			}
+		})
+	}
+}
+
+func TestFollowerHoldsAnAgentUntilTheElectionEnds(t *testing.T) {
+	r := alone(t, true)
+	elected := make(chan struct{})
+	close(elected)
+	answers := []Leader{{Changed: elected}, {Name: "ctl-2", Changed: elected}, {Name: "ctl-2", APIAddress: "ctl-2:6817"}}
+	var asked atomic.Int32
+	service := agentService{&Server{config: r.server.config}}
+	service.config.Leader = func() Leader { return answers[asked.Add(1)-1] }
+	var refusal *connect.Error
+	if err := service.redirect(t.Context()); !errors.As(err, &refusal) || refusal.Meta().Get(rpc.LeaderHeader) != "ctl-2:6817" {
+		t.Errorf("after %d looks: %v", asked.Load(), err)
+	}
+
+	r.leader.Store(&answers[2])
+	r.leads.Store(false)
+	stream, err := AgentDialer()(t.Context(), r.address)
+	if err == nil {
+		_, err = stream.Receive()
+	}
+	if redirect := new(agent.NotLeaderError); !errors.As(err, &redirect) || redirect.Leader != "ctl-2:6817" {
+		t.Errorf("the agent was told %v", err)
+	}
+}
+
+func TestDroppedHandshakeMeansOverload(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		if conn, err := listener.Accept(); err == nil {
+			_, _ = conn.Read(make([]byte, 1))
+			_ = conn.Close()
+		}
+	}()
+	stream, err := AgentDialer(WithTLS(new(pki.Trust).Client(nil)))(t.Context(), listener.Addr().String())
+	if err == nil {
+		_, err = stream.Receive()
+	}
+	if core.KindOf(err) != core.Exhausted {
+		t.Errorf("got %v", err)
 	}
 }

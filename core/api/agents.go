@@ -8,40 +8,115 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/agentconn"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // agentService answers rowel.v1.AgentService; see core/wire/agent.proto for the
 // contract.
 type agentService struct{ *Server }
 
-// Connect serves one agent for as long as this replica leads.
+// Connect serves one agent over HTTP/2 for as long as this replica leads.
 func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
-	if leader := s.config.Leader(); !leader.Self {
-		refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name))
-		refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
-		if leader.APIAddress != "" {
-			refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
-		}
-		return refusal
+	if err := s.redirect(ctx); err != nil {
+		return err
 	}
-	s.noteStreamCertificate(ctx)
 	abort, _ := ctx.Value(abortKey{}).(func())
-	return s.config.Agents.Serve(ctx, stream.Peer().Addr, serverStream{stream, callerOf(ctx).agent, abort})
+	return s.serve(ctx, stream.Peer().Addr, stream, abort)
+}
+
+// upgradable serves the agents that ask for an upgrade, and passes other requests on.
+func (s agentService) upgradable(next http.Handler) http.Handler {
+	const procedure = wireconnect.AgentServiceConnectProcedure
+	refusals, guard := connect.NewErrorWriter(), &guard{s.Server}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		conn, _ := r.Context().Value(connectionKey{}).(*connection)
+		if conn == nil || !agentconn.Requested(r) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		if err := s.redirect(r.Context()); err != nil {
+			guard.answered(procedure, time.Time{}, &err)
+			_ = refusals.Write(w, r, err) // the agent may be gone
+			return
+		}
+		stream, err := agentconn.Accept(w, s.keepaliveInterval)
+		if err != nil {
+			s.log.Debug("agent connection not upgraded", "addr", conn.address, "error", err)
+			return
+		}
+		// The session gets a new goroutine and context, which frees the buffers of HTTP and the stack of the handshake.
+		header, id := r.Header, callerOf(r.Context())
+		if !s.upgraded.start(func(serving context.Context) {
+			ctx := context.WithValue(context.WithValue(serving, connectionKey{}, conn), callerKey{}, id)
+			stream.End(rpc.FromStatus(guard.stream(ctx, procedure, header, func(ctx context.Context) error {
+				return s.serve(ctx, conn.address, stream, stream.Abort)
+			})))
+		}) {
+			stream.End(core.Errorf(core.Unavailable, "controller %s is stopping", s.config.Name))
+		}
+	})
+}
+
+func (s agentService) keepaliveInterval() time.Duration {
+	return agentconn.KeepaliveInterval(s.config.View().NodeCount())
+}
+
+func (s agentService) serve(ctx context.Context, address string, stream dispatch.Stream, abort func()) error {
+	s.noteStreamCertificate(ctx)
+	return s.config.Agents.Serve(ctx, address, serverStream{stream, callerOf(ctx).agent, abort})
+}
+
+// redirect returns nil on the leader, and elsewhere the error that names the leader.
+func (s agentService) redirect(ctx context.Context) error {
+	leader := s.awaitElection(ctx)
+	if leader.Self {
+		return nil
+	}
+	refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name))
+	refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
+	if leader.APIAddress != "" {
+		refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
+	}
+	return refusal
+}
+
+// electionWait is how long an agent's request waits for a leader. Asking again would cost another TLS handshake.
+const electionWait = time.Second
+
+// awaitElection returns the leader once agents can be served or sent to it, or after electionWait.
+func (s agentService) awaitElection(ctx context.Context) Leader {
+	timeout := time.NewTimer(electionWait)
+	defer timeout.Stop()
+	for {
+		leader := s.config.Leader()
+		if leader.Self || leader.APIAddress != "" && leader.Name != s.config.Name {
+			return leader
+		}
+		select {
+		case <-leader.Changed:
+		case <-timeout.C:
+			return leader
+		case <-ctx.Done():
+			return leader
+		}
+	}
 }
 
 // serverStream is an agent's stream that can be cut while a Send waits for a peer that
 // does not read.
 type serverStream struct {
-	*connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]
+	dispatch.Stream
 	node  string // whose agent it is, by its certificate; empty: it may be any
 	abort func()
 }
 
 // Receive returns the agent's next message, and refuses one that speaks for another node.
 func (s serverStream) Receive() (*wire.AgentMessage, error) {
-	message, err := s.BidiStream.Receive()
+	message, err := s.Stream.Receive()
 	if name := message.GetHello().GetNode().GetName(); err == nil && s.node != "" && name != "" && name != s.node {
 		return nil, core.Errorf(core.Denied, "permission denied: the agent registers as node %.80q, but its certificate is for node %s", name, s.node)
 	}

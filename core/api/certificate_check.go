@@ -77,28 +77,49 @@ func (l *refusalLog) first(key string) bool {
 	return true
 }
 
-// revocationWatch tells open streams that the revocation list has changed.
+// revocationWatch has open streams checked regularly, and when the revocation list changes. It uses timers, because a
+// waiting goroutine for each agent would take more memory.
 type revocationWatch struct {
-	mu      sync.Mutex
-	changed chan struct{} // guarded by mu
+	mu     sync.Mutex
+	timers map[*time.Timer]struct{} // guarded by mu
 }
 
-// next returns a channel that closes at the next change.
-func (w *revocationWatch) next() <-chan struct{} {
+// repeat calls check after each interval and each notify, until stop is called.
+func (w *revocationWatch) repeat(interval time.Duration, check func()) (stop func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.changed == nil {
-		w.changed = make(chan struct{})
+	var timer *time.Timer
+	timer = time.AfterFunc(interval, func() {
+		w.mu.Lock()
+		_, open := w.timers[timer]
+		if open {
+			timer.Reset(interval) // before the check, so that a notify during it is not lost
+		}
+		w.mu.Unlock()
+		if open {
+			check()
+		}
+	})
+	if w.timers == nil {
+		w.timers = map[*time.Timer]struct{}{}
 	}
-	return w.changed
+	w.timers[timer] = struct{}{}
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		timer.Stop()
+		delete(w.timers, timer)
+	}
 }
 
+// notify spreads the checks over time, so that thousands do not compete with Raft.
 func (w *revocationWatch) notify() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.changed != nil {
-		close(w.changed)
-		w.changed = nil
+	var delay time.Duration
+	for timer := range w.timers {
+		timer.Reset(delay)
+		delay += 100 * time.Microsecond
 	}
 }
 

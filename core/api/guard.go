@@ -31,18 +31,23 @@ func (g *guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 
 // WrapStreamingHandler guards streams.
 func (g *guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return func(ctx context.Context, conn connect.StreamingHandlerConn) (err error) {
-		defer g.answered(conn.Spec().Procedure, time.Time{}, &err)
-		defer g.recover(conn.Spec().Procedure, &err)
-		ctx, release := g.server.whileAllowed(ctx, conn.Spec().Procedure, conn.RequestHeader())
-		defer release()
-		err = next(ctx, conn)
-		if ended := context.Cause(ctx); core.KindOf(ended) == core.Denied || core.KindOf(ended) == core.Unavailable {
-			err = ended
-		}
-		g.server.conclude(callerOf(ctx), err)
-		return rpc.ToStatus(err)
+	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
+		return g.stream(ctx, conn.Spec().Procedure, conn.RequestHeader(), func(ctx context.Context) error { return next(ctx, conn) })
 	}
+}
+
+// stream runs a stream for as long as its caller may have it, and returns its status.
+func (g *guard) stream(ctx context.Context, procedure string, header http.Header, serve func(context.Context) error) (err error) {
+	defer g.answered(procedure, time.Time{}, &err)
+	defer g.recover(procedure, &err)
+	ctx, release := g.server.whileAllowed(ctx, procedure, header)
+	defer release()
+	err = serve(ctx)
+	if ended := context.Cause(ctx); core.KindOf(ended) == core.Denied || core.KindOf(ended) == core.Unavailable {
+		err = ended
+	}
+	g.server.conclude(callerOf(ctx), err)
+	return rpc.ToStatus(err)
 }
 
 // judgeEvery is how often it is asked again whether somebody may have the stream that they have.
@@ -52,34 +57,28 @@ const judgeEvery = 10 * time.Second
 // as who they were: streams live longer than tokens, certificates and rights.
 func (s *Server) whileAllowed(ctx context.Context, call string, header http.Header) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		ticker := time.NewTicker(judgeEvery)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-s.revocations.next():
-			case <-ticker.C:
-			}
-			id, err := s.identify(ctx, header)
-			conn, _ := ctx.Value(connectionKey{}).(*connection)
-			if callerOf(ctx).agent != "" && conn.expired() && core.KindOf(err) != core.Denied {
-				continue // the certificates of all nodes may expire at once, and the jobs there with them
-			}
-			if err == nil {
-				err = s.authorize(call, id)
-			}
-			if err == nil && id.Role < callerOf(ctx).Role {
-				err = core.Errorf(core.Unavailable, "the role of user %s changed to %s: retry the request", id.User, id.Role)
-			}
-			if err != nil {
-				cancel(err)
-				return
-			}
+	stop := s.revocations.repeat(judgeEvery, func() {
+		if err := s.reauthorize(ctx, call, header); err != nil {
+			cancel(err)
 		}
-	}()
-	return ctx, func() { cancel(nil) }
+	})
+	return ctx, func() { stop(); cancel(nil) }
+}
+
+// reauthorize returns why the caller of an open stream must lose it, or nil.
+func (s *Server) reauthorize(ctx context.Context, call string, header http.Header) error {
+	id, err := s.identify(ctx, header)
+	conn, _ := ctx.Value(connectionKey{}).(*connection)
+	if callerOf(ctx).agent != "" && conn.expired() && core.KindOf(err) != core.Denied {
+		return nil // the certificates of all nodes may expire at once, and the jobs there with them
+	}
+	if err == nil {
+		err = s.authorize(call, id)
+	}
+	if err == nil && id.Role < callerOf(ctx).Role {
+		err = core.Errorf(core.Unavailable, "the role of user %s changed to %s: retry the request", id.User, id.Role)
+	}
+	return err
 }
 
 // WrapStreamingClient leaves clients as they are.

@@ -41,6 +41,9 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 			for node := range s.config.View().Nodes() {
 				answer.Nodes = append(answer.Nodes, wire.FromNode(node))
 			}
+			if q.GetWithoutCertificates() {
+				return answer, nil
+			}
 			for _, cert := range s.AgentCertificates() {
 				answer.Certificates = append(answer.Certificates, wire.FromCertificateStatus(cert))
 			}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"runtime"
 	"time"
 
 	"connectrpc.com/connect"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/handshake"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
@@ -129,6 +131,7 @@ type Server struct {
 	checkIns    checkIns
 	refusals    refusalLog
 	revocations revocationWatch
+	upgraded    upgradedStreams
 
 	limiter     ratelimit.Limiter
 	submissions ratelimit.Budget
@@ -183,7 +186,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))
 	mux.Handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
 	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)
-	mux.Handle(agents, abortable(handler))
+	mux.Handle(agents, agentService{s}.upgradable(abortable(handler)))
 	return s.gate(mux)
 }
 
@@ -196,10 +199,22 @@ const (
 	maxStrangers   = 1024 // unauthenticated connections per listener
 	maxStreams     = 4096 // requests at once on one connection
 
-	// Longer than the clients' interval, so that an idle connection is pinged from one end only. Pings are most of
-	// the cost of an idle agent.
+	// Longer than the clients' interval, so that an idle connection is pinged from one end only.
 	serverPingInterval = rpc.PingInterval + 500*time.Millisecond
+
+	handshakeWait = 3 * time.Second // less than a client's timeout, so that no abandoned handshake is computed
 )
+
+// protect adds the limit on unauthenticated connections to a listener, and TLS where it applies.
+func (s *Server) protect(listener net.Listener) net.Listener {
+	if s.config.Credentials == nil || listener.Addr().Network() != "tcp" {
+		return lobby.New(listener, s.strangers)
+	}
+	config := s.config.Credentials.Server("h2", "http/1.1")
+	config.GetConfigForClient = handshake.Wait
+	listener = handshake.NewListener(listener, max(1, runtime.GOMAXPROCS(0)/2), handshakeWait)
+	return tls.NewListener(lobby.New(listener, s.strangers), config)
+}
 
 // Serve answers on the listeners, on TCP in TLS if there are credentials, until ctx is done.
 // Then it ends all requests at once: who asked goes to another controller.
@@ -225,14 +240,11 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 		},
 	}
 	group, serving := errgroup.WithContext(ctx)
+	defer s.upgraded.open(serving)()
 	group.Go(func() error { return s.tell(serving) })
 	group.Go(func() error { return s.watchRevocations(serving) })
 	for _, listener := range listeners {
-		listener = net.Listener(lobby.New(listener, s.strangers))
-		if s.config.Credentials != nil && listener.Addr().Network() == "tcp" {
-			listener = tls.NewListener(listener, s.config.Credentials.Server("h2", "http/1.1"))
-		}
-		group.Go(func() error { return server.Serve(listener) })
+		group.Go(func() error { return server.Serve(s.protect(listener)) })
 	}
 	stopped := make(chan struct{})
 	go func() {

@@ -2857,12 +2857,13 @@ func (x *Factors) GetNice() uint32 {
 }
 
 type ListNodesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
-	Loads         bool                   `protobuf:"varint,2,opt,name=loads,proto3" json:"loads,omitempty"` // answer with loads instead of nodes
-	Names         []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`  // only those of these nodes that exist, and no certificates; none: all
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Stale               bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	Loads               bool                   `protobuf:"varint,2,opt,name=loads,proto3" json:"loads,omitempty"`                                                         // answer with loads instead of nodes
+	Names               []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`                                                          // only those of these nodes that exist, and no certificates; none: all
+	WithoutCertificates bool                   `protobuf:"varint,20,opt,name=without_certificates,json=withoutCertificates,proto3" json:"without_certificates,omitempty"` // leaves the certificates out of the response
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ListNodesRequest) Reset() {
@@ -2914,6 +2915,13 @@ func (x *ListNodesRequest) GetNames() []string {
 		return x.Names
 	}
 	return nil
+}
+
+func (x *ListNodesRequest) GetWithoutCertificates() bool {
+	if x != nil {
+		return x.WithoutCertificates
+	}
+	return false
 }
 
 type ListNodesResponse struct {
@@ -4438,11 +4446,12 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bjob_size\x18\x04 \x01(\rR\ajobSize\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\rR\tpartition\x12\x10\n" +
 	"\x03qos\x18\x06 \x01(\rR\x03qos\x12\x12\n" +
-	"\x04nice\x18\a \x01(\rR\x04nice\"T\n" +
+	"\x04nice\x18\a \x01(\rR\x04nice\"\x87\x01\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
 	"\x05loads\x18\x02 \x01(\bR\x05loads\x12\x14\n" +
-	"\x05names\x18\x03 \x03(\tR\x05names\"\x86\x02\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\x121\n" +
+	"\x14without_certificates\x18\x14 \x01(\bR\x13withoutCertificates\"\x86\x02\n" +
 	"\x11ListNodesResponse\x12$\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\x12<\n" +
 	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x12?\n" +

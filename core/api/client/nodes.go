@@ -12,7 +12,7 @@ import (
 
 // Nodes lists all nodes, sorted by name.
 func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
-	nodes, _, err := c.NodesAndCertificates(ctx, stale)
+	nodes, _, err := c.listNodes(ctx, &wire.ListNodesRequest{Stale: stale, WithoutCertificates: true})
 	return nodes, err
 }
 
@@ -44,8 +44,14 @@ func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*c
 func (c *Client) NodesAndCertificates(
 	ctx context.Context, stale bool,
 ) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
+	return c.listNodes(ctx, &wire.ListNodesRequest{Stale: stale})
+}
+
+func (c *Client) listNodes(
+	ctx context.Context, request *wire.ListNodesRequest,
+) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
 	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Stale: stale}))
+		response, err := e.Nodes().List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}

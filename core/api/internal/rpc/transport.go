@@ -57,6 +57,8 @@ type endpoint struct {
 	token   string      // sent with every request, unless empty
 	hungUp  atomic.Bool // see RequiresTLS
 	client  *http.Client
+	dial    dialer      // below TLS
+	tls     *tls.Config // nil: plaintext
 }
 
 // newEndpoint parses an address; see NewConn.
@@ -64,9 +66,8 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	e := &endpoint{address: address}
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		e.baseURL = "http://rowel.sock"
-		e.client = newHTTPClient(func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return DialUnix(ctx, path)
-		}, nil, o)
+		e.dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return DialUnix(ctx, path) }
+		e.client = newHTTPClient(e.dial, nil, o)
 		return e, nil
 	}
 	host, plain := strings.CutPrefix(address, "http://")
@@ -84,7 +85,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 		return nil, core.Errorf(core.Invalid, "invalid address %q: use host:port or unix:/path", address)
 	}
 	dial := dialer((&net.Dialer{Timeout: dialTimeout}).DialContext)
-	if o.TLS != nil {
+	if e.dial, e.tls = dial, o.TLS; o.TLS != nil {
 		e.baseURL, e.token = "https://"+host, o.Token
 	} else {
 		e.baseURL, dial = "http://"+host, dial.watchHangUp(&e.hungUp)
@@ -121,7 +122,7 @@ func newHTTPClient(dial dialer, tlsConfig *tls.Config, o Options) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		Protocols:       &protocols,
 		DialContext:     dial,
-		DialTLSContext:  dial.withTLS(tlsConfig),
+		DialTLSContext:  dial.withTLS(tlsConfig, "h2"),
 		IdleConnTimeout: time.Minute,
 		HTTP2:           pings,
 	}}
@@ -129,12 +130,12 @@ func newHTTPClient(dial dialer, tlsConfig *tls.Config, o Options) *http.Client {
 
 // withTLS returns a dialer that also performs the TLS handshake. A failed handshake counts as a dial error, because
 // no request was sent.
-func (d dialer) withTLS(config *tls.Config) dialer {
+func (d dialer) withTLS(config *tls.Config, protocol string) dialer {
 	if config == nil {
 		return nil
 	}
 	config = config.Clone()
-	config.NextProtos = []string{"h2"}
+	config.NextProtos = []string{protocol}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		raw, err := d(ctx, network, address)
 		if err != nil {

@@ -1,0 +1,132 @@
+package agentconn
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	upgradeTimeout   = 4 * time.Second
+	maxResponseBytes = 64 << 10
+
+	// After a timeout, a read is tried once more: if the agent itself was stalled, the data is there.
+	secondChance = 100 * time.Millisecond
+)
+
+// ErrUnsupported means that the controller, or a proxy before it, did not upgrade the connection.
+var ErrUnsupported = errors.New("the controller does not support " + Protocol)
+
+// Refusal is a controller's error in response to the upgrade.
+type Refusal struct {
+	Kind    core.Kind
+	Message string
+	Leader  string // its API address, if the controller is a follower that knows it
+}
+
+func (r *Refusal) Error() string { return r.Message }
+
+// Client is the agent's end of a stream. One goroutine may send while another receives.
+type Client struct {
+	conn     net.Conn
+	in       *bufio.Reader
+	patience time.Duration // of each read; only Receive
+}
+
+// Upgrade sends the request on a new connection, which it closes after an error or when ctx is done. The error is
+// ErrUnsupported, a *Refusal, or that of the connection.
+func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Client, err error) {
+	c := &Client{conn: conn, patience: upgradeTimeout}
+	c.in = bufio.NewReaderSize(readerFunc(c.read), bufferBytes)
+	stop := context.AfterFunc(ctx, func() { _ = c.CloseResponse() })
+	defer func() {
+		if err != nil && stop() {
+			_ = c.CloseResponse()
+		}
+	}()
+	request.Header.Set("Connection", "Upgrade")
+	request.Header.Set("Upgrade", Protocol)
+	if err := request.Write(conn); err != nil {
+		return nil, err
+	}
+	response, err := http.ReadResponse(c.in, request)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode == http.StatusSwitchingProtocols && response.Header.Get("Upgrade") == Protocol {
+		return c, nil
+	}
+	kind, known := rpc.ParseKind(response.Header.Get(rpc.KindHeader))
+	var status struct{ Message string }
+	if !known || json.NewDecoder(io.LimitReader(response.Body, maxResponseBytes)).Decode(&status) != nil {
+		return nil, ErrUnsupported
+	}
+	return nil, &Refusal{kind, status.Message, response.Header.Get(rpc.LeaderHeader)}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+func (c *Client) read(p []byte) (n int, err error) {
+	for _, patience := range [...]time.Duration{c.patience, secondChance} {
+		_ = c.conn.SetReadDeadline(time.Now().Add(patience))
+		if n, err = c.conn.Read(p); n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+			return n, err
+		}
+	}
+	return 0, core.Errorf(core.Unavailable, "timed out: the controller sent nothing for %v", c.patience)
+}
+
+// Send sends one message. io.EOF means that the stream has ended, and that Receive returns why.
+func (c *Client) Send(message *wire.AgentMessage) error {
+	wire.RepairText(message) // it quotes file names, programs and the kernel
+	frame, err := encodeMessage(message)
+	if err != nil {
+		return err
+	}
+	if _, err := c.conn.Write(frame); err != nil {
+		return io.EOF
+	}
+	return nil
+}
+
+// Receive returns the next message, or why the stream ended. It fails after twice the keepalive interval of silence.
+func (c *Client) Receive() (*wire.ControllerMessage, error) {
+	for {
+		kind, body, err := readFrame(c.in)
+		switch {
+		case err != nil:
+			return nil, core.Errorf(core.Unavailable, "connection to the controller lost: %w", err)
+		case kind == messageFrame:
+			message := new(wire.ControllerMessage)
+			return message, decodeMessage(body, message)
+		case kind == keepaliveFrame && len(body) >= 4:
+			c.patience = 2 * time.Duration(binary.BigEndian.Uint32(body)) * time.Millisecond
+		case kind == endFrame:
+			return nil, decodeEnding(body)
+		}
+	}
+}
+
+// CloseRequest tells the controller that no further message follows.
+func (c *Client) CloseRequest() error {
+	if conn, ok := c.conn.(interface{ CloseWrite() error }); ok {
+		return conn.CloseWrite()
+	}
+	return nil
+}
+
+// CloseResponse closes the connection.
+func (c *Client) CloseResponse() error { return closeNow(c.conn) }

@@ -1,0 +1,162 @@
+package agentconn
+
+import (
+	"bufio"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	minKeepalive     = 2 * time.Second
+	maxKeepalive     = 15 * time.Second
+	keepalivePerNode = 500 * time.Microsecond
+
+	writeTimeout = time.Second // of the response to the upgrade, and of the end frame
+)
+
+// KeepaliveInterval returns the longest silence towards each agent. It grows with the cluster, so that keepalives take
+// a bounded share of the leader's time.
+func KeepaliveInterval(nodes int) time.Duration {
+	return min(max(time.Duration(nodes)*keepalivePerNode, minKeepalive), maxKeepalive)
+}
+
+// Requested reports whether a request asks for the upgrade.
+func Requested(r *http.Request) bool { return r.ProtoMajor == 1 && r.Header.Get("Upgrade") == Protocol }
+
+// Server is the controller's end of a stream. One goroutine may send while another receives.
+type Server struct {
+	conn     net.Conn
+	in       *bufio.Reader
+	interval func() time.Duration
+
+	mu        sync.Mutex    // held while a frame is written
+	timer     *time.Timer   // guarded by mu; of the next keepalive
+	announced time.Duration // guarded by mu; the interval in the last keepalive
+	broken    bool          // guarded by mu; no further frame can be written
+}
+
+// Accept takes over a request's connection and sends a keepalive after each interval of silence. The caller must call
+// End.
+func Accept(w http.ResponseWriter, interval func() time.Duration) (*Server, error) {
+	conn, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{conn: conn, in: bufio.NewReaderSize(conn, bufferBytes), interval: interval, announced: interval()}
+	if buffered.Reader.Buffered() > 0 {
+		_ = closeNow(conn)
+		return nil, errors.New("the agent sent data before the upgrade")
+	}
+	limitUnacknowledged(conn, s.announced)
+	response := "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + Protocol + "\r\n\r\n"
+	_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+	if _, err := conn.Write(append([]byte(response), encodeKeepalive(s.announced)...)); err != nil {
+		_ = closeNow(conn)
+		return nil, err
+	}
+	_ = conn.SetDeadline(time.Time{})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.timer = time.AfterFunc(s.announced, s.keepalive)
+	return s, nil
+}
+
+func encodeKeepalive(interval time.Duration) []byte {
+	return encodeFrame(keepaliveFrame, binary.BigEndian.AppendUint32(nil, uint32(interval.Milliseconds())))
+}
+
+func (s *Server) keepalive() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.announced = s.interval()
+	_ = s.write(encodeKeepalive(s.announced)) // Receive fails too
+}
+
+// write requires mu.
+func (s *Server) write(frame []byte) error {
+	if s.broken {
+		return net.ErrClosed
+	}
+	s.timer.Reset(s.announced)
+	_, err := s.conn.Write(frame)
+	s.broken = err != nil
+	return err
+}
+
+// Send blocks while the agent does not read, until Abort.
+func (s *Server) Send(message *wire.ControllerMessage) error {
+	frame, err := encodeMessage(message)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.write(frame)
+}
+
+// Receive returns the next message, or io.EOF after the last.
+func (s *Server) Receive() (*wire.AgentMessage, error) {
+	for {
+		kind, body, err := readFrame(s.in)
+		if err != nil {
+			return nil, err
+		}
+		if kind == messageFrame {
+			message := new(wire.AgentMessage)
+			return message, decodeMessage(body, message)
+		}
+	}
+}
+
+// Abort makes every Send and Receive fail, also those in progress.
+func (s *Server) Abort() { _ = s.conn.SetDeadline(time.Unix(1, 0)) }
+
+// End tells the agent the cause, unless that is nil, and closes the connection.
+func (s *Server) End(cause error) {
+	_ = s.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if cause != nil && !errors.Is(cause, io.EOF) {
+		_ = s.write(encodeEnding(cause)) // the agent may be gone
+	}
+	s.broken = true
+	s.timer.Stop()
+	_ = closeNow(s.conn)
+}
+
+type wrapper interface{ NetConn() net.Conn }
+
+// closeNow closes a connection without TLS's closing alert, which can block. Frames delimit themselves.
+func closeNow(conn net.Conn) error {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	return conn.Close()
+}
+
+// limitUnacknowledged makes the kernel end a TCP connection whose data is unacknowledged for that long. With
+// keepalives, this detects a node that lost power or its network, and a busy process cannot cause a false alarm.
+func limitUnacknowledged(conn net.Conn, limit time.Duration) {
+	for outer, ok := conn.(wrapper); ok; outer, ok = conn.(wrapper) {
+		conn = outer.NetConn()
+	}
+	tcp, ok := conn.(*net.TCPConn)
+	if !ok {
+		return
+	}
+	if raw, err := tcp.SyscallConn(); err == nil { // without the option, missing heartbeats end the session later
+		_ = raw.Control(func(fd uintptr) {
+			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(limit.Milliseconds()))
+		})
+	}
+}
