@@ -33,6 +33,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/speccmd"
+	"github.com/rowelhq/rowel/core/agent/container"
 	"github.com/rowelhq/rowel/core/buildinfo"
 	"github.com/rowelhq/rowel/core/config"
 )
@@ -47,7 +48,8 @@ func main() {
 // run executes a command line and returns the exit code of the process.
 func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var app *cli.App
-	if commands := (litecmds.Set{Now: now, FormatSpec: config.FormatSpec}).For(words[1:]); commands != nil {
+	frequent := litecmds.Set{Now: now, FormatSpec: config.FormatSpec, ContainerExec: container.Exec}
+	if commands := frequent.For(words[1:]); commands != nil {
 		app = command.NewApp(buildinfo.Version(version), remote.GlobalFlags(), commands)
 	} else {
 		app = newApp(now)
@@ -112,7 +114,7 @@ func newApp(now command.Clock) *cli.App {
 		daemoncmd.PMIxHelper(),
 		authcmd.TLS(now),
 		raftcmd.Raft(now),
-		runcmd.Contain(),
+		runcmd.Contain(container.Exec),
 		runcmd.Task(),
 		runcmd.ReceiveFile(),
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/rowelhq/rowel/core/agent/container"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 )
 
 // containerOptions say in which image a job's program runs, as those of Pyxis do. They are passed on
@@ -27,26 +27,26 @@ func containerOptions() []Option {
 						v)
 				}
 				path, err := filepath.Abs(v)
-				r.contained[container.Image] = path
+				r.contained[containerenv.Image] = path
 				return err
 			},
 		},
 		{
 			Name: "container-mounts", Value: "SRC[:DST[:ro]],...",
 			Usage: "paths to mount in the container, besides /dev, /proc, /sys and the job's /tmp",
-			set:   text(container.Mounts),
+			set:   text(containerenv.Mounts),
 		},
 		{
 			Name: "container-workdir", Value: "DIR",
 			Usage: "working directory in the container (default: the image's)",
-			set:   text(container.Workdir),
+			set:   text(containerenv.Workdir),
 		},
 		{
 			Name: "container-env", Value: "NAME,...",
 			Usage: "job variables that override those of the image",
-			set:   text(container.Keep),
+			set:   text(containerenv.Keep),
 		},
-		{Name: "container-mount-home", Usage: "mount your home directory in the container", set: flag(container.Home)},
-		{Name: "container-remap-root", Usage: "appear as root inside the container", set: flag(container.Root)},
+		{Name: "container-mount-home", Usage: "mount your home directory in the container", set: flag(containerenv.Home)},
+		{Name: "container-remap-root", Usage: "appear as root inside the container", set: flag(containerenv.Root)},
 	}
 }

@@ -19,7 +19,7 @@ const sbatchMagic = "#SBATCH"
 // # is a comment. It never passes over what it does not understand: the Invalid error
 // names the line.
 func Directives(script []byte) ([]Setting, error) {
-	options := Options()
+	options := sharedOptions()
 	var settings []Setting
 	number := 0
 	for line := range bytes.Lines(script) {

@@ -27,7 +27,7 @@ func Variables(environment []string) ([]Setting, error) {
 	if hint := withoutOuterJob(variableMap(environment))["SLURM_HINT"]; hint != "" && current["SBATCH_HINT"] == "" {
 		current["SBATCH_HINT"] = hint // sbatch reads both
 	}
-	options := Options()
+	options := sharedOptions()
 	var settings []Setting
 	for i := range options {
 		o := &options[i]

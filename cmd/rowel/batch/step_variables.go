@@ -119,7 +119,7 @@ func (r *Request) applyVariables(inputs variableOptions, values map[string]strin
 			continue
 		}
 		if options == nil {
-			options = Options()
+			options = sharedOptions()
 		}
 		o := &options[slices.IndexFunc(options, func(o Option) bool { return o.Name == input[1] && o.At(OnRun) })]
 		switch {

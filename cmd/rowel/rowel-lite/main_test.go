@@ -11,7 +11,7 @@ func TestLinksNothingOfTheController(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	heavy := regexp.MustCompile(`(?m)^.*(hashicorp/(raft|hcl|go-memdb)|wazero|jsonschema|prometheus|pgx|oidc|bbolt|` +
+	heavy := regexp.MustCompile(`(?m)^.*(hashicorp/(raft|hcl|go-memdb)|wazero|jsonschema|prometheus|pgx|oidc|bbolt|containerregistry|` +
 		`rowel/core/(api|agent|config|consensus|controller|plugin|state)$).*`)
 	for _, name := range heavy.FindAll(packages, -1) {
 		t.Errorf("rowel-lite imports %s", name)

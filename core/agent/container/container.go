@@ -15,16 +15,18 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 )
 
-// The variables by which a submission asks for a container, as Pyxis's options are called.
+// The variables with which a job asks for a container; see package containerenv.
 const (
-	Image   = "ROWEL_CONTAINER_IMAGE"   // a directory with a root, a tar archive, or an OCI layout
-	Mounts  = "ROWEL_CONTAINER_MOUNTS"  // SRC[:DST[:ro]] by commas
-	Workdir = "ROWEL_CONTAINER_WORKDIR" // empty: the image's
-	Home    = "ROWEL_CONTAINER_HOME"    // "1": the user's home directory is mounted
-	Keep    = "ROWEL_CONTAINER_ENV"     // names, by commas, of variables that the image does not overrule
-	Root    = "ROWEL_CONTAINER_ROOT"    // "1": the user is root within
+	Image   = containerenv.Image
+	Mounts  = containerenv.Mounts
+	Workdir = containerenv.Workdir
+	Home    = containerenv.Home
+	Keep    = containerenv.Keep
+	Root    = containerenv.Root
 )
 
 // scriptName is where a job's script is within a container.

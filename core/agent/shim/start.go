@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
-	"github.com/rowelhq/rowel/core/agent/container"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 )
 
 // prepare finds out all that the job's first process needs. The command's files are open,
@@ -102,7 +102,7 @@ func checkDirectory(path string) error {
 // setProgram says what is run: the script by its own first line, or the command. In a container that
 // is for the program to find out that stands for it.
 func (j *job) setProgram(c *command, acc account) (err error) {
-	contained := slices.ContainsFunc(j.payload.Environment, func(v string) bool { return strings.HasPrefix(v, container.Image+"=") })
+	contained := slices.ContainsFunc(j.payload.Environment, func(v string) bool { return strings.HasPrefix(v, containerenv.Image+"=") })
 	if contained && len(j.payload.Script) == 0 {
 		c.argv = slices.Concat(j.order.GetContainer(), []string{"--"}, j.payload.Argv)
 		c.path = c.argv[0]

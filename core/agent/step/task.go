@@ -15,7 +15,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
-	"github.com/rowelhq/rowel/core/agent/container"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
@@ -96,7 +96,7 @@ func (t *task) program() (path string, argv []string, err error) {
 			return "", nil, err
 		}
 	}
-	if _, contained := lookup(t.environment, container.Image); contained {
+	if _, contained := lookup(t.environment, containerenv.Image); contained {
 		argv = append([]string{self, "contain", "--"}, argv...)
 	}
 	if path, err = findProgram(argv[0], t.environment, t.crew.directory); err != nil {

@@ -4,11 +4,15 @@ import (
 	"flag"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 )
+
+// jobOptions returns one copy of the options, which nothing changes.
+var jobOptions = sync.OnceValue(batch.Options)
 
 // refusedFlag is an unsupported Slurm option. Help omits it, and using it is an error that names an alternative.
 type refusedFlag struct {
@@ -39,7 +43,7 @@ func (v *repeatedValues) Set(value string) error {
 // OptionFlags returns the flags for the job options that are valid at the given place.
 func OptionFlags(at batch.Place) []cli.Flag {
 	var flags []cli.Flag
-	options := batch.Options()
+	options := jobOptions()
 	for i := range options {
 		o := &options[i]
 		if !o.At(at) {
@@ -85,7 +89,7 @@ func dropUnusedOptions(line *Line) {
 		return
 	}
 	unused := map[string]bool{}
-	for _, o := range batch.Options() {
+	for _, o := range jobOptions() {
 		unused[o.Name] = true
 	}
 	for _, word := range line.flags {
@@ -98,7 +102,7 @@ func dropUnusedOptions(line *Line) {
 // OptionSettings returns the options given on the command line.
 func OptionSettings(c *cli.Context, at batch.Place) []batch.Setting {
 	var settings []batch.Setting
-	options := batch.Options()
+	options := jobOptions()
 	for i := range options {
 		o := &options[i]
 		if o.Lacks != "" || !o.At(at) || !c.IsSet(o.Name) {

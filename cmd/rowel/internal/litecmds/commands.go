@@ -29,6 +29,8 @@ import (
 type Set struct {
 	Now        command.Clock
 	FormatSpec func(*core.ClusterSpec) []byte // see [scontrol.Command]
+
+	ContainerExec runcmd.ContainerExec // see [runcmd.Contain]
 }
 
 // entry is a command that is not constructed yet.
@@ -49,7 +51,7 @@ func (s Set) entries() []entry {
 
 		{"shim", "", runcmd.Shim},
 		{"host", "", runcmd.Host},
-		{"contain", "", runcmd.Contain},
+		{"contain", "", func() *cli.Command { return runcmd.Contain(s.ContainerExec) }},
 		{"task", "", runcmd.Task},
 		{"receive-file", "", runcmd.ReceiveFile},
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -54,12 +55,13 @@ func load(c *cli.Context, r *request, now time.Time) (*site, error) {
 				return err
 			}
 		}
-		spec, _, err := from.Spec(c.Context)
-		if err != nil {
-			return err
-		}
+		var spec *core.ClusterSpec
+		var specErr error
+		var both sync.WaitGroup
+		both.Go(func() { spec, _, specErr = from.Spec(c.Context) })
 		nodes, err := from.Nodes(c.Context, false)
-		if err != nil {
+		both.Wait()
+		if err = cmp.Or(specErr, err); err != nil {
 			return err
 		}
 		s = newSite(spec, nodes, now)
