@@ -6,12 +6,8 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"os/user"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -134,45 +130,6 @@ func (s *Server) person(name string) identity {
 	return id
 }
 
-// accountLife is how long the IDs of an account are not asked for again: directories answer
-// slowly.
-const accountLife = time.Minute
-
-// maxAccounts limits the cache of user accounts.
-const maxAccounts = 10_000
-
-// accounts remembers which IDs users have on this machine.
-type accounts struct {
-	mu    sync.Mutex
-	known map[string]account // guarded by mu
-}
-
-type account struct {
-	uid, gid uint32
-	until    time.Time
-}
-
-// find returns noID twice for a user who has no account.
-func (a *accounts) find(name string) (uid, gid uint32) {
-	a.mu.Lock()
-	known, found := a.known[name]
-	a.mu.Unlock()
-	if found && time.Now().Before(known.until) {
-		return known.uid, known.gid
-	}
-	known = account{noID, noID, time.Now().Add(accountLife)}
-	if u, err := user.Lookup(name); err == nil {
-		known.uid, known.gid = toID(u.Uid), toID(u.Gid)
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.known == nil || len(a.known) >= maxAccounts {
-		a.known = map[string]account{}
-	}
-	a.known[name] = known
-	return known.uid, known.gid
-}
-
 // localIdentity returns who is at the other end of a Unix socket.
 func (s *Server) localIdentity(conn *connection) identity {
 	id := identity{User: conn.user, UID: conn.credentials.Uid, GID: conn.credentials.Gid, From: "socket", local: true}
@@ -277,7 +234,7 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 		return core.Errorf(core.Denied, "permission denied: user %s cannot submit jobs as uid %d", id.User, job.UID)
 	}
 	job.User, job.UID = id.User, id.UID // limits are counted by the name
-	if job.GID == id.GID || id.Anybody || inGroup(id.UID, job.GID) {
+	if job.GID == id.GID || id.Anybody || s.accounts.inGroup(id.UID, job.GID) {
 		return nil
 	}
 	if inCluster {
@@ -301,13 +258,4 @@ func (s *Server) delegate(id identity, job *core.JobSpec) error {
 		job.UID, job.GID = nobody, nobody
 	}
 	return nil
-}
-
-func inGroup(uid, gid uint32) bool {
-	account, err := user.LookupId(strconv.FormatUint(uint64(uid), 10))
-	if err != nil {
-		return false
-	}
-	groups, err := account.GroupIds()
-	return err == nil && slices.Contains(groups, strconv.FormatUint(uint64(gid), 10))
 }

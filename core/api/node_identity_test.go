@@ -28,9 +28,9 @@ func withNodes(t testing.TB, credentials *pki.Credentials, others string) (*repl
 	t.Helper()
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.self, r.server.config.Cycles, r.server.config.Credentials = 990, noCycles{}, credentials
-	r.server.accounts.known = map[string]account{}
+	r.server.accounts.ids.known = map[string]cached[[2]uint32]{}
 	for name, id := range map[string]uint32{"alice": ownerUID, "bob": otherUID, "eve": adminUID, "toor": 0} {
-		r.server.accounts.known[name] = account{id, id, time.Now().Add(time.Hour)}
+		r.server.accounts.ids.known[name] = cached[[2]uint32]{[2]uint32{id, id}, time.Now().Add(time.Hour)}
 	}
 	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{
 		Admins: []string{"eve", "root"}, LoginNodes: "login[1-2]", AdminNodes: "mgmt", OthersJobs: others,
