@@ -143,23 +143,33 @@ func (l *latencies) add(due time.Time, took time.Duration) {
 type latency struct {
 	Median, P99 float64 // outside the failover window
 	Failover    float64 // the longest inside it
+	SettledP99  float64 // without the calls from the kill until its victim is ready again
 }
 
 // summary separates the failover window: the calls in progress at the kill or due within resumeTarget after it.
-func (l *latencies) summary(killed time.Time) (s latency) {
+func (l *latencies) summary(killed, settled time.Time) (s latency) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var outside []float64
+	var outside, calm []float64
 	for _, c := range l.calls {
-		if took := c.took.Seconds() * 1000; c.due.Add(c.took).After(killed) && c.due.Before(killed.Add(resumeTarget)) {
+		took := c.took.Seconds() * 1000
+		if c.due.Add(c.took).Before(killed) || c.due.After(settled) {
+			calm = append(calm, took)
+		}
+		if c.due.Add(c.took).After(killed) && c.due.Before(killed.Add(resumeTarget)) {
 			s.Failover = max(s.Failover, took)
 		} else {
 			outside = append(outside, took)
 		}
 	}
-	if slices.Sort(outside); len(outside) > 0 {
-		rank := func(share float64) float64 { return outside[int(math.Ceil(share*float64(len(outside))))-1] }
-		s.Median, s.P99 = rank(0.5), rank(0.99)
-	}
+	s.Median, s.P99, s.SettledP99 = quantile(outside, 0.5), quantile(outside, 0.99), quantile(calm, 0.99)
 	return s
+}
+
+// quantile sorts the values. It returns 0 if there are none.
+func quantile(values []float64, share float64) float64 {
+	if slices.Sort(values); len(values) == 0 {
+		return 0
+	}
+	return values[int(math.Ceil(share*float64(len(values))))-1]
 }

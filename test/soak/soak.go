@@ -21,6 +21,7 @@ type run struct {
 	load    *load
 	monitor *monitor
 	result  result
+	settled time.Time // when the killed controller was ready again
 }
 
 // soak runs one size. The controllers and agents end with the process.
@@ -148,7 +149,8 @@ func (r *run) failover(ctx context.Context) error {
 		return err
 	}
 	err = await(ctx, victim.name+" to be ready", victim.ready)
-	r.result.RestartSeconds = time.Since(restarted).Seconds()
+	r.settled = time.Now()
+	r.result.RestartSeconds = r.settled.Sub(restarted).Seconds()
 	return err
 }
 
@@ -212,8 +214,8 @@ func (r *run) verify(ctx context.Context) error {
 	}
 	l.locked(func() { out.Faults = l.faults })
 	out.Finished = len(finished)
-	out.Submit, out.Job = r.load.submit.summary(killed), r.load.job.summary(killed)
-	out.NodeList, out.UserList = r.load.nodes.summary(killed), r.load.user.summary(killed)
+	out.Submit, out.Job = r.load.submit.summary(killed, r.settled), r.load.job.summary(killed, r.settled)
+	out.NodeList, out.UserList = r.load.nodes.summary(killed, r.settled), r.load.user.summary(killed, r.settled)
 	return nil
 }
 
