@@ -22,13 +22,21 @@ type rule struct {
 	done       func()
 }
 
+func (r rule) readsGiven() bool {
+	return r.guest != nil && !slices.Contains(r.guest.plugin.Manifest().Inputs, abi.InputBrief)
+}
+
 // Admit asks the admission rules that are active about a job, in their order. Each sees
 // the job as those before it changed it, and so does the caller. notes are sentences for
 // who submits. An error that is Denied is a rule's refusal, and names the rule. user is who
 // asks, as the controller knows them.
 func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
-	notes, err = r.admit(ctx, job, func() *candidate {
-		return &candidate{user: user, job: job, given: plugin.GivenFields(job)}
+	notes, err = r.admit(ctx, job, func(brief bool) *candidate {
+		c := &candidate{user: user, job: job}
+		if !brief {
+			c.given = plugin.GivenFields(job)
+		}
+		return c
 	})
 	if err != nil {
 		return nil, err
@@ -36,8 +44,9 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 	return append(notes, r.hintWarnings(&job.Spec)...), nil
 }
 
-// admit runs the rules. It calls describe only if there are any, before it fills in the job's defaults.
-func (r *Room) admit(ctx context.Context, job *core.Submission, describe func() *candidate) (notes []string, err error) {
+// admit runs the rules. It calls describe only if there are any, before it fills in the job's defaults. brief
+// is true if no rule reads the given fields.
+func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(brief bool) *candidate) (notes []string, err error) {
 	rules, view := r.takeRules(ctx)
 	defer func() {
 		for _, asked := range rules {
@@ -50,7 +59,7 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func() 
 	if err := job.Spec.Validate(); err != nil { // an invalid request has no effective size
 		return nil, err
 	}
-	c := describe()
+	c := describe(!slices.ContainsFunc(rules, rule.readsGiven))
 	for _, asked := range rules {
 		view.Rules().Assign(&job.Spec)
 		note, err := r.ask(ctx, asked, view, c)
@@ -86,11 +95,10 @@ func (r *Room) takeRules(ctx context.Context) ([]rule, *state.View) {
 			continue
 		}
 		next := rule{activation: *slot.Active, onFailure: abi.OnFailureDeny, done: func() {}}
-		if p := view.Plugin(slot.Active.PluginRef); p != nil {
-			next.onFailure = p.OnFailure
-		}
 		if s := r.seats[place{slot.Kind, slot.Name}]; s != nil && s.guest != nil {
 			next.activation, next.guest, next.done = s.at, s.guest, r.hold(s.guest)
+		} else if p := view.Plugin(slot.Active.PluginRef); p != nil {
+			next.onFailure = p.OnFailure
 		}
 		rules = append(rules, next)
 	}

@@ -24,7 +24,7 @@ type candidate struct {
 
 // admissionRequest builds the parts of a request that all calls of one review share.
 func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string) *abi.AdmissionRequest {
-	request := plugin.AdmissionRequest(c.job, inputs, time.Now())
+	request := plugin.AdmissionContext(&c.job.Spec, inputs, time.Now())
 	request.User, request.Update, request.Partitions = c.user, c.update, r.partitions(view)
 	byUser, byAccount := core.JobSpec{User: c.job.Spec.User}, core.JobSpec{Account: c.job.Spec.Account}
 	view.Rules().Assign(&byUser)

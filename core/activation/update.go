@@ -26,7 +26,7 @@ var updatableFields = strings.Fields(`job_name comment partition account qos tim
 
 // AdmitUpdate is Admit for a job with an update applied. It refuses amendments that an update cannot carry.
 func (r *Room) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) (notes []string, err error) {
-	notes, err = r.admit(ctx, job, func() *candidate {
+	notes, err = r.admit(ctx, job, func(bool) *candidate {
 		old := *u.Old.Spec
 		old.Array = describedArray(old.Array)
 		return &candidate{

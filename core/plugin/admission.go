@@ -3,6 +3,7 @@ package plugin
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -20,6 +21,9 @@ type Ruling struct {
 // open, gives what its manifest's on_failure says, with the fault. An error means that nobody was
 // asked: ctx was done, the plugin is closed or is no admission rule.
 func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
+	if slices.Contains(p.manifest.Inputs, abi.InputBrief) {
+		request = request.Brief()
+	}
 	var answer abi.AdmissionAnswer
 	fault, err := p.consult(ctx, abi.KindAdmission, request, &answer, func() error { return judgeAdmission(&answer) })
 	switch {

@@ -89,11 +89,8 @@ func Submission(s *core.Submission) abi.Submission {
 // AdmissionRequest builds the request that a rule with the given manifest inputs gets for a new job, as submitted.
 // It has no partitions or reservations. A job without a partition gets core.DefaultPartition.
 func AdmissionRequest(s *core.Submission, inputs []string, now time.Time) *abi.AdmissionRequest {
-	_, offset := now.Zone()
-	r := &abi.AdmissionRequest{
-		Now: now.UnixMilli(), UTCOffset: int32(offset), User: s.Spec.User, UID: s.Spec.UID, GID: s.Spec.GID,
-		Job: Submission(s),
-	}
+	r := AdmissionContext(&s.Spec, inputs, now)
+	r.Job = Submission(s)
 	r.Job.Given = GivenFields(s)
 	if r.Job.Partition == "" {
 		r.Job.Partition = core.DefaultPartition
@@ -101,8 +98,15 @@ func AdmissionRequest(s *core.Submission, inputs []string, now time.Time) *abi.A
 	if slices.Contains(inputs, abi.InputEnvironment) {
 		r.Job.Environment = s.Payload.Environment
 	}
+	return r
+}
+
+// AdmissionContext is [AdmissionRequest] without the job.
+func AdmissionContext(spec *core.JobSpec, inputs []string, now time.Time) *abi.AdmissionRequest {
+	_, offset := now.Zone()
+	r := &abi.AdmissionRequest{Now: now.UnixMilli(), UTCOffset: int32(offset), User: spec.User, UID: spec.UID, GID: spec.GID}
 	if slices.Contains(inputs, abi.InputGroups) {
-		r.Groups = groupNames(s.Spec.UID, s.Spec.GID)
+		r.Groups = groupNames(spec.UID, spec.GID)
 	}
 	return r
 }

@@ -9,11 +9,14 @@ const (
 	// InputSubmitted replaces the calls for each effective request by one call with the request as submitted.
 	// The rule must then handle partition lists, node ranges, exclusive jobs and updates itself.
 	InputSubmitted = "submitted"
+
+	// InputBrief makes calls faster for a rule that reads none of what [AdmissionRequest.Brief] leaves out.
+	InputBrief = "brief"
 )
 
 // AdmissionInputs returns the inputs that change an AdmissionRequest.
 func AdmissionInputs() []string {
-	return []string{InputEnvironment, InputGroups, InputAccess, InputSubmitted}
+	return []string{InputEnvironment, InputGroups, InputAccess, InputSubmitted, InputBrief}
 }
 
 // MaxMessage is the longest message of an admission rule, in bytes.
@@ -37,6 +40,13 @@ type AdmissionRequest struct {
 	Update         *Update       `json:"update,omitempty"`          // nil for a new job
 
 	Data *Data `json:"-"` // the state and the feeds
+}
+
+// Brief returns a copy without the partitions and the job's script, arguments and list of given fields.
+func (r *AdmissionRequest) Brief() *AdmissionRequest {
+	brief := *r
+	brief.Partitions, brief.Job.Script, brief.Job.Argv, brief.Job.Given = nil, "", nil, nil
+	return &brief
 }
 
 // Update describes a change to a queued job. AdmissionRequest.Job is the job with the change applied.

@@ -2,6 +2,7 @@ package sdktest
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"github.com/rowelhq/rowel/sdk"
@@ -21,6 +22,9 @@ func Judge(t testing.TB, check sdk.Check, config string, node abi.CheckRequest) 
 // changes are committed to its Data.
 func Admit(t testing.TB, rule sdk.Admission, config string, submission abi.AdmissionRequest) abi.AdmissionAnswer {
 	t.Helper()
+	if slices.Contains(rule.Inputs, abi.InputBrief) {
+		submission = *submission.Brief()
+	}
 	var answer abi.AdmissionAnswer
 	if changes := ask(t, rule, config, submission, submission.Data, &answer); answer.Verdict != abi.VerdictReject {
 		submission.Data.Commit(changes)

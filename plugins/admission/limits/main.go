@@ -16,14 +16,24 @@ import (
 //go:embed schema.json
 var schema string
 
-// settings is what Configure was given.
-var settings json.Value
+// amounts holds a value for each key of "max" or "default".
+type amounts struct{ nodes, cpus, memory, seconds, elements uint64 }
+
+// bounds holds a partition's settings. A maximum that is not set is the largest number; a default, 0.
+type bounds struct{ max, standard amounts }
+
+// The settings of the cluster, and of the partitions that have their own.
+var (
+	cluster    bounds
+	partitions map[string]*bounds
+)
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
 		Name: "limits", Version: "0.1.0", ConfigSchema: schema,
 		Description: "Enforces per-job resource limits and sets defaults.",
 	},
+	Inputs:    []string{abi.InputBrief},
 	Configure: configure, OnFailure: abi.OnFailureAllow, Judge: judge,
 }
 
@@ -32,21 +42,53 @@ func init() { sdk.Register(rule) }
 func main() {}
 
 func configure(v json.Value) error {
-	settings = v
-	for _, partition := range append([]string{""}, v.Get("partitions").Keys()...) {
-		for _, key := range [...]string{"mem_mib", "time_seconds"} {
-			if given, most := limit(partition, "default", key), limit(partition, "max", key); given > most {
-				return errors.New(within(partition) + " the default " + key + " is " + text(given) + ", above the maximum of " + text(most))
-			}
+	const none = math.MaxUint64
+	cluster, partitions = readBounds(v, bounds{max: amounts{none, none, none, none, none}}), map[string]*bounds{}
+	if err := cluster.check(""); err != nil {
+		return err
+	}
+	for _, name := range v.Get("partitions").Keys() {
+		partitions[name] = new(readBounds(v.Get("partitions").Get(name), cluster))
+		if err := partitions[name].check(name); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+func readBounds(v json.Value, inherited bounds) bounds {
+	return bounds{readAmounts(v.Get("max"), inherited.max), readAmounts(v.Get("default"), inherited.standard)}
+}
+
+func readAmounts(v json.Value, inherited amounts) amounts {
+	return amounts{
+		nodes: v.Get("nodes").Uint(inherited.nodes), cpus: v.Get("cpus").Uint(inherited.cpus),
+		memory: v.Get("mem_mib").Uint(inherited.memory), seconds: v.Get("time_seconds").Uint(inherited.seconds),
+		elements: v.Get("array_elements").Uint(inherited.elements),
+	}
+}
+
+func (b *bounds) check(partition string) error {
+	above := func(key string, given, most uint64) error {
+		return errors.New(within(partition) + " the default " + key + " is " + text(given) + ", above the maximum of " + text(most))
+	}
+	switch {
+	case b.standard.memory > b.max.memory:
+		return above("mem_mib", b.standard.memory, b.max.memory)
+	case b.standard.seconds > b.max.seconds:
+		return above("time_seconds", b.standard.seconds, b.max.seconds)
 	}
 	return nil
 }
 
 func judge(r *abi.AdmissionRequest) abi.AdmissionAnswer {
 	job := &r.Job
-	set, note := defaults(job)
-	if refused := excess(job); refused != "" {
+	b := partitions[job.Partition]
+	if b == nil {
+		b = &cluster
+	}
+	set, note := b.defaults(job)
+	if refused := b.excess(job); refused != "" {
 		return sdk.Reject(refused)
 	}
 	return sdk.Amend(set, note)
@@ -54,13 +96,13 @@ func judge(r *abi.AdmissionRequest) abi.AdmissionAnswer {
 
 // defaults fills in what the job does not ask for: the default, or the most where there is
 // none, because to ask for nothing is to ask for no limit.
-func defaults(job *abi.Submission) (set abi.Amendment, note string) {
+func (b *bounds) defaults(job *abi.Submission) (set abi.Amendment, note string) {
 	var given []string
-	if seconds := absent(job.Partition, "time_seconds"); job.TimeSeconds == 0 && seconds > 0 {
+	if seconds := absent(b.standard.seconds, b.max.seconds); job.TimeSeconds == 0 && seconds > 0 {
 		job.TimeSeconds, set.TimeSeconds = seconds, &seconds
 		given = append(given, text(seconds)+" seconds of run time")
 	}
-	if memory := absent(job.Partition, "mem_mib"); job.MemoryMiB == 0 && job.MemPerCPU == 0 && memory > 0 {
+	if memory := absent(b.standard.memory, b.max.memory); job.MemoryMiB == 0 && job.MemPerCPU == 0 && memory > 0 {
 		job.MemoryMiB, set.MemoryMiB = memory, &memory
 		given = append(given, text(memory)+" MiB of memory per node")
 	}
@@ -70,18 +112,15 @@ func defaults(job *abi.Submission) (set abi.Amendment, note string) {
 	return set, within(job.Partition) + " the job gets the default of " + strings.Join(given, " and ")
 }
 
-func absent(partition, key string) uint64 {
-	if given := limit(partition, "default", key); given > 0 {
-		return given
+func absent(standard, most uint64) uint64 {
+	if standard > 0 || most == math.MaxUint64 {
+		return standard
 	}
-	if most := limit(partition, "max", key); most != math.MaxUint64 {
-		return most
-	}
-	return 0
+	return most
 }
 
 // excess says all that the job asks too much of.
-func excess(job *abi.Submission) string {
+func (b *bounds) excess(job *abi.Submission) string {
 	cpus := cpusPerNode(job)
 	memory := job.MemoryMiB
 	if job.MemPerCPU > 0 {
@@ -89,18 +128,17 @@ func excess(job *abi.Submission) string {
 	}
 	var said []string
 	for _, asked := range [...]struct {
-		key    string
-		amount uint64
-		what   string
+		most, amount uint64
+		what         string
 	}{
-		{"nodes", uint64(job.Nodes), "nodes"},
-		{"cpus", times(cpus, uint64(job.Nodes)), "CPUs"},
-		{"mem_mib", memory, "MiB of memory per node"},
-		{"time_seconds", job.TimeSeconds, "seconds of run time"},
-		{"array_elements", uint64(job.ArrayElements), "array elements"},
+		{b.max.nodes, uint64(job.Nodes), "nodes"},
+		{b.max.cpus, times(cpus, uint64(job.Nodes)), "CPUs"},
+		{b.max.memory, memory, "MiB of memory per node"},
+		{b.max.seconds, job.TimeSeconds, "seconds of run time"},
+		{b.max.elements, uint64(job.ArrayElements), "array elements"},
 	} {
-		if most := limit(job.Partition, "max", asked.key); asked.amount > most {
-			said = append(said, "the job requests "+text(asked.amount)+" "+asked.what+", the limit is "+text(most))
+		if asked.amount > asked.most {
+			said = append(said, "the job requests "+text(asked.amount)+" "+asked.what+", the limit is "+text(asked.most))
 		}
 	}
 	if said == nil {
@@ -113,16 +151,6 @@ func excess(job *abi.Submission) string {
 func cpusPerNode(job *abi.Submission) uint64 {
 	tasks, nodes := uint64(job.Tasks), max(uint64(job.Nodes), 1)
 	return (tasks + nodes - 1) / nodes * uint64(job.CPUsPerTask)
-}
-
-// limit is the partition's own value, or the site's; where neither is set, 0 for a default and
-// the largest number for a maximum.
-func limit(partition, group, key string) uint64 {
-	none := uint64(0)
-	if group == "max" {
-		none = math.MaxUint64
-	}
-	return settings.Get("partitions").Get(partition).Get(group).Get(key).Uint(settings.Get(group).Get(key).Uint(none))
 }
 
 func within(partition string) string {
