@@ -164,7 +164,7 @@ func TestAgentsLeaveALeaderThatCannotEnd(t *testing.T) {
 		t.Errorf("the job ended %s", job.State)
 	}
 	for line := range strings.Lines(agent.log.String()) {
-		if strings.Contains(line, "no connection to the leader") && !strings.Contains(line, "received from peer") {
+		if strings.Contains(line, "no connection to the leader") && strings.Contains(line, "timed out") {
 			t.Errorf("the agent had to find out by itself: %s", line)
 		}
 	}

@@ -58,9 +58,11 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 			redirects = 0
 		}
 		var elsewhere *NotLeaderError
-		switch {
-		case errors.As(err, &elsewhere):
+		if errors.As(err, &elsewhere) {
 			leader = elsewhere.Leader
+		}
+		switch {
+		case elsewhere != nil && !welcomed:
 			l.Logger.Debug("controller is not the leader", "addr", address, "leader", leader)
 		case !welcomed && isRefusal(err):
 			if time.Since(refusals[address]) > complaintInterval {

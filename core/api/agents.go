@@ -92,11 +92,13 @@ func (s agentService) awaitElection(ctx context.Context) Leader {
 	timeout := time.NewTimer(electionWait)
 	defer timeout.Stop()
 	for {
+		announced := s.config.View().Changed() // a new leader's address arrives through the log
 		leader := s.config.Leader()
 		if leader.Self || leader.APIAddress != "" && leader.Name != s.config.Name {
 			return leader
 		}
 		select {
+		case <-announced:
 		case <-leader.Changed:
 		case <-timeout.C:
 			return leader
