@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"syscall"
 
@@ -28,10 +29,8 @@ func AgentDialer(options ...Option) agent.Dialer {
 		switch {
 		case err != nil && !rpc.IsDialError(err):
 			return nil, err
-		case errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET): // this is how a controller sheds load
-			return failedStream{core.Errorf(core.Exhausted, "the controller closed the connection and may be overloaded: %w", err)}, nil
 		case err != nil:
-			return failedStream{core.Errorf(core.Unavailable, "%w", err)}, nil
+			return connectionFailed(err), nil
 		}
 		stream, err := agentconn.Upgrade(ctx, conn, request)
 		var refusal *agentconn.Refusal
@@ -41,12 +40,22 @@ func AgentDialer(options ...Option) agent.Dialer {
 		case errors.Is(err, agentconn.ErrUnsupported):
 			return dialHTTP2(ctx, address, o)
 		case !errors.As(err, &refusal):
-			return failedStream{core.Errorf(core.Unavailable, "open the agent's stream: %w", err)}, nil
+			return connectionFailed(fmt.Errorf("open the agent's stream: %w", err)), nil
 		case refusal.Kind == core.NotLeader:
 			return failedStream{&agent.NotLeaderError{Leader: refusal.Leader}}, nil
 		}
 		return failedStream{core.Errorf(refusal.Kind, "%s", refusal.Message)}, nil
 	}
+}
+
+// connectionFailed takes a new connection that the controller closed for overload, since that is how it sheds load.
+func connectionFailed(err error) failedStream {
+	for _, closed := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
+		if errors.Is(err, closed) {
+			return failedStream{core.Errorf(core.Exhausted, "the controller closed the connection and may be overloaded: %w", err)}
+		}
+	}
+	return failedStream{core.Errorf(core.Unavailable, "%w", err)}
 }
 
 // upgradedStream reports the end of a leadership as a Connect stream does.

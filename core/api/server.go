@@ -203,6 +203,9 @@ const (
 	serverPingInterval = rpc.PingInterval + 500*time.Millisecond
 
 	handshakeWait = 3 * time.Second // less than a client's timeout, so that no abandoned handshake is computed
+
+	// Far below maxStrangers, so that overload drops handshakes before their CPU time is spent, not after.
+	maxWaitingHandshakes = maxStrangers / 4
 )
 
 // protect adds the limit on unauthenticated connections to a listener, and TLS where it applies.
@@ -212,7 +215,9 @@ func (s *Server) protect(listener net.Listener) net.Listener {
 	}
 	config := s.config.Credentials.Server("h2", "http/1.1")
 	config.GetConfigForClient = handshake.Wait
-	listener = handshake.NewListener(listener, max(1, runtime.GOMAXPROCS(0)/2), handshakeWait)
+	listener = handshake.NewListener(listener, handshake.Limits{
+		Running: max(1, runtime.GOMAXPROCS(0)/2), Waiting: maxWaitingHandshakes, Wait: handshakeWait,
+	})
 	return tls.NewListener(lobby.New(listener, s.strangers), config)
 }
 

@@ -23,16 +23,23 @@ var errOverloaded = errors.New("too many TLS handshakes are waiting")
 // Listener is a listener whose connections take turns in [Wait]. It goes below the TLS listener.
 type Listener struct {
 	net.Listener
-	maxWait time.Duration
+	limits Limits
 
 	mu      sync.Mutex
 	free    int       // guarded by mu; 0 while any connection waits
 	waiting list.List // of *conn, the newest last; guarded by mu
 }
 
-// NewListener allows limit handshakes at once, and fails those that wait for longer than maxWait.
-func NewListener(inner net.Listener, limit int, maxWait time.Duration) *Listener {
-	return &Listener{Listener: inner, free: limit, maxWait: maxWait}
+// Limits bound the handshakes of a Listener.
+type Limits struct {
+	Running int
+	Waiting int // beyond it, the oldest fails
+	Wait    time.Duration
+}
+
+// NewListener returns a Listener that accepts from inner.
+func NewListener(inner net.Listener, limits Limits) *Listener {
+	return &Listener{Listener: inner, limits: limits, free: limits.Running}
 }
 
 // Accept returns the next connection.
@@ -66,7 +73,7 @@ func Wait(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 type conn struct {
 	net.Conn
 	listener *Listener
-	wake     chan struct{} // its turn has come, or it was closed
+	wake     chan struct{} // its turn has come, or it was dropped or closed
 	hasTurn  atomic.Bool
 }
 
@@ -80,8 +87,11 @@ func (c *conn) awaitTurn() error {
 		return nil
 	}
 	place := l.waiting.PushBack(c)
+	if l.waiting.Len() > l.limits.Waiting {
+		l.waiting.Remove(l.waiting.Front()).(*conn).notify()
+	}
 	l.mu.Unlock()
-	timeout := time.NewTimer(l.maxWait)
+	timeout := time.NewTimer(l.limits.Wait)
 	defer timeout.Stop()
 	select {
 	case <-c.wake:

@@ -47,7 +47,7 @@ func arrive(t *testing.T, l *Listener, n int) ([]net.Conn, chan outcome) {
 
 func TestNewestHandshakeGoesNextWhenATurnEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		conns, outcomes := arrive(t, NewListener(pipes{}, 2, time.Hour), 5)
+		conns, outcomes := arrive(t, NewListener(pipes{}, Limits{Running: 2, Waiting: 3, Wait: time.Hour}), 5)
 		for _, end := range []func(){
 			func() { _, _ = conns[0].Write(nil) },
 			func() { _, _ = conns[1].Read(nil) },
@@ -70,16 +70,16 @@ func TestNewestHandshakeGoesNextWhenATurnEnds(t *testing.T) {
 	})
 }
 
-func TestWaitEndsWithItsLimitOrItsConnection(t *testing.T) {
+func TestWaitEndsAtEitherLimitOrWithItsConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, began := NewListener(pipes{}, 1, time.Second), time.Now()
-		conns, outcomes := arrive(t, l, 3)
+		l, began := NewListener(pipes{}, Limits{Running: 1, Waiting: 2, Wait: time.Second}), time.Now()
+		conns, outcomes := arrive(t, l, 4)
 		<-outcomes
-		_ = conns[2].Close()
+		_ = conns[3].Close()
 		for _, want := range []struct {
 			client int
 			after  time.Duration
-		}{{2, 0}, {1, time.Second}} {
+		}{{1, 0}, {3, 0}, {2, time.Second}} {
 			if got := <-outcomes; got.client != want.client || !errors.Is(got.err, errOverloaded) || time.Since(began) != want.after {
 				t.Errorf("got %v after %v, want %v", got, time.Since(began), want)
 			}
