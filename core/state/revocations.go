@@ -87,6 +87,9 @@ func checkCertificate(txn *memdb.Txn, cert core.Certificate) error {
 }
 
 func revocationOf(txn *memdb.Txn, cert core.Certificate) *core.Revocation {
+	if first[core.Revocation](txn, tableRevocations, indexID+"_prefix", nil) == nil {
+		return nil // the usual case, and each agent's certificate is checked every few seconds
+	}
 	if r := first[core.Revocation](txn, tableRevocations, indexKey+"_prefix", []byte(cert.Key+"\x00")); r != nil {
 		return r
 	}

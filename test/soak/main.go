@@ -65,7 +65,7 @@ func runAll() error {
 		"the controllers' raft.heartbeat_timeout and election_timeout; raise it if they have few CPUs to share")
 	flag.IntVar(&o.Environment, "environment", 16<<10, "size of a job's environment in `bytes`")
 	flag.IntVar(&o.Handshakes, "handshakes", 32*runtime.NumCPU(),
-		"agents that may be connecting at once, since they share this machine's CPUs; 0: all, as real agents do")
+		"agents that may be connecting at once, since their handshakes share this machine's CPUs; 0: all, as real agents do")
 	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs and the leader's Go profiles in this `directory` (default: none)")
 	tenth := flag.Bool("tenth", true, "first run a tenth of the nodes, jobs and turnover, and print the growth of each cost")
 	flag.Parse()
