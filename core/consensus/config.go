@@ -173,8 +173,11 @@ func (t Timing) withDefaults() Timing {
 	return t
 }
 
-// notice is the length of a stall that makes the member unready.
-func (t Timing) notice() time.Duration { return min(750*time.Millisecond, t.Stall/2) }
+// notice is the length of a stall that makes the member unready, and a leader hand over. It grows with Heartbeat,
+// which a large cluster raises because every change of leader reconnects all agents.
+func (t Timing) notice() time.Duration {
+	return min(max(750*time.Millisecond, t.Heartbeat*3/2), t.Stall/2)
+}
 
 // commitGrace is how long a leader whose commits are stalled by its own fault stays alive. It covers the longest
 // time for which a failing leadership transfer blocks proposals.
