@@ -24,6 +24,7 @@ type process struct {
 	binary string
 	args   []string
 	log    *logBuffer
+	attr   *syscall.SysProcAttr // may be nil
 
 	cmd  *exec.Cmd
 	done chan struct{} // closed when cmd has ended
@@ -52,7 +53,7 @@ func startVersion(t testing.TB, binary, name string, args ...string) *process {
 func (p *process) start() {
 	p.t.Helper()
 	p.cmd = exec.Command(p.binary, p.args...)
-	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
+	p.cmd.Stdout, p.cmd.Stderr, p.cmd.SysProcAttr = p.log, p.log, p.attr
 	p.cmd.WaitDelay = 100 * time.Millisecond // a child that its disk holds back keeps the pipe
 	p.cmd.Env = append(os.Environ(), "ROWEL_ADDR=", "ROWEL_CODE_CACHE="+testguest.CodeCache(p.t))
 	if err := p.cmd.Start(); err != nil {
