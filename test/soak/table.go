@@ -59,7 +59,7 @@ func (r *result) rows() []row {
 		plain("job starts/s", 1, r.Starts),
 		atMost("lost, twice-started or altered jobs", 0, float64(r.Faults), 0),
 		atMost("node-down log lines", 0, float64(r.NodesDown), 0),
-		plain("leaders elected (2 are planned)", 0, float64(r.Elections)),
+		plain("leaders elected (2 are planned; more distort CPU, job starts and memory)", 0, float64(r.Elections)),
 		plain("submit, median ms", 1, r.Submit.Median),
 		atMost("submit, p99 ms", 1, r.Submit.P99, latencyTarget),
 		plain("`squeue -j`, median ms", 1, r.Job.Median),
