@@ -40,7 +40,7 @@ const (
 	// snapshot of a long queue takes. After a slow snapshot the next one waits, which keeps snapshots to a twentieth of a
 	// CPU unless the log grows very fast.
 	slowSnapshot  = time.Second
-	pauseFactor   = 20 // the pause, in durations of that snapshot
+	pauseFactor   = 20 // the pause, in durations of that snapshot; at most idleIntervals times SnapshotInterval
 	overdueFactor = 16 // growth that ends the pause, in multiples of the size limit
 )
 
@@ -112,7 +112,7 @@ func (c *compactor) look(r *raft.Raft) error {
 	c.member.logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.index, "bytes", c.size)
 	err := r.Snapshot().Error()
 	if took := time.Since(now); took >= slowSnapshot {
-		c.paused = time.Now().Add(pauseFactor * took)
+		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.member.cfg.Log.SnapshotInterval))
 	}
 	return err
 }
