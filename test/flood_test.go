@@ -3,6 +3,7 @@ package test
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -43,7 +44,13 @@ func TestFloodIsRefusedBeforeTheControllerRunsOutOfMemory(t *testing.T) {
 	testenv.Slow(t)
 	testenv.Root(t, "create cgroups")
 	t.Parallel()
-	c := newClusterWith(t, 1, "  stall_timeout = \"1m\"\n", "")
+	// TMPDIR may be a tmpfs, whose files count as memory that the cgroup cannot reclaim.
+	dir, err := os.MkdirTemp("/var/tmp", "rowel-flood-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	c := (&cluster{t: t, dir: dir}).form(1, "  stall_timeout = \"1m\"\n", "")
 	group := c.replicas[0].restartLimited(c.dir, 384)
 	const clients, jobBytes = 8, 1 << 20
 	var mu sync.Mutex
