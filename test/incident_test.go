@@ -104,9 +104,10 @@ func (w *wired) checkWaits(i int, why string) {
 		return strings.Contains(strings.Join(w.status(i).GetWarnings(), "\n"), why)
 	})
 	w.awaitWord(i, "joining")
-	if !strings.Contains(r.log.String(), why) {
-		w.t.Errorf("the log of %s does not say why it waits: %s", r.name, why)
-	}
+	// The probe can answer before the first look at the peers is logged.
+	eventually(w.t, 20*time.Second, "the log of "+r.name+" says why it waits: "+why, func() bool {
+		return strings.Contains(r.log.String(), why)
+	})
 	if status := w.status(i); status.GetClusterId() != "" || status.GetRole() == "leader" {
 		w.t.Errorf("%s is %s of cluster %q, want a member of none", r.name, status.GetRole(), status.GetClusterId())
 	}
