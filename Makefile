@@ -94,6 +94,10 @@ SEQUENTIAL := $(patsubst %,$(MODULE)/%,core core/config core/plugin/meter core/s
 UNWATCHED  := github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
 RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(PACKAGES))))
 
+# The linker may take generic code such as sync.Map's from an unwatched package. Its atomic operations must remain calls, or
+# the detector misses the synchronization and reports false races anywhere in the program.
+NORACE = -race=false -d=ssa/intrinsics/off
+
 # -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
 # Compilers yield to the running tests, whose controllers have timeouts.
 GOTEST = test -count=1 -vet=off -toolexec nice -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
@@ -119,7 +123,7 @@ test-packages:
 
 # By default, every process built with -race sleeps for a second when it exits.
 test-race:
-	@$(if $(RACE),GORACE=atexit_sleep_ms=0 go $(GOTEST) -race $(UNWATCHED:%=-gcflags=%=-race=false) $(RACED),true)
+	@$(if $(RACE),GORACE=atexit_sleep_ms=0 go $(GOTEST) -race $(UNWATCHED:%='-gcflags=%=$(NORACE)') $(RACED),true)
 
 test-kubernetes:
 	@go -C kubernetes $(GOTEST) ./...
