@@ -19,7 +19,11 @@ func (e *entry) takeElement(master core.JobID, index uint32) *core.Job {
 	element.ArrayPending = core.IndexSet{}
 	element.ArrayIndex = index
 	element.ArrayRunning = 0
-	return e.addJob(element)
+	added := e.addJob(element)
+	if added.Awaits != nil && e.level >= levelOfElementReview {
+		e.dependent = append(e.dependent, added.ID) // what this entry does to the master no longer reaches it
+	}
+	return added
 }
 
 // countRunning adds delta to the elements that hold resources of job's array, for its

@@ -10,6 +10,10 @@ import (
 // wait for something that started or ended in it. What is met a record awaits no longer, so
 // that it may be forgotten.
 
+// levelOfElementReview is the feature level from which each array element that gets its own record has all its dependencies
+// reviewed, and aftercorr looks only at the corresponding element.
+const levelOfElementReview = 4
+
 // awaitable returns why a job cannot depend on what it names, or nil.
 func (e *entry) awaitable(spec *core.JobSpec) error {
 	for _, d := range spec.On().Dependencies {
@@ -47,6 +51,9 @@ func (e *entry) awaits(spec *core.JobSpec) *core.Awaits {
 		if on := e.job(d.On.ID); on != nil && on.ArrayID != 0 && on.ArrayID != on.ID {
 			index := on.ArrayIndex
 			d.On = core.JobRef{ID: on.ArrayID, Index: &index}
+		}
+		if d.Kind == core.AfterCorr && spec.Array != nil && e.level >= levelOfElementReview {
+			d.On.Index = nil // as in Slurm, each element has its own counterpart
 		}
 		list = append(list, core.Awaited{Dependency: d})
 	}
@@ -89,7 +96,7 @@ func (e *entry) review(id core.JobID) {
 		return
 	}
 	for _, awaited := range e.job(id).Awaits.List {
-		if awaited.Kind != core.AfterCorr {
+		if awaited.Kind != core.AfterCorr || !e.job(id).ArrayMaster() {
 			continue
 		}
 		for on := range e.tables.jobs.ofArray(awaited.On.ID) {
@@ -104,11 +111,23 @@ func (e *entry) review(id core.JobID) {
 		if a.Kind == core.Singleton {
 			return a, e.judgeName(job)
 		}
-		on, err := e.tables.jobs.resolve(a.On)
+		ref := a.On
+		if e.level >= levelOfElementReview {
+			if !a.From.IsZero() {
+				return a, open // only the delay is left, and the other job may be forgotten
+			}
+			if a.Kind == core.AfterCorr && job.ArrayID != 0 && e.tables.jobs.isArray(ref.ID) {
+				if job.ArrayMaster() {
+					return a, open
+				}
+				ref.Index = &job.ArrayIndex
+			}
+		}
+		on, err := e.tables.jobs.resolve(ref)
 		if err != nil {
 			return a, never // it was there in this entry, and is forgotten
 		}
-		if wholeArray(a, on[0]) && e.anyFailed(on[0].ArrayID) {
+		if ref.Index == nil && on[0].ArrayID != 0 && e.anyFailed(on[0].ArrayID) {
 			a = learn(a)
 		}
 		return e.judge(job, a, e.job(on[0].ID))

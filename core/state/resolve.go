@@ -28,6 +28,14 @@ func (t jobTable) resolve(ref core.JobRef) ([]*core.Job, error) {
 	return jobs, nil
 }
 
+// isArray reports whether id names an array of which the state has a record.
+func (t jobTable) isArray(id core.JobID) bool {
+	for range t.ofArray(id) {
+		return true
+	}
+	return false
+}
+
 func (t jobTable) resolveElement(array core.JobID, index uint32) (*core.Job, error) {
 	if element := t.arrays.get(elementKey(array, index)); element != nil {
 		return element, nil
