@@ -34,6 +34,7 @@ func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 	left.Store(math.MaxInt64)
 	thaw := make(chan struct{})
 	cfg := config(t, "leader")
+	cfg.Timing.Stall = patience // copying the journal takes seconds on a busy machine
 	cfg.Log = Compaction{SnapshotThreshold: 20, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 5}
 	cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := dialTCP(ctx, address)
@@ -60,6 +61,10 @@ func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 	if death, dead := follower.Death(); dead {
 		t.Errorf("the server that waited for the rest died: %v", death)
 	}
+	if len(leader.muster.get().voters()) > 1 {
+		t.Error("the server was promoted before it had the snapshot")
+	}
 	close(thaw)
 	eventually(t, "the server holds what the leader does", func() bool { return len(follower.journal.commands()) == entries })
+	eventually(t, "the server is promoted", func() bool { return len(leader.muster.get().voters()) == 2 })
 }

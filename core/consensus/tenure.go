@@ -105,7 +105,9 @@ func (t *tenure) ripe(r *raft.Raft, now roster) (raft.Server, bool) {
 	m := t.member
 	i := slices.IndexFunc(now.Servers, func(s raft.Server) bool {
 		id := string(s.ID)
-		return s.Suffrage != raft.Voter && !isOnStandby(s) && m.isStable(id) && m.lag(r, id) <= maxLag
+		// A server that is still receiving a snapshot answers heartbeats, and may be only a few large entries behind.
+		caughtUp := m.contacts.isReplicating(id) && m.lag(r, id) <= maxLag
+		return s.Suffrage != raft.Voter && !isOnStandby(s) && m.isStable(id) && caughtUp
 	})
 	if i < 0 {
 		return raft.Server{}, false
