@@ -3,7 +3,7 @@ package consensus
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
+	"slices"
 	"syscall"
 	"time"
 
@@ -20,20 +20,21 @@ import (
 type succession struct {
 	member *Member
 	asked  time.Time // when the leader's port was last tried; only run
+	leader led       // the last one that was followed; only run
 }
 
 const (
 	successionEvery = 25 * time.Millisecond
 	portEvery       = 100 * time.Millisecond // between two tries of a silent leader's port
 	portTimeout     = 100 * time.Millisecond // of one try; no answer is no refusal
-	campaignSpread  = 50 * time.Millisecond  // over which the followers campaign, so that one is first
+	voteTime        = 100 * time.Millisecond // for a candidate to store its term and ask for votes
 )
 
 // run looks at the leader again and again until ctx is done.
 func (s *succession) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, max(successionEvery, s.leaseLeft()))
-		leader, silent := s.silentLeader()
+		leader, rank, silent := s.silentLeader()
 		if !silent || time.Since(s.asked) < portEvery {
 			continue
 		}
@@ -41,8 +42,10 @@ func (s *succession) run(ctx context.Context) {
 		if !s.isRefusing(ctx, leader) {
 			continue
 		}
-		retry.Sleep(ctx, rand.N(campaignSpread))
-		if still, silent := s.silentLeader(); silent && still == leader {
+		// Followers take turns, because a split vote costs an election timeout. They miss the leader at times that
+		// differ by up to a fifth of the heartbeat timeout.
+		retry.Sleep(ctx, time.Duration(rank)*(s.member.cfg.Timing.Heartbeat/5+voteTime))
+		if still, _, silent := s.silentLeader(); silent && still == leader {
 			s.member.logger.Info("the leader's port refuses connections: starting an election", "leader", leader.name, "addr", leader.address)
 			s.member.campaign(ctx)
 		}
@@ -56,7 +59,7 @@ func (s *succession) leaseLeft() time.Duration {
 	if r == nil || r.State() != raft.Follower {
 		return lease
 	}
-	if _, leader := r.LeaderWithID(); leader == "" {
+	if _, leader := r.LeaderWithID(); leader == "" && time.Since(r.LastContact()) > lease {
 		return lease
 	}
 	return lease - time.Since(r.LastContact())
@@ -64,28 +67,30 @@ func (s *succession) leaseLeft() time.Duration {
 
 // led is a leadership as a follower knows it.
 type led struct {
-	name, address string
-	term          uint64
+	id, name, address string
+	term              uint64
 }
 
-// silentLeader returns the leader that this server follows without having heard of it for
-// as long as its lease: a living one would have stepped down. It returns false where this
-// server is none to succeed: not ready, without a vote, no follower.
-func (s *succession) silentLeader() (led, bool) {
+// silentLeader returns the leader that this server has not heard from for a whole lease, after which a living one
+// would have stepped down, and this server's place among the other voters. It returns false if this server cannot
+// succeed the leader: it is not ready, has no vote or is no follower.
+func (s *succession) silentLeader() (leader led, rank int, silent bool) {
 	m := s.member
 	r := m.raft.Load()
 	if r == nil || r.State() != raft.Follower {
-		return led{}, false
+		s.leader = led{}
+		return led{}, 0, false
 	}
-	address, id := r.LeaderWithID()
-	if id == "" || time.Since(r.LastContact()) < m.cfg.Timing.LeaderLease {
-		return led{}, false
+	if address, id := r.LeaderWithID(); id != "" {
+		s.leader = led{string(id), identity.NameOf(string(id)), string(plain(address)), r.CurrentTerm()}
 	}
-	self, found := m.muster.get().find(m.ServerID())
-	if _, ready := m.Ready(); !ready || !found || self.Suffrage != raft.Voter {
-		return led{}, false
+	if _, ready := m.Ready(); !ready || s.leader.id == "" || time.Since(r.LastContact()) < m.cfg.Timing.LeaderLease {
+		return led{}, 0, false
 	}
-	return led{name: identity.NameOf(string(id)), address: string(plain(address)), term: r.CurrentTerm()}, true
+	others := slices.DeleteFunc(m.muster.get().voters(), func(id string) bool { return id == s.leader.id })
+	rank = slices.Index(others, m.ServerID())
+	// Each earlier voter may have campaigned with too short a log, which raises the term and makes raft forget the leader.
+	return s.leader, rank, rank >= 0 && r.CurrentTerm() <= s.leader.term+uint64(rank)
 }
 
 // isRefusing reports whether nobody listens at the leader's address. Anything but a

@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -31,6 +33,49 @@ func TestFollowersOfADeadProcessElectBeforeTheirTimeout(t *testing.T) {
 			nodes[old].gone.Store(false)
 			connect(nodes, old)
 			time.Sleep(5 * time.Second)
+		}
+		closeVirtual(t, nodes)
+	})
+}
+
+// slowVotes delays vote requests, as a slow disk does on which a candidate stores its term.
+type slowVotes struct{ *raft.InmemTransport }
+
+func (s slowVotes) RequestVote(
+	id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
+) error {
+	time.Sleep(60 * time.Millisecond)
+	return s.InmemTransport.RequestVote(id, target, args, resp)
+}
+
+func TestSuccessionSurvivesSlowVotesAndAShortLog(t *testing.T) {
+	testenv.Slow(t)
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 2 * time.Second
+		nodes := virtualClusterOf(t, 3, func(_ int, cfg *Config) {
+			cfg.Timing.Heartbeat = timeout
+			cfg.inject.transport = slowVotes{cfg.inject.transport.(*raft.InmemTransport)}
+		})
+		for round := range 21 {
+			old := awaitVirtualLeader(t, nodes)
+			time.Sleep(5 * time.Second)
+			rest := slices.Delete(slices.Clone(nodes), old, old+1)
+			if behind := round % 3; behind < len(rest) {
+				nodes[old].transport.Disconnect(rest[behind].transport.LocalAddr())
+			}
+			if _, err := nodes[old].Propose(t.Context(), say("last")); err != nil {
+				t.Fatal(err)
+			}
+			nodes[old].gone.Store(true)
+			isolate(nodes, old)
+			begin := time.Now()
+			awaitVirtualLeader(t, rest)
+			if took := time.Since(begin); took >= timeout {
+				t.Errorf("round %d: failover took %s of virtual time, want less than one heartbeat timeout", round, took)
+			}
+			nodes[old].gone.Store(false)
+			connect(nodes, old)
+			time.Sleep(15 * time.Second)
 		}
 		closeVirtual(t, nodes)
 	})
