@@ -86,11 +86,12 @@ func (r *Room) takeRules(ctx context.Context) ([]rule, *state.View) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.ruled && r.edition == view.PluginSlotsEdition() {
-		return nil, view
+	slots := r.ruleSlots
+	if r.edition != view.PluginSlotsEdition() {
+		slots = view.PluginSlots(core.PluginAdmission)
 	}
 	var rules []rule
-	for _, slot := range view.PluginSlots(core.PluginAdmission) {
+	for _, slot := range slots {
 		if slot.Active == nil {
 			continue
 		}

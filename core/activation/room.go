@@ -51,10 +51,10 @@ type Room struct {
 	spares  []*guest        // guarded by mu; loaded and idle, the last used first
 	edition *state.Edition  // guarded by mu; of the slots that were looked at last
 	settled bool            // guarded by mu; each of them has what it wants
-	ruled   bool            // guarded by mu; one of them has an admission rule
 	reset   uint64          // guarded by mu; of the standby policies
 	changed chan struct{}   // guarded by mu; closes when a seat changes
 
+	ruleSlots  []*core.PluginSlot // guarded by mu; the admission slots of that edition, in order
 	rulings    map[Verdict]uint64 // guarded by mu
 	counted    []abi.Partition    // guarded by mu
 	countedFor *core.ClusterSpec  // guarded by mu

@@ -64,7 +64,7 @@ func (r *Room) seat() (view *state.View, missing []*core.PluginSlot) {
 		r.mu.Unlock()
 		return view, nil
 	}
-	r.edition, r.settled, r.ruled = view.PluginSlotsEdition(), true, false
+	r.edition, r.settled, r.ruleSlots = view.PluginSlotsEdition(), true, view.PluginSlots(core.PluginAdmission)
 	var idle []*guest
 	moved := false
 	lost := maps.Clone(r.seats)
@@ -76,7 +76,6 @@ func (r *Room) seat() (view *state.View, missing []*core.PluginSlot) {
 		idle = append(idle, gone...)
 		moved = moved || s.guest != before
 		r.settled = r.settled && done
-		r.ruled = r.ruled || slot.Kind == core.PluginAdmission && slot.Active != nil
 		if !done && (!s.failed.holds(slot) || time.Since(s.failed.at) >= retryAfter) {
 			missing = append(missing, slot)
 		}
