@@ -12,12 +12,15 @@ import (
 
 // cohort holds the assessment shared by pending jobs with the same owner and request.
 type cohort struct {
-	draw       uint64 // the last picture that refreshed it
+	// A pass over the queue reads only these, which share a cache line.
+	draw     uint64 // the last picture that refreshed it
+	entry    entry  // without at and priority
+	family   uint32 // kin of the request as submitted, which decides its priority
+	eligible bool   // template.count is not 0
+
 	generation uint64 // of the caches that its numbers refer to
 	version    uint32 // changes with the reason; never 0 once assessed
 	passing    bool   // depends on the time or on running jobs, so every picture assesses it again
-	family     uint32 // kin of the request as submitted, which decides its priority
-	groups     groups
 
 	template candidate // without the fields of a single job; count 0: cannot start
 	barred   verdict
@@ -102,6 +105,7 @@ func (p *picture) refresh(c *cohort) {
 	} else if len(t.takes) > 0 {
 		t.count, t.reached = p.gate.room(t.takes)
 	}
+	c.eligible = t.count > 0
 	if t.reached != reached {
 		c.version++
 	}
@@ -122,7 +126,11 @@ func (p *picture) reassess(c *cohort) {
 			next.kin = p.kin.of(next.spec, p.order)
 		}
 		if fresh || next.set != was.set || next.nodes != was.nodes || next.limit != was.limit {
-			c.groups = p.vacancy.groupsOf(&next, p.gate.levelOf(next.spec))
+			c.entry.groups = p.vacancy.groupsOf(&next, p.gate.levelOf(next.spec))
+		}
+		c.entry = entry{
+			tier: next.tier, set: next.set, kin: next.kin, memory: mebibytes(next.need.MemoryMiB), limit: next.limit,
+			groups: c.entry.groups,
 		}
 	}
 	c.template, c.barred, c.passing, c.generation = next, barred, p.passing, p.generation

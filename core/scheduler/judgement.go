@@ -26,6 +26,7 @@ type judgement struct {
 	valid       bool
 	queued      bool // the record's reason suits an eligible job
 	unexplained bool // the record has no reason
+	eligible    bool // it is in the queue of this picture; only set if count is not 0
 }
 
 // judgements are those of all pending records, by ID. They are gone through in this order, and written over in place.
@@ -130,11 +131,10 @@ func (p *picture) gather(of scene) {
 		if c.draw != p.draws {
 			p.refresh(c)
 		}
-		if t := &c.template; t.count > 0 {
-			p.queue.byID = append(p.queue.byID, entry{
-				at: uint32(len(p.judged.list) - 1), tier: t.tier, priority: p.order.At(j.weight, p.kin.all[c.family].worth),
-				set: t.set, kin: t.kin, memory: mebibytes(t.need.MemoryMiB), limit: t.limit, groups: c.groups,
-			})
+		if j.eligible = c.eligible; j.eligible {
+			e := c.entry
+			e.at, e.priority = uint32(len(p.judged.list)-1), p.order.At(j.weight, p.kin.all[c.family].worth)
+			p.queue.byID = append(p.queue.byID, e)
 		}
 	}
 	p.judged.end()

@@ -27,7 +27,7 @@ func (p *picture) backlogWaits(used taken) (more bool) {
 	end := len(p.waits) + maxBacklogWaits
 	for at := len(p.judged.list) - 1; at >= 0; at-- {
 		j := &p.judged.list[at]
-		if j.count == 0 || p.window.rows[at] != 0 {
+		if j.count == 0 || j.eligible && j.queued || p.window.rows[at] != 0 {
 			continue
 		}
 		if len(p.waits) >= end {
