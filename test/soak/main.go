@@ -61,8 +61,8 @@ func runAll() error {
 	flag.IntVar(&o.Jobs, "jobs", 1_000_000, "jobs in the queue")
 	flag.Float64Var(&o.Turnover, "turnover", 100, "job ends, submissions and squeue -j calls per second, each")
 	flag.DurationVar(&o.Duration, "duration", 30*time.Minute, "length of the steady load at each size")
-	flag.DurationVar(&o.RaftTimeout, "raft-timeout", 500*time.Millisecond,
-		"the controllers' raft.heartbeat_timeout and election_timeout; raise it if they have few CPUs to share")
+	flag.DurationVar(&o.RaftTimeout, "raft-timeout", 2*time.Second,
+		"the controllers' raft.heartbeat_timeout and election_timeout, as recommended for large clusters")
 	flag.IntVar(&o.Environment, "environment", 16<<10, "size of a job's environment in `bytes`")
 	flag.IntVar(&o.Handshakes, "handshakes", 32*runtime.NumCPU(),
 		"agents that may be connecting at once, since their handshakes share this machine's CPUs; 0: all, as real agents do")
