@@ -156,7 +156,7 @@ func tokenListCommand() *cli.Command {
 			}
 			output := tokensOutput{Tokens: []tokenOutput{}}
 			t := view.NewTable(
-				view.Left("TOKEN"), view.Left("FOR"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("MADE-BY"),
+				view.Left("TOKEN"), view.Left("SUBJECT"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("CREATED-BY"),
 				view.Left("COMMENT"),
 			)
 			for _, token := range tokens {

@@ -166,7 +166,7 @@ func (s overview) partitions() *view.Table {
 		q.cpus += view.CPUCount(job)
 	}
 	t := view.NewTable(
-		view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("WAITING"), view.Left("FOR"),
+		view.Left("PARTITION"), view.Right("RUNNING"), view.Right("CPUS"), view.Right("PENDING"), view.Left("REASONS"),
 	)
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		q := queues[name]

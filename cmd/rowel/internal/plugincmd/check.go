@@ -211,7 +211,7 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 		return err
 	}
 	calls := view.NewTable(
-		view.Left("ASKED ABOUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"),
+		view.Left("INPUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"),
 	)
 	for _, call := range r.Calls {
 		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)),
