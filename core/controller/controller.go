@@ -285,6 +285,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("memory", c.watchMemory)
 	parts.AddTask("default policy", c.buildDefaultPolicy)
 	parts.AddTask("plugins", c.room.Run)
+	parts.AddTask("standby", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", func(ctx context.Context) error { return c.history.Mend(ctx, c.otherHistories) })
 	parts.AddTask("retention", func(ctx context.Context) error { return c.history.Prune(ctx, c.retention()) })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
@@ -23,16 +24,10 @@ func (s *Scheduler) Cycle(ctx context.Context) (Outcome, error) {
 // the picture as well.
 func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, policy Policy, force bool) (Outcome, uint64, error) {
 	now := s.clock()
-	at := now
-	if at.Before(view.Time()) {
-		at = view.Time() // a leader whose clock is behind its predecessor's
-	}
+	at := latest(now, view)
 	// Numbers grow in one leadership, and past those of earlier ones, as indexes do.
 	s.number = max(s.number+1, view.Index())
-	if s.picture = s.pictures[policy]; s.picture == nil {
-		s.picture = &picture{}
-		s.pictures[policy] = s.picture
-	}
+	s.picture = s.pictureOf(policy)
 	if w := &s.picture.window; force || now.Sub(w.turned).Abs() >= s.config.SafetyInterval {
 		w.turn, w.turned = w.turn+1, now
 	}
@@ -82,6 +77,21 @@ func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, poli
 	}
 	s.record(out, failed)
 	return out, mark, failed
+}
+
+// latest returns now, or the time of the state if this controller's clock is behind an earlier leader's.
+func latest(now time.Time, view *state.View) time.Time {
+	if now.Before(view.Time()) {
+		return view.Time()
+	}
+	return now
+}
+
+func (s *Scheduler) pictureOf(policy Policy) *picture {
+	if s.pictures[policy] == nil {
+		s.pictures[policy] = &picture{}
+	}
+	return s.pictures[policy]
 }
 
 // decision is what of a policy's plan may be done.

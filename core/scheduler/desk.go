@@ -59,11 +59,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (Ou
 	settled, told := make(map[Policy]uint64, len(desks)), make(map[Policy][]core.ExpectedStart, len(desks))
 	var expected []core.ExpectedStart
 	for i, d := range desks {
-		var of scene = view
-		if len(desks) > 1 {
-			of = section{view, d.partitions}
-		}
-		out, mark, err := s.answer(ctx, view, of, d.policy, force)
+		out, mark, err := s.answer(ctx, view, sceneOf(view, d, desks), d.policy, force)
 		settled[d.policy], told[d.policy] = mark, s.told[d.policy]
 		expected = append(expected, told[d.policy]...)
 		if i == 0 {
@@ -96,6 +92,14 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (Ou
 	}
 	s.expect(expected) // nobody is told of what another leader would not keep
 	return all, nil
+}
+
+// sceneOf returns the part of a view that one of the desks decides about.
+func sceneOf(view *state.View, d desk, desks []desk) scene {
+	if len(desks) > 1 {
+		return section{view, d.partitions}
+	}
+	return view
 }
 
 // section is a view of which only the jobs of some partitions wait.

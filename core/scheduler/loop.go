@@ -14,6 +14,8 @@ import (
 // cycle runs at once when the state changes, none runs while nothing does, and many or
 // long ones leave time for others, see pace.
 func (s *Scheduler) Run(ctx context.Context) error {
+	s.active.Lock()
+	defer s.active.Unlock()
 	force := true // a new leader does not know what was decided last
 	s.resumed = false
 	defer func() { // who does not lead any more keeps no old records

@@ -114,17 +114,22 @@ type scene interface {
 // draw fills the picture from a scene. maxJobs is the size of the window.
 func (p *picture) draw(of scene, cycle uint64, now time.Time, maxJobs int) {
 	p.Cycle, p.Now, p.Seed = cycle, now.UnixMilli(), seedOf(cycle)
+	p.survey(of, now, maxJobs)
+	p.drawJobs()
+	p.drawRunning(of.Allocated())
+	p.levels.draw(&p.Levels, of.Rules())
+	p.drawPromises()
+	p.drawInputs(of)
+}
+
+// survey assesses the queue and selects the window. It fills all the caches that grow with the queue.
+func (p *picture) survey(of scene, now time.Time, maxJobs int) {
 	p.prepare(of, now)
 	p.gather(of)
 	p.selectWindow(maxJobs)
 	if p.needed == 0 {
 		p.needed = p.learned()
 	}
-	p.drawJobs()
-	p.drawRunning(of.Allocated())
-	p.levels.draw(&p.Levels, of.Rules())
-	p.drawPromises()
-	p.drawInputs(of)
 }
 
 // prepare draws the nodes, and what is needed to judge jobs.

@@ -154,7 +154,6 @@ func (s *Scheduler) promisedBy(policy Policy) []core.ExpectedStart {
 func (s *Scheduler) resume(view *state.View) {
 	s.resumed, s.last, s.sent = true, nil, nil
 	clear(s.told)
-	clear(s.pictures)
 	for promise := range view.Promises() {
 		if nodes, err := core.ExpandHosts(promise.Nodes); err == nil {
 			s.last = append(s.last, core.ExpectedStart{Job: promise.Job, At: promise.At, Nodes: nodes, Partition: promise.Partition})

@@ -127,7 +127,9 @@ type Scheduler struct {
 	log      hclog.Logger
 	absent   absentNodes
 
-	// Only the goroutine in Run or Cycle.
+	active sync.Mutex // held throughout Run, and by Standby while it fills the pictures
+
+	// Only the goroutine in Run or Cycle, or the holder of active.
 	picture  *picture            // that was drawn last
 	pictures map[Policy]*picture // what was found of a picture's jobs makes the next one cheap
 	ledger   ledger

@@ -1,0 +1,41 @@
+package scheduler
+
+import (
+	"context"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+const standbyInterval = time.Minute
+
+// Standby keeps the caches of a long queue current while Run is not running, until ctx is done. Building them would
+// delay a new leader's first cycle by seconds, at a time when all agents reconnect. It calls no policy and proposes
+// nothing. It may run concurrently with Run, but not with Cycle.
+func (s *Scheduler) Standby(ctx context.Context) error {
+	for retry.Sleep(ctx, standbyInterval) {
+		if s.active.TryLock() {
+			s.warm(s.view())
+			s.active.Unlock()
+		}
+	}
+	return nil
+}
+
+func (s *Scheduler) warm(view *state.View) {
+	if view.Counts().Of(core.JobPending) <= uint64(s.config.MaxJobs) {
+		clear(s.pictures)
+		return
+	}
+	desks, done := s.takeDesks(view)
+	defer done()
+	pictures := make(map[Policy]*picture, len(desks))
+	for _, d := range desks {
+		p := s.pictureOf(d.policy)
+		p.survey(sceneOf(view, d, desks), latest(s.clock(), view), s.config.MaxJobs)
+		pictures[d.policy] = p
+	}
+	s.pictures = pictures
+}
