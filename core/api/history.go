@@ -3,6 +3,8 @@ package api
 import (
 	"cmp"
 	"context"
+	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -89,27 +92,34 @@ func (s jobService) Ended(ctx context.Context, request *connect.Request[wire.End
 func (s *Server) live(filter history.Filter) []*core.Job {
 	var jobs []*core.Job
 	view := s.config.View()
-	for job := range view.Allocated() {
-		if filter.Takes(job) {
-			jobs = append(jobs, job)
-		}
-	}
-	for job := range view.Pending() {
-		if filter.Takes(job) {
-			jobs = append(jobs, job)
-		}
-	}
-	for job := range view.Terminal() {
-		if filter.Takes(job) {
-			jobs = append(jobs, job)
-		}
-	}
-	for attempt := range view.AttemptsEndedSince(0) {
-		if filter.Takes(attempt) {
-			jobs = append(jobs, attempt)
+	for _, records := range append(candidatesOf(view, &filter), view.AttemptsEndedSince(0)) {
+		for job := range records {
+			if filter.Takes(job) {
+				jobs = append(jobs, job)
+			}
 		}
 	}
 	return jobs
+}
+
+// candidatesOf returns the records that a filter may take, each once. Workflow tools poll by ID or by user, which must
+// not cost a pass over the whole queue.
+func candidatesOf(view *state.View, filter *history.Filter) []iter.Seq[*core.Job] {
+	if len(filter.IDs) > 0 {
+		named := map[core.JobID]*core.Job{}
+		for _, id := range filter.IDs {
+			records, _ := view.Resolve(core.JobRef{ID: id}) // none if the job is only in the history
+			for _, job := range records {
+				named[job.ID] = job
+			}
+		}
+		return []iter.Seq[*core.Job]{maps.Values(named)}
+	}
+	candidates := []iter.Seq[*core.Job]{view.Allocated(), view.Terminal()}
+	if len(filter.States) == 0 || slices.Contains(filter.States, core.JobPending) {
+		candidates = append(candidates, pendingOf(view, filter.Users))
+	}
+	return candidates
 }
 
 // past returns where jobs are looked up that are over.
