@@ -110,16 +110,23 @@ func (h *helper) serve(ready chan<- error) error {
 		case fields[0] == "reply":
 			h.pmix.server.spawn(func() { h.calls.finish(fields[1], fields[2:]) })
 		case len(fields) == 5:
-			// This goroutine must keep reading: the helper may be writing too.
-			h.pmix.server.spawn(func() {
-				h.pmix.handle(fields[0], fields[2], fields[3], fields[4], func(result []string) {
-					h.send(append([]string{"reply", fields[1]}, result...)...)
-				})
-			})
+			h.dispatch(fields[0], fields[1], fields[2], fields[3], fields[4])
 		default:
 			return fmt.Errorf("unexpected message %.40q", fields[0])
 		}
 	}
+}
+
+// dispatch handles a request without writing to the helper, which may itself be blocked in a write.
+func (h *helper) dispatch(operation, id, ranks, a, b string) {
+	spawn := h.pmix.server.spawn
+	reply := func(result []string) { h.send(append([]string{"reply", id}, result...)...) }
+	if operation == "connected" || operation == "finalized" {
+		// These must keep their order, because a client need not wait for the reply to the first.
+		h.pmix.handle(operation, ranks, a, b, func(result []string) { spawn(func() { reply(result) }) })
+		return
+	}
+	spawn(func() { h.pmix.handle(operation, ranks, a, b, reply) })
 }
 
 // readMessage returns at least two fields.
