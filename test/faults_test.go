@@ -159,8 +159,15 @@ func TestFollowerThatCannotVoteDiesOfIt(t *testing.T) {
 	acknowledged := c.submitSome("before", 5)
 	at := (c.indexOf(leader) + 1) % 3
 	victim := c.replicas[at]
+	other := c.replicas[(at+1)%3]
+	// While both others are paused, the victim gets no entry and can win no pre-vote.
+	for _, r := range []*replica{leader, other} {
+		_ = syscall.Kill(r.daemon(), syscall.SIGSTOP)
+	}
+	time.Sleep(500 * time.Millisecond) // for entries in transit
 	disks[at].turnsReadOnly()
-	leader.kill() // before it has another entry to send
+	leader.kill()
+	_ = syscall.Kill(other.daemon(), syscall.SIGCONT)
 	if code := victim.wait(10 * time.Second); code != core.ExitCoreDied {
 		t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 	}
