@@ -20,17 +20,23 @@ func BenchmarkPropose(b *testing.B) {
 	}
 }
 
-func benchmarkPropose(b *testing.B, servers, proposers int) {
-	var nodes []*node
-	ordinary := func(c *Config) { c.Timing = Timing{Poll: 20 * time.Millisecond} }
-	if servers == 1 {
-		cfg := config(b, "solo")
-		ordinary(&cfg)
-		nodes = []*node{open(b, cfg)}
-	} else {
-		nodes = trioOf(b, ordinary)
+// leaderOverTCP opens a cluster with the default timeouts and returns its leader.
+func leaderOverTCP(b *testing.B, servers int) *node {
+	var configs []Config
+	for i := range servers {
+		cfg := config(b, fmt.Sprint("s", i))
+		cfg.Timing = Timing{Poll: 20 * time.Millisecond}
+		configs = append(configs, cfg)
 	}
-	leader := leaderOf(b, nodes)
+	var nodes []*node
+	for _, cfg := range overTCP(b, configs...) {
+		nodes = append(nodes, open(b, cfg))
+	}
+	return leaderOf(b, nodes)
+}
+
+func benchmarkPropose(b *testing.B, servers, proposers int) {
+	leader := leaderOverTCP(b, servers)
 	command := say(string(make([]byte, 256)))
 	var left atomic.Int64
 	left.Store(int64(b.N))
@@ -57,8 +63,7 @@ func benchmarkPropose(b *testing.B, servers, proposers int) {
 func BenchmarkBarrier(b *testing.B) {
 	for _, readers := range []int{1, 64} {
 		b.Run(fmt.Sprintf("servers=3/readers=%d", readers), func(b *testing.B) {
-			nodes := trioOf(b, func(c *Config) { c.Timing = Timing{Poll: 20 * time.Millisecond} })
-			leader := leaderOf(b, nodes)
+			leader := leaderOverTCP(b, 3)
 			var left atomic.Int64
 			left.Store(int64(b.N))
 			var wg sync.WaitGroup

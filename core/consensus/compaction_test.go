@@ -36,47 +36,51 @@ func (n *node) logFileSize() int64 {
 
 func TestLogFileStopsGrowingUnderSustainedLoad(t *testing.T) {
 	testenv.Slow(t)
-	cfg := config(t, "solo")
-	cfg.Log = Compaction{SnapshotSize: 1 << 20, SnapshotInterval: 30 * time.Millisecond}
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	for i := range 1024 { // 64 MiB
-		n.proposeLarge(i)
-		if i%16 == 15 { // compaction runs in the background, and a fast disk would outrun it
-			eventually(t, "the log to be compacted", func() bool {
-				first, _ := n.parts.log.FirstIndex()
-				return n.Status().LastIndex-first <= 64
-			})
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		cfg.Log = Compaction{SnapshotSize: 1 << 20, SnapshotInterval: 30 * time.Millisecond}
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		for i := range 1024 { // 64 MiB
+			n.proposeLarge(i)
+			if i%16 == 15 { // compaction runs in the background, and a fast disk would outrun it
+				eventually(t, "the log to be compacted", func() bool {
+					first, _ := n.parts.log.FirstIndex()
+					return n.Status().LastIndex-first <= 64
+				})
+			}
 		}
-	}
-	if !n.log.contains("reason=size") {
-		t.Error("the size of the log triggered no compaction")
-	}
-	if size := n.logFileSize(); size > 32<<20 { // bbolt grows files by 16 MiB
-		t.Errorf("the log's file has %d MiB after 64 MiB of entries", size>>20)
-	}
-	first, _ := n.parts.log.FirstIndex()
-	if last, _ := n.parts.log.LastIndex(); last-first > 64 {
-		t.Errorf("the log has %d to %d: %d entries of 64 KiB, want at most some 2 MiB", first, last, last-first)
-	}
+		if !n.log.contains("reason=size") {
+			t.Error("the size of the log triggered no compaction")
+		}
+		if size := n.logFileSize(); size > 32<<20 { // bbolt grows files by 16 MiB
+			t.Errorf("the log's file has %d MiB after 64 MiB of entries", size>>20)
+		}
+		first, _ := n.parts.log.FirstIndex()
+		if last, _ := n.parts.log.LastIndex(); last-first > 64 {
+			t.Errorf("the log has %d to %d: %d entries of 64 KiB, want at most some 2 MiB", first, last, last-first)
+		}
+	})
 }
 
 func TestFewLargeEntriesAreCompactedBeforeTheThreshold(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, "solo")
-	cfg.Log = Compaction{SnapshotSize: 256 << 10, SnapshotInterval: time.Second}
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	for i := range 5 {
-		n.proposeLarge(i)
-	}
-	eventually(t, "a snapshot", func() bool { return n.Status().SnapshotIndex >= 5 })
-	n.restart()
-	n.awaitReady(ReadyOK)
-	n.proposeLarge(6)
-	if first, _ := n.parts.log.FirstIndex(); first <= 3 {
-		t.Errorf("the log still has entry %d", first)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		cfg.Log = Compaction{SnapshotSize: 256 << 10, SnapshotInterval: time.Second}
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		for i := range 5 {
+			n.proposeLarge(i)
+		}
+		eventually(t, "a snapshot", func() bool { return n.Status().SnapshotIndex >= 5 })
+		n.restart()
+		n.awaitReady(ReadyOK)
+		n.proposeLarge(6)
+		if first, _ := n.parts.log.FirstIndex(); first <= 3 {
+			t.Errorf("the log still has entry %d", first)
+		}
+	})
 }
 
 func TestQuietLogIsCompactedOnce(t *testing.T) {

@@ -202,29 +202,31 @@ func TestVerdictOfAMinorityIsRefused(t *testing.T) {
 func TestQuarantinedServerComesBackWithAnEmptyStore(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	nodes := trio(t)
-	leader := leaderOf(t, nodes)
-	leader.propose("before")
-	victim := without(nodes, leader)[0]
-	eventually(t, "the victim to have the command", func() bool { return len(victim.journal.commands()) == 1 })
-	victim.journal.damage()
-	leader.checkpoints.isWorthOne()
-	victim.mustBeDead(DeathDiverged, nil)
-	victim.close()
-	if err := victim.reopen(); !errors.Is(err, ErrQuarantined) || !strings.Contains(err.Error(), victim.cfg.DataDir) {
-		t.Fatalf("opened again: %v", err)
-	}
-	if v := verify(t, victim.cfg.DataDir); v.Quarantine == "" || !strings.Contains(v.Diagnosis, "test the machine's memory") {
-		t.Errorf("quarantine %q, diagnosis %q", v.Quarantine, v.Diagnosis)
-	}
-	leaderOf(t, without(nodes, victim)).propose("after")
-	victim.cfg.DataDir = t.TempDir()
-	if err := victim.reopen(); err != nil {
-		t.Fatal(err)
-	}
-	victim.awaitReady(ReadyOK)
-	eventually(t, "the newcomer to have all", func() bool {
-		return cmp.Equal(victim.journal.commands(), []string{"before", "after"})
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trio(t)
+		leader := leaderOf(t, nodes)
+		leader.propose("before")
+		victim := without(nodes, leader)[0]
+		eventually(t, "the victim to have the command", func() bool { return len(victim.journal.commands()) == 1 })
+		victim.journal.damage()
+		leader.checkpoints.isWorthOne()
+		victim.mustBeDead(DeathDiverged, nil)
+		victim.close()
+		if err := victim.reopen(); !errors.Is(err, ErrQuarantined) || !strings.Contains(err.Error(), victim.cfg.DataDir) {
+			t.Fatalf("opened again: %v", err)
+		}
+		if v := verify(t, victim.cfg.DataDir); v.Quarantine == "" || !strings.Contains(v.Diagnosis, "test the machine's memory") {
+			t.Errorf("quarantine %q, diagnosis %q", v.Quarantine, v.Diagnosis)
+		}
+		leaderOf(t, without(nodes, victim)).propose("after")
+		victim.cfg.DataDir = t.TempDir()
+		if err := victim.reopen(); err != nil {
+			t.Fatal(err)
+		}
+		victim.awaitReady(ReadyOK)
+		eventually(t, "the newcomer to have all", func() bool {
+			return cmp.Equal(victim.journal.commands(), []string{"before", "after"})
+		})
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -116,155 +117,179 @@ func (n *node) mustBeDead(kind string, cause error) {
 
 func TestFailingLogStoreIsDeath(t *testing.T) {
 	t.Parallel()
-	n, disk := soloOnFaultyDisk(t)
-	disk.failLog.Store(true)
-	_, err := n.Propose(t.Context(), say("x"))
-	if kind := core.KindOf(err); kind != core.Unknown && kind != core.Unavailable {
-		t.Errorf("propose on a failing disk: %v", err)
-	}
-	n.mustBeDead(DeathLogStore, errDisk)
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := soloOnFaultyDisk(t)
+		disk.failLog.Store(true)
+		_, err := n.Propose(t.Context(), say("x"))
+		if kind := core.KindOf(err); kind != core.Unknown && kind != core.Unavailable {
+			t.Errorf("propose on a failing disk: %v", err)
+		}
+		n.mustBeDead(DeathLogStore, errDisk)
+	})
 }
 
 func TestFailingStableStoreIsDeathAndNoPanic(t *testing.T) {
 	t.Parallel()
-	disks := map[string]*faultyDisk{}
-	nodes := trioOf(t, func(c *Config) {
-		disks[c.Name] = &faultyDisk{}
-		c.inject.wrap = disks[c.Name].wrap
-	})
-	for _, n := range nodes {
-		n.awaitReady(ReadyOK)
-	}
-	leader := leaderOf(t, nodes)
-	victim := without(nodes, leader)[0]
-	disks[victim.cfg.Name].failStable.Store(true)
-	if err := leader.TransferLeadership(t.Context(), ""); err != nil { // a new term, which the victim cannot write
-		t.Logf("transfer: %v", err)
-	}
-	victim.mustBeDead(DeathStableStore, errDisk)
-	eventually(t, "the others to go on", func() bool { // once the transfer is given up
-		_, err := leaderOf(t, without(nodes, victim)).Propose(t.Context(), say("go on"))
-		return err == nil
+	synctest.Test(t, func(t *testing.T) {
+		disks := map[string]*faultyDisk{}
+		nodes := trioOf(t, func(c *Config) {
+			disks[c.Name] = &faultyDisk{}
+			c.inject.wrap = disks[c.Name].wrap
+		})
+		for _, n := range nodes {
+			n.awaitReady(ReadyOK)
+		}
+		leader := leaderOf(t, nodes)
+		victim := without(nodes, leader)[0]
+		disks[victim.cfg.Name].failStable.Store(true)
+		if err := leader.TransferLeadership(t.Context(), ""); err != nil { // a new term, which the victim cannot write
+			t.Logf("transfer: %v", err)
+		}
+		victim.mustBeDead(DeathStableStore, errDisk)
+		eventually(t, "the others to go on", func() bool { // once the transfer is given up
+			_, err := leaderOf(t, without(nodes, victim)).Propose(t.Context(), say("go on"))
+			return err == nil
+		})
 	})
 }
 
 func TestFailingSnapshotStoreIsDeath(t *testing.T) {
 	t.Parallel()
-	n, disk := soloOnFaultyDisk(t)
-	disk.failSnapshot.Store(true)
-	if err := n.raft.Load().Snapshot().Error(); err == nil {
-		t.Fatal("snapshot succeeded")
-	}
-	n.mustBeDead(DeathSnapshotStore, errDisk)
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := soloOnFaultyDisk(t)
+		disk.failSnapshot.Store(true)
+		if err := n.raft.Load().Snapshot().Error(); err == nil {
+			t.Fatal("snapshot succeeded")
+		}
+		n.mustBeDead(DeathSnapshotStore, errDisk)
+	})
 }
 
 func TestStalledLogStoreIsUnreadyThenDeath(t *testing.T) {
 	t.Parallel()
-	n, disk := soloOnFaultyDisk(t)
-	release := disk.block()
-	defer release()
-	result := make(chan error, 1)
-	go func() {
-		_, err := n.Propose(t.Context(), say("x"))
-		result <- err
-	}()
-	n.awaitReady(ReadyStalled)
-	n.mustBeDead(DeathStalledStore, nil)
-	if err := <-result; core.KindOf(err) != core.Unknown {
-		t.Errorf("the proposal under way got %v, want unknown", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := soloOnFaultyDisk(t)
+		release := disk.block()
+		defer release()
+		result := make(chan error, 1)
+		go func() {
+			_, err := n.Propose(t.Context(), say("x"))
+			result <- err
+		}()
+		n.awaitReady(ReadyStalled)
+		n.mustBeDead(DeathStalledStore, nil)
+		if err := <-result; core.KindOf(err) != core.Unknown {
+			t.Errorf("the proposal under way got %v, want unknown", err)
+		}
+	})
 }
 
 func TestStallThatPassesIsNoDeath(t *testing.T) {
 	t.Parallel()
-	n, disk := soloOnFaultyDisk(t)
-	release := disk.block()
-	defer release()
-	go func() {
-		eventually(t, "the stall to be seen", func() bool { word, _ := n.Ready(); return word == ReadyStalled })
-		release()
-	}()
-	n.propose("slow")
-	n.awaitReady(ReadyOK)
-	if d, dead := n.Death(); dead {
-		t.Errorf("died: %+v", d)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := soloOnFaultyDisk(t)
+		release := disk.block()
+		defer release()
+		go func() {
+			eventually(t, "the stall to be seen", func() bool { word, _ := n.Ready(); return word == ReadyStalled })
+			release()
+		}()
+		n.propose("slow")
+		n.awaitReady(ReadyOK)
+		if d, dead := n.Death(); dead {
+			t.Errorf("died: %+v", d)
+		}
+	})
 }
 
 func TestLeaderWithStalledDiskStopsHoldingTheOthersUp(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	disks := map[string]*faultyDisk{}
-	nodes := trioOf(t, func(c *Config) {
-		disks[c.Name] = &faultyDisk{}
-		c.inject.wrap = disks[c.Name].wrap
-		c.Timing.Stall = time.Second
+	synctest.Test(t, func(t *testing.T) {
+		disks := map[string]*faultyDisk{}
+		nodes := trioOf(t, func(c *Config) {
+			disks[c.Name] = &faultyDisk{}
+			c.inject.wrap = disks[c.Name].wrap
+			c.Timing.Stall = time.Second
+		})
+		for _, n := range nodes {
+			n.awaitReady(ReadyOK)
+		}
+		leader := leaderOf(t, nodes)
+		leader.propose("before")
+		release := disks[leader.cfg.Name].block()
+		defer release()
+		go func() { _, _ = leader.Propose(t.Context(), say("stuck")) }()
+		// Occupy raft's one slot for transfers. It never answers a request that is still queued at its shutdown, and
+		// the member's goroutine that waited for one would outlive the bubble.
+		synctest.Wait()
+		leader.raft.Load().LeadershipTransfer()
+		leader.mustBeDead(DeathStalledStore, nil)
+		leaderOf(t, without(nodes, leader)).propose("after")
 	})
-	for _, n := range nodes {
-		n.awaitReady(ReadyOK)
-	}
-	leader := leaderOf(t, nodes)
-	leader.propose("before")
-	release := disks[leader.cfg.Name].block()
-	defer release()
-	go func() { _, _ = leader.Propose(t.Context(), say("stuck")) }()
-	leader.mustBeDead(DeathStalledStore, nil)
-	leaderOf(t, without(nodes, leader)).propose("after")
 }
 
 func TestLeaderWhoseMachineHangsGivesLeadershipAway(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	nodes := trioOf(t, func(c *Config) { c.Timing.Stall = 8 * time.Second }) // an election on a busy machine fits in
-	for _, n := range nodes {
-		n.awaitReady(ReadyOK)
-	}
-	leader := leaderOf(t, nodes)
-	release := make(chan struct{})
-	defer close(release)
-	leader.journal.setTrap(func(string) error { <-release; return nil })
-	go func() { _, _ = leader.Propose(t.Context(), say("stuck")) }()
-	next := leaderOf(t, without(nodes, leader))
-	if _, dead := leader.Death(); dead {
-		t.Error("leadership moved only after the death")
-	}
-	next.propose("after")
-	leader.mustBeDead(DeathStalledStateMachine, nil)
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trioOf(t, func(c *Config) { c.Timing.Stall = 8 * time.Second }) // time for an election
+		for _, n := range nodes {
+			n.awaitReady(ReadyOK)
+		}
+		leader := leaderOf(t, nodes)
+		release := make(chan struct{})
+		defer close(release)
+		leader.journal.setTrap(func(string) error { <-release; return nil })
+		go func() { _, _ = leader.Propose(t.Context(), say("stuck")) }()
+		next := leaderOf(t, without(nodes, leader))
+		if _, dead := leader.Death(); dead {
+			t.Error("leadership moved only after the death")
+		}
+		next.propose("after")
+		leader.mustBeDead(DeathStalledStateMachine, nil)
+	})
 }
 
 func TestMachineThatPanicsIsDeath(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	n.journal.setTrap(func(string) error { panic("broken invariant") })
-	if _, err := n.Propose(t.Context(), say("x")); core.KindOf(err) != core.Unknown && core.KindOf(err) != core.Unavailable {
-		t.Errorf("propose: %v", err)
-	}
-	n.mustBeDead(DeathStateMachine, nil)
-	if got := n.journal.commands(); len(got) != 0 {
-		t.Errorf("applied %v after the panic", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		n.journal.setTrap(func(string) error { panic("broken invariant") })
+		if _, err := n.Propose(t.Context(), say("x")); core.KindOf(err) != core.Unknown && core.KindOf(err) != core.Unavailable {
+			t.Errorf("propose: %v", err)
+		}
+		n.mustBeDead(DeathStateMachine, nil)
+		if got := n.journal.commands(); len(got) != 0 {
+			t.Errorf("applied %v after the panic", got)
+		}
+	})
 }
 
 func TestMachineThatCannotApplyIsDeath(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	unknownCommand := errors.New("unknown command 99")
-	n.journal.setTrap(func(string) error { return unknownCommand })
-	_, _ = n.Propose(t.Context(), say("x"))
-	n.mustBeDead(DeathStateMachine, unknownCommand)
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		unknownCommand := errors.New("unknown command 99")
+		n.journal.setTrap(func(string) error { return unknownCommand })
+		_, _ = n.Propose(t.Context(), say("x"))
+		n.mustBeDead(DeathStateMachine, unknownCommand)
+	})
 }
 
 func TestSnapshotThatCannotBeWrittenIsDeath(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, "solo")
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	n.fsm.machine = unwritable{n.journal}
-	n.propose("x")
-	_ = n.raft.Load().Snapshot().Error()
-	n.mustBeDead(DeathStateMachine, errDisk)
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		n.fsm.machine = unwritable{n.journal}
+		n.propose("x")
+		_ = n.raft.Load().Snapshot().Error()
+		n.mustBeDead(DeathStateMachine, errDisk)
+	})
 }
 
 // unwritable is a machine whose snapshots fail.
@@ -275,34 +300,40 @@ func (unwritable) WriteTo(io.Writer) (int64, error) { return 0, errDisk }
 
 func TestRaftThatStopsByItselfIsDeath(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	n.raft.Load().Shutdown()
-	n.mustBeDead(DeathRaftStopped, nil)
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		n.raft.Load().Shutdown()
+		n.mustBeDead(DeathRaftStopped, nil)
+	})
 }
 
 func TestStoreFileThatIsRemovedIsDeath(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	if err := os.Remove(filepath.Join(n.cfg.DataDir, datadir.StoreFile)); err != nil {
-		t.Fatal(err)
-	}
-	n.mustBeDead(DeathStoreGone, os.ErrNotExist)
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		if err := os.Remove(filepath.Join(n.cfg.DataDir, datadir.StoreFile)); err != nil {
+			t.Fatal(err)
+		}
+		n.mustBeDead(DeathStoreGone, os.ErrNotExist)
+	})
 }
 
 func TestListenerThatClosesIsDeath(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	_ = n.cfg.Listener.Close()
-	n.mustBeDead(DeathTransport, nil)
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		_ = n.cfg.Listener.Close()
+		n.mustBeDead(DeathTransport, nil)
+	})
 }
 
 // A listener that the kernel has shut down fails at each accept, and never works again.
 func TestListenerThatIsShutDownIsDeath(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
+	n := open(t, overTCP(t, config(t, "solo"))[0])
 	n.awaitReady(ReadyOK)
 	socket, err := n.cfg.Listener.(*net.TCPListener).SyscallConn()
 	if err != nil {
@@ -316,18 +347,20 @@ func TestListenerThatIsShutDownIsDeath(t *testing.T) {
 
 func TestMainLoopThatHangsIsDeath(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, "solo")
-	cfg.Timing.Stall = 600 * time.Millisecond
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	hang := make(chan struct{})
-	defer close(hang)
-	node := n.raft.Load()
-	node.RegisterObserver(raft.NewObserver(nil, true, func(*raft.Observation) bool {
-		<-hang // on the main loop's goroutine
-		return false
-	}))
-	node.AddNonvoter("x#1", "127.0.0.1:1", 0, time.Second)
-	n.awaitReady(ReadyStalled)
-	n.mustBeDead(DeathStalledMainLoop, nil)
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		cfg.Timing.Stall = 600 * time.Millisecond
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		hang := make(chan struct{})
+		defer close(hang)
+		node := n.raft.Load()
+		node.RegisterObserver(raft.NewObserver(nil, true, func(*raft.Observation) bool {
+			<-hang // on the main loop's goroutine
+			return false
+		}))
+		node.AddNonvoter("x#1", "127.0.0.1:1", 0, time.Second)
+		n.awaitReady(ReadyStalled)
+		n.mustBeDead(DeathStalledMainLoop, nil)
+	})
 }

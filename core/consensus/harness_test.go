@@ -7,8 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -120,7 +118,8 @@ func encodeText(c core.Command, level uint32) ([]byte, error) {
 // isRestore says which text a member takes for a command that replaces the state.
 func isRestore(c core.Command) bool { return c.(core.DrainNode).Name == "restore" }
 
-// quick are timings for tests: elections within a second, and a lease that a busy machine keeps.
+// quick are timings for tests. A busy machine can stop a process for longer than this lease, so every test with more
+// than one server runs in a synctest bubble.
 var quick = Timing{
 	Heartbeat: 500 * time.Millisecond, LeaderLease: 490 * time.Millisecond,
 	Transport: time.Second, Stall: 2 * time.Second, Poll: 200 * time.Millisecond,
@@ -135,29 +134,11 @@ type node struct {
 	log     *logBuffer
 }
 
-var addressCount atomic.Uint32
-
-// newAddress returns port 0 on a loopback IP address of its own. While a node is stopped, no parallel test can
-// take its port or receive the calls of its peers.
-func newAddress() string {
-	n := addressCount.Add(1)
-	return fmt.Sprintf("127.%d.%d.%d:0", 128+os.Getpid()%127, byte(n>>8), byte(n))
-}
-
-func listen(t testing.TB) net.Listener {
-	t.Helper()
-	l, err := net.Listen("tcp", newAddress())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
-}
-
 // config returns the configuration of a server alone, on a new directory.
 func config(t testing.TB, name string) Config {
 	t.Helper()
 	return Config{
-		Name: name, Cluster: "test", DataDir: t.TempDir(), Encode: encodeText, Timing: quick,
+		Name: name, Cluster: "test", DataDir: t.TempDir(), Encode: encodeText, Timing: quick, Dial: dialPipe,
 		StabilizationTime: 200 * time.Millisecond,
 	}
 }
@@ -180,12 +161,7 @@ func (n *node) reopen() error {
 		if n.cfg.Advertise != "" {
 			address = n.cfg.Advertise
 		}
-		l, err := net.Listen("tcp", address)
-		if err != nil {
-			return err
-		}
-		n.cfg.Listener = l
-		n.cfg.Advertise = l.Addr().String()
+		n.cfg.Listener, n.cfg.Advertise = listenAt(n.t, address), address
 	}
 	n.log = &logBuffer{}
 	n.cfg.Logger = hclog.New(&hclog.LoggerOptions{Name: n.cfg.Name, Level: hclog.Debug, Output: n.log})
@@ -261,7 +237,7 @@ func (n *node) awaitReady(word string) {
 	})
 }
 
-// patience is how long tests wait for what is due. A busy machine can stop a process for seconds.
+// patience is how long tests wait for what is due.
 const patience = 30 * time.Second
 
 // awaitDeath waits for the node to die of kind.

@@ -26,60 +26,64 @@ import (
 // one to erase what was acknowledged.
 func TestWipedVoterGrantsNoVotes(t *testing.T) {
 	t.Parallel()
-	nodes := trio(t)
-	leader := leaderOf(t, nodes)
-	leader.propose("acknowledged")
-	followers := without(nodes, leader)
-	candidate, wiped := followers[0], followers[1]
-	old := wiped.ServerID()
-	leader.close()
-	wiped.close()
-	wiped.cfg.DataDir = t.TempDir()
-	if err := wiped.reopen(); err != nil {
-		t.Fatal(err)
-	}
-	for _, target := range []string{old, wiped.ServerID()} {
-		h, err := candidate.hello(target, wiped.cfg.Advertise)
-		if err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trio(t)
+		leader := leaderOf(t, nodes)
+		leader.propose("acknowledged")
+		followers := without(nodes, leader)
+		candidate, wiped := followers[0], followers[1]
+		old := wiped.ServerID()
+		leader.close()
+		wiped.close()
+		wiped.cfg.DataDir = t.TempDir()
+		if err := wiped.reopen(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := candidate.stream.Call(wiped.cfg.Advertise, transport.PurposeRaft, h); err == nil {
-			t.Errorf("the wiped store of %s takes Raft's messages for %s", wiped.ServerID(), target)
+		for _, target := range []string{old, wiped.ServerID()} {
+			h, err := candidate.hello(target, wiped.cfg.Advertise)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := candidate.stream.Call(wiped.cfg.Advertise, transport.PurposeRaft, h); err == nil {
+				t.Errorf("the wiped store of %s takes Raft's messages for %s", wiped.ServerID(), target)
+			}
 		}
-	}
-	if wiped.raft.Load() != nil {
-		t.Error("Raft runs on a store that belongs to no cluster")
-	}
+		if wiped.raft.Load() != nil {
+			t.Error("Raft runs on a store that belongs to no cluster")
+		}
+	})
 }
 
 // Raft's queue to the state machine holds 8,192 entries. RestoreCommittedLogs fills it
 // before anyone reads; a start must not.
 func TestRestartWithMoreEntriesThanTheQueueHolds(t *testing.T) {
 	testenv.Slow(t)
-	const entries, callers = 9_000, 250
-	cfg := config(t, "solo")
-	cfg.Log.SnapshotThreshold = 1_000_000
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	r := n.raft.Load()
-	var wg sync.WaitGroup
-	for range callers { // together, so that entries share a write to disk
-		wg.Go(func() {
-			for range entries / callers {
-				if err := r.Barrier(10 * time.Second).Error(); err != nil {
-					t.Error(err)
-					return
+	synctest.Test(t, func(t *testing.T) {
+		const entries, callers = 9_000, 250
+		cfg := config(t, "solo")
+		cfg.Log.SnapshotThreshold = 1_000_000
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		r := n.raft.Load()
+		var wg sync.WaitGroup
+		for range callers { // together, so that entries share a write to disk
+			wg.Go(func() {
+				for range entries / callers {
+					if err := r.Barrier(10 * time.Second).Error(); err != nil {
+						t.Error(err)
+						return
+					}
 				}
-			}
-		})
-	}
-	wg.Wait()
-	n.propose("last")
-	n.restart()
-	n.awaitReady(ReadyOK)
-	if got := n.journal.commands(); len(got) != 1 || got[0] != "last" {
-		t.Errorf("commands after restart: %q", got)
-	}
+			})
+		}
+		wg.Wait()
+		n.propose("last")
+		n.restart()
+		n.awaitReady(ReadyOK)
+		if got := n.journal.commands(); len(got) != 1 || got[0] != "last" {
+			t.Errorf("commands after restart: %q", got)
+		}
+	})
 }
 
 // A wiped server that comes back under its old ID is sent the log from its beginning. One
@@ -256,22 +260,24 @@ func (p *heartbeatPath) pass(rpc raft.RPC) {
 // Shutdown().Error() waits for every goroutine of raft, also for one that never ends.
 func TestCloseIsBoundedWhenTheMachineNeverReturns(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	hang := make(chan struct{})
-	n.journal.setTrap(func(string) error { <-hang; return nil })
-	go func() { _, _ = n.Propose(t.Context(), say("stuck")) }()
-	eventually(t, "the machine to hang", func() bool { _, running := n.watch.oldest(); return running })
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer cancel()
-	began := time.Now()
-	if err := n.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("close of a member that hangs: %v", err)
-	}
-	if took := time.Since(began); took > 10*time.Second { // it would be for ever
-		t.Errorf("close took %s", took)
-	}
-	close(hang) // the cleanup closes it for good
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		hang := make(chan struct{})
+		n.journal.setTrap(func(string) error { <-hang; return nil })
+		go func() { _, _ = n.Propose(t.Context(), say("stuck")) }()
+		eventually(t, "the machine to hang", func() bool { _, running := n.watch.oldest(); return running })
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		began := time.Now()
+		if err := n.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("close of a member that hangs: %v", err)
+		}
+		if took := time.Since(began); took > 10*time.Second { // it would be for ever
+			t.Errorf("close took %s", took)
+		}
+		close(hang) // the cleanup closes it for good
+	})
 }
 
 // A NotifyCh that nobody reads, and an observer that blocks, stop raft's main loop.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -52,6 +53,7 @@ func offline(t *testing.T, dir string) *Offline {
 	if err != nil {
 		t.Fatal(err)
 	}
+	o.dial = dialPipe
 	t.Cleanup(o.Close)
 	return o
 }
@@ -181,20 +183,22 @@ func TestInspectTellsWhatItCannotReadAndShowsTheRest(t *testing.T) {
 
 func TestOfflineRefusesADirectoryInUseOrOfNobody(t *testing.T) {
 	t.Parallel()
-	n := open(t, config(t, "solo"))
-	if _, err := OpenOffline(n.cfg.DataDir, plainly); !errors.Is(err, ErrLocked) {
-		t.Errorf("a directory in use: %v", err)
-	}
-	mistyped := filepath.Join(t.TempDir(), "nowhere")
-	if _, err := OpenOffline(mistyped, plainly); !errors.Is(err, ErrNoStore) {
-		t.Errorf("a directory that does not exist: %v", err)
-	}
-	if _, err := os.Stat(mistyped); !errors.Is(err, fs.ErrNotExist) {
-		t.Error("made the directory that does not exist")
-	}
-	if _, err := OpenOffline(t.TempDir(), plainly); !errors.Is(err, ErrNoStore) {
-		t.Errorf("an empty directory: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		if _, err := OpenOffline(n.cfg.DataDir, plainly); !errors.Is(err, ErrLocked) {
+			t.Errorf("a directory in use: %v", err)
+		}
+		mistyped := filepath.Join(t.TempDir(), "nowhere")
+		if _, err := OpenOffline(mistyped, plainly); !errors.Is(err, ErrNoStore) {
+			t.Errorf("a directory that does not exist: %v", err)
+		}
+		if _, err := os.Stat(mistyped); !errors.Is(err, fs.ErrNotExist) {
+			t.Error("made the directory that does not exist")
+		}
+		if _, err := OpenOffline(t.TempDir(), plainly); !errors.Is(err, ErrNoStore) {
+			t.Errorf("an empty directory: %v", err)
+		}
+	})
 }
 
 func TestAServerCannotStartWhileItIsInspected(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -18,67 +19,73 @@ func (n *node) proposeNew(ctx context.Context) error {
 
 func TestNewCommandsWaitUntilEveryMemberKnowsThem(t *testing.T) {
 	t.Parallel()
-	versions := []uint32{2, 1, 2}
-	nodes := trioOf(t, func(c *Config) {
-		c.Level = versions[0]
-		versions = versions[1:]
+	synctest.Test(t, func(t *testing.T) {
+		versions := []uint32{2, 1, 2}
+		nodes := trioOf(t, func(c *Config) {
+			c.Level = versions[0]
+			versions = versions[1:]
+		})
+		for _, n := range nodes {
+			n.awaitReady(ReadyOK)
+		}
+		old := nodes[1]
+		leader := leaderOf(t, nodes)
+		leader.propose("old command")
+		if err := leader.proposeNew(t.Context()); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "not every controller knows") {
+			t.Fatalf("new command in a cluster with an old member: %v", err)
+		}
+		old.cfg.Level = 2
+		old.restart()
+		eventually(t, "the new command to be taken", func() bool { return leaderOf(t, nodes).proposeNew(t.Context()) == nil })
+		eventually(t, "everybody to have it", func() bool { return len(old.journal.commands()) == 2 })
 	})
-	for _, n := range nodes {
-		n.awaitReady(ReadyOK)
-	}
-	old := nodes[1]
-	leader := leaderOf(t, nodes)
-	leader.propose("old command")
-	if err := leader.proposeNew(t.Context()); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "not every controller knows") {
-		t.Fatalf("new command in a cluster with an old member: %v", err)
-	}
-	old.cfg.Level = 2
-	old.restart()
-	eventually(t, "the new command to be taken", func() bool { return leaderOf(t, nodes).proposeNew(t.Context()) == nil })
-	eventually(t, "everybody to have it", func() bool { return len(old.journal.commands()) == 2 })
 }
 
 func TestNewClusterBeginsWithWhatAllItsFoundersKnow(t *testing.T) {
 	t.Parallel()
-	nodes := trioOf(t, func(c *Config) { c.Level = 2 })
-	for _, n := range nodes {
-		n.awaitReady(ReadyOK)
-	}
-	if err := leaderOf(t, nodes).proposeNew(t.Context()); err != nil {
-		t.Error(err)
-	}
-	for _, n := range nodes {
-		if n.log.contains("feature level raised") {
-			t.Errorf("%s had to raise the level", n.cfg.Name)
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trioOf(t, func(c *Config) { c.Level = 2 })
+		for _, n := range nodes {
+			n.awaitReady(ReadyOK)
 		}
-	}
+		if err := leaderOf(t, nodes).proposeNew(t.Context()); err != nil {
+			t.Error(err)
+		}
+		for _, n := range nodes {
+			if n.log.contains("feature level raised") {
+				t.Errorf("%s had to raise the level", n.cfg.Name)
+			}
+		}
+	})
 }
 
 func TestVersionThatDoesNotKnowTheLogStartsNothing(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, "solo")
-	cfg.Level = 2
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	if err := n.proposeNew(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	n.close()
-	n.cfg.Level = 1
-	if err := n.reopen(); err == nil || !strings.Contains(err.Error(), "at feature level 2 and this version supports 1") {
-		t.Fatalf("an old version opened the log: %v", err)
-	}
-	if applied := n.journal.entries(); applied != 0 {
-		t.Errorf("it applied %d entries", applied)
-	}
-	n.cfg.Level = 2
-	if err := n.reopen(); err != nil {
-		t.Fatal(err)
-	}
-	n.awaitReady(ReadyOK)
-	if err := n.proposeNew(t.Context()); err != nil {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		cfg.Level = 2
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		if err := n.proposeNew(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		n.close()
+		n.cfg.Level = 1
+		if err := n.reopen(); err == nil || !strings.Contains(err.Error(), "at feature level 2 and this version supports 1") {
+			t.Fatalf("an old version opened the log: %v", err)
+		}
+		if applied := n.journal.entries(); applied != 0 {
+			t.Errorf("it applied %d entries", applied)
+		}
+		n.cfg.Level = 2
+		if err := n.reopen(); err != nil {
+			t.Fatal(err)
+		}
+		n.awaitReady(ReadyOK)
+		if err := n.proposeNew(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestVersionThatDoesNotKnowASnapshotRestoresNothing(t *testing.T) {
@@ -97,10 +104,12 @@ func TestVersionThatDoesNotKnowASnapshotRestoresNothing(t *testing.T) {
 
 func TestServerOfAnOldVersionIsNotTakenIn(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, "solo")
-	cfg.Level = 2
-	solo := open(t, cfg)
-	solo.awaitReady(ReadyOK)
-	n := open(t, newcomer(t, "late", solo))
-	eventually(t, "the new server to hear why it has to wait", func() bool { return strings.Contains(n.Status().WaitsFor, "upgrade it first") })
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		cfg.Level = 2
+		solo := open(t, cfg)
+		solo.awaitReady(ReadyOK)
+		n := open(t, newcomer(t, "late", solo))
+		eventually(t, "the new server to hear why it has to wait", func() bool { return strings.Contains(n.Status().WaitsFor, "upgrade it first") })
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -79,16 +80,18 @@ func (e endless) WriteTo(w io.Writer) (written int64, err error) {
 }
 
 func TestCloseWaitsForNoSnapshot(t *testing.T) {
-	n := open(t, config(t, "solo"))
-	n.awaitReady(ReadyOK)
-	n.propose("x")
-	machine := endless{n.journal, make(chan struct{})}
-	n.fsm.machine = machine
-	go n.raft.Load().Snapshot()
-	<-machine.begun
-	n.restart()
-	if death, dead := n.Death(); dead {
-		t.Errorf("died of %v", death)
-	}
-	n.awaitReady(ReadyOK)
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, config(t, "solo"))
+		n.awaitReady(ReadyOK)
+		n.propose("x")
+		machine := endless{n.journal, make(chan struct{})}
+		n.fsm.machine = machine
+		go n.raft.Load().Snapshot()
+		<-machine.begun
+		n.restart()
+		if death, dead := n.Death(); dead {
+			t.Errorf("died of %v", death)
+		}
+		n.awaitReady(ReadyOK)
+	})
 }

@@ -20,6 +20,7 @@ type Offline struct {
 	dir     string
 	meaning Meaning
 	release func()
+	dial    dialer
 }
 
 // Meaning says what the bytes in a store mean, which this package does not know.
@@ -46,7 +47,7 @@ func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Offline{dir: dir, meaning: meaning, release: release}, nil
+	return &Offline{dir: dir, meaning: meaning, release: release, dial: dialTCP}, nil
 }
 
 // Dir returns the directory that holds the store.

@@ -84,7 +84,7 @@ func (o *Offline) PlanRecovery(ctx context.Context) (Recovery, error) {
 		confirmed = i.Snapshots[0].Index
 	}
 	r.Unconfirmed = r.StateIndex - min(r.StateIndex, confirmed)
-	return r, r.askOthers(ctx)
+	return r, r.askOthers(ctx, o.dial)
 }
 
 // members finds this server and the others in the configurations of the store.
@@ -123,11 +123,11 @@ func (r *Recovery) members(i Inspection) error {
 
 // askOthers refuses if any server of the old cluster, or something that does not say who it
 // is, is where one should be. A controller that hangs still takes connections.
-func (r *Recovery) askOthers(ctx context.Context) error {
+func (r *Recovery) askOthers(ctx context.Context, dial dialer) error {
 	errs := make([]error, len(r.LeftBehind))
 	var wg sync.WaitGroup
 	for i, s := range r.LeftBehind {
-		wg.Go(func() { errs[i] = r.ask(ctx, s) })
+		wg.Go(func() { errs[i] = r.ask(ctx, dial, s) })
 	}
 	wg.Wait()
 	for _, err := range errs {
@@ -138,10 +138,10 @@ func (r *Recovery) askOthers(ctx context.Context) error {
 	return nil
 }
 
-func (r *Recovery) ask(ctx context.Context, s Server) error {
+func (r *Recovery) ask(ctx context.Context, dial dialer, s Server) error {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	conn, err := dialTCP(ctx, s.Address)
+	conn, err := dial(ctx, s.Address)
 	if err != nil {
 		return nil //nolint:nilerr // nobody there is what is hoped for
 	}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -66,137 +66,145 @@ func bereft(t *testing.T) (one *node, others []*node) {
 func TestOneOfThreeRecoversWithEverythingAndTheOthersJoinEmpty(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	one, others := bereft(t)
-	before := inspect(t, one.cfg.DataDir, Selection{})
-	r := recovered(t, one.cfg.DataDir)
-	if len(r.LeftBehind) != 2 || r.StateIndex != before.LastIndex || r.OldID != before.ClusterID || r.NewID == r.OldID || r.NewServer == r.OldServer {
-		t.Errorf("%+v", r)
-	}
-	if v := verify(t, one.cfg.DataDir); len(v.Damage) > 0 {
-		t.Errorf("the recovered directory is damaged: %v", v.Damage)
-	}
-	if kept := inspect(t, r.Backup, Selection{}); kept.ServerID != before.ServerID || kept.LastIndex != before.LastIndex {
-		t.Errorf("kept of the old store: %+v", kept)
-	}
-	if err := one.reopen(); err != nil {
-		t.Fatal(err)
-	}
-	one.awaitReady(ReadyOK)
-	if got := one.journal.commands(); len(got) != 5 {
-		t.Errorf("recovered with %v", got)
-	}
-	one.propose("job 5")
-	for _, n := range others {
-		n.cfg.DataDir = t.TempDir()
-		if err := n.reopen(); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		one, others := bereft(t)
+		before := inspect(t, one.cfg.DataDir, Selection{})
+		r := recovered(t, one.cfg.DataDir)
+		if len(r.LeftBehind) != 2 || r.StateIndex != before.LastIndex || r.OldID != before.ClusterID || r.NewID == r.OldID || r.NewServer == r.OldServer {
+			t.Errorf("%+v", r)
+		}
+		if v := verify(t, one.cfg.DataDir); len(v.Damage) > 0 {
+			t.Errorf("the recovered directory is damaged: %v", v.Damage)
+		}
+		if kept := inspect(t, r.Backup, Selection{}); kept.ServerID != before.ServerID || kept.LastIndex != before.LastIndex {
+			t.Errorf("kept of the old store: %+v", kept)
+		}
+		if err := one.reopen(); err != nil {
 			t.Fatal(err)
 		}
-		n.awaitReady(ReadyOK)
-		if n.ClusterID() != r.NewID {
-			t.Errorf("%s is in cluster %s", n.cfg.Name, n.ClusterID())
+		one.awaitReady(ReadyOK)
+		if got := one.journal.commands(); len(got) != 5 {
+			t.Errorf("recovered with %v", got)
 		}
-		eventually(t, "all commands", func() bool { return len(n.journal.commands()) == 6 })
-	}
-	one.restart() // from the snapshot that the recovery wrote, and a log that goes on from it
-	one.awaitReady(ReadyOK)
-	if got := one.journal.commands(); len(got) != 6 {
-		t.Errorf("started again with %v", got)
-	}
+		one.propose("job 5")
+		for _, n := range others {
+			n.cfg.DataDir = t.TempDir()
+			if err := n.reopen(); err != nil {
+				t.Fatal(err)
+			}
+			n.awaitReady(ReadyOK)
+			if n.ClusterID() != r.NewID {
+				t.Errorf("%s is in cluster %s", n.cfg.Name, n.ClusterID())
+			}
+			eventually(t, "all commands", func() bool { return len(n.journal.commands()) == 6 })
+		}
+		one.restart() // from the snapshot that the recovery wrote, and a log that goes on from it
+		one.awaitReady(ReadyOK)
+		if got := one.journal.commands(); len(got) != 6 {
+			t.Errorf("started again with %v", got)
+		}
+	})
 }
 
 func TestServersOfTheOldClusterTakeThemselvesOutWhenTheyComeBack(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	one, others := bereft(t)
-	recovered(t, one.cfg.DataDir)
-	if err := one.reopen(); err != nil {
-		t.Fatal(err)
-	}
-	one.awaitReady(ReadyOK)
-	one.propose("new")
-	for _, n := range others { // a majority of the old cluster
-		if err := n.reopen(); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		one, others := bereft(t)
+		recovered(t, one.cfg.DataDir)
+		if err := one.reopen(); err != nil {
 			t.Fatal(err)
 		}
-	}
-	for _, n := range others {
-		select {
-		case <-n.Removed():
-		case <-time.After(10 * time.Second):
-			t.Fatalf("%s goes on with the old cluster", n.cfg.Name)
+		one.awaitReady(ReadyOK)
+		one.propose("new")
+		for _, n := range others { // a majority of the old cluster
+			if err := n.reopen(); err != nil {
+				t.Fatal(err)
+			}
 		}
-		n.awaitReady(ReadyRemoved)
-		if !n.log.contains("cluster was recovered without this controller") {
-			t.Errorf("%s does not say why", n.cfg.Name)
+		for _, n := range others {
+			select {
+			case <-n.Removed():
+			case <-time.After(10 * time.Second):
+				t.Fatalf("%s goes on with the old cluster", n.cfg.Name)
+			}
+			n.awaitReady(ReadyRemoved)
+			if !n.log.contains("cluster was recovered without this controller") {
+				t.Errorf("%s does not say why", n.cfg.Name)
+			}
 		}
-	}
-	eventually(t, "the refusal in the recovered server's log", func() bool {
-		return one.log.contains("was recovered without it: move its data directory away")
+		eventually(t, "the refusal in the recovered server's log", func() bool {
+			return one.log.contains("was recovered without it: move its data directory away")
+		})
+		if word, _ := one.Ready(); word != ReadyOK || !slices.Contains(one.journal.commands(), "new") {
+			t.Errorf("the recovered server is %s and has %v", word, one.journal.commands())
+		}
 	})
-	if word, _ := one.Ready(); word != ReadyOK || !slices.Contains(one.journal.commands(), "new") {
-		t.Errorf("the recovered server is %s and has %v", word, one.journal.commands())
-	}
 }
 
 func TestRecoveryElsewhereDoesNotReplaceACluster(t *testing.T) {
 	t.Parallel()
-	nodes := trio(t)
-	leader := leaderOf(t, nodes)
-	leader.propose("job")
-	id := leader.ClusterID()
-	for name, a := range map[string]transport.Reply{
-		"another address": {ServerID: nodes[0].cfg.Name + "#new", Cluster: "c2", RecoveredFrom: []string{id}},
-		"another name":    {ServerID: "x#new", Cluster: "c2", RecoveredFrom: []string{id}},
-		"another cluster": {ServerID: without(nodes, leader)[0].cfg.Name + "#new", Cluster: "c2", RecoveredFrom: []string{"c1"}},
-	} {
-		address := without(nodes, leader)[0].cfg.Advertise
-		if name == "another address" {
-			address = "127.0.0.1:1"
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trio(t)
+		leader := leaderOf(t, nodes)
+		leader.propose("job")
+		id := leader.ClusterID()
+		for name, a := range map[string]transport.Reply{
+			"another address": {ServerID: nodes[0].cfg.Name + "#new", Cluster: "c2", RecoveredFrom: []string{id}},
+			"another name":    {ServerID: "x#new", Cluster: "c2", RecoveredFrom: []string{id}},
+			"another cluster": {ServerID: without(nodes, leader)[0].cfg.Name + "#new", Cluster: "c2", RecoveredFrom: []string{"c1"}},
+		} {
+			address := without(nodes, leader)[0].cfg.Advertise
+			if name == "another address" {
+				address = "127.0.0.1:1"
+			}
+			leader.met(address, a)
+			if leader.isRemoved() {
+				t.Fatalf("%s: took itself out", name)
+			}
 		}
-		leader.met(address, a)
-		if leader.isRemoved() {
-			t.Fatalf("%s: took itself out", name)
-		}
-	}
+	})
 }
 
 func TestRecoveryIsRefusedWhileAnotherServerAnswers(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	one, others := bereft(t)
-	before := storetest.Checksums(t, one.cfg.DataDir)
-	if err := others[0].reopen(); err != nil {
-		t.Fatal(err)
-	}
-	_, err := plan(t, one.cfg.DataDir)
-	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), others[0].cfg.Name+" at "+others[0].cfg.Advertise+" is running") {
-		t.Errorf("plan: %v", err)
-	}
-	others[0].close()
-	others[0].Member = nil
-	hung, err := net.Listen("tcp", others[1].cfg.Advertise) // takes connections and says nothing, as a paused process does
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer hung.Close() //nolint:errcheck
-	if _, err := plan(t, one.cfg.DataDir); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "an unidentified process listens") {
-		t.Errorf("plan beside a process that hangs: %v", err)
-	}
-	if diff := cmp.Diff(before, storetest.Checksums(t, one.cfg.DataDir)); diff != "" {
-		t.Error("a refused recovery changed files")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		one, others := bereft(t)
+		before := storetest.Checksums(t, one.cfg.DataDir)
+		if err := others[0].reopen(); err != nil {
+			t.Fatal(err)
+		}
+		_, err := plan(t, one.cfg.DataDir)
+		if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), others[0].cfg.Name+" at "+others[0].cfg.Advertise+" is running") {
+			t.Errorf("plan: %v", err)
+		}
+		others[0].close()
+		others[0].Member = nil
+		// It takes connections and says nothing, as a paused process does.
+		hung := listenAt(t, others[1].cfg.Advertise)
+		defer hung.Close() //nolint:errcheck
+		if _, err := plan(t, one.cfg.DataDir); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "an unidentified process listens") {
+			t.Errorf("plan beside a process that hangs: %v", err)
+		}
+		if diff := cmp.Diff(before, storetest.Checksums(t, one.cfg.DataDir)); diff != "" {
+			t.Error("a refused recovery changed files")
+		}
+	})
 }
 
 func TestRecoveryGoesOnBesideServersThatWereEmptied(t *testing.T) {
 	t.Parallel()
-	one, others := bereft(t)
-	others[0].cfg.DataDir = t.TempDir()
-	if err := others[0].reopen(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := plan(t, one.cfg.DataDir); err != nil {
-		t.Errorf("plan: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		one, others := bereft(t)
+		others[0].cfg.DataDir = t.TempDir()
+		if err := others[0].reopen(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := plan(t, one.cfg.DataDir); err != nil {
+			t.Errorf("plan: %v", err)
+		}
+	})
 }
 
 func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
@@ -281,17 +289,19 @@ func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
 
 func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	one, _ := bereft(t)
-	if err := os.MkdirAll(filepath.Join(one.cfg.DataDir+".recovering", "snapshots"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	recovered(t, one.cfg.DataDir)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	o := offline(t, one.cfg.DataDir)
-	if _, err := o.PlanRecovery(ctx); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is the only member of its cluster") {
-		t.Errorf("once more: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		one, _ := bereft(t)
+		if err := os.MkdirAll(filepath.Join(one.cfg.DataDir+".recovering", "snapshots"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		recovered(t, one.cfg.DataDir)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		o := offline(t, one.cfg.DataDir)
+		if _, err := o.PlanRecovery(ctx); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is the only member of its cluster") {
+			t.Errorf("once more: %v", err)
+		}
+	})
 }
 
 // TestServerThatCameBackEmptyIsLeftBehindOnce has another ID of it in an older snapshot.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -33,88 +34,94 @@ func founded(t *testing.T) (dir string) {
 func TestClusterKeepsItsLogInSegments(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	nodes := trioOf(t, func(c *Config) {
-		inSegments(c)
-		c.Log = Compaction{SnapshotThreshold: 8, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 4}
-	})
-	leader := leaderOf(t, nodes)
-	late := without(nodes, leader)[0]
-	late.awaitReady(ReadyOK)
-	late.close()
-	for range 40 {
-		leader.propose("entry")
-	}
-	eventually(t, "the log to go on without what the late server lacks", func() bool {
-		first, _ := leader.parts.log.FirstIndex()
-		return first > 20
-	})
-	if err := late.reopen(); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the late server to have a snapshot and what follows", func() bool { return len(late.journal.commands()) == 40 })
-	for _, n := range nodes {
-		n.close()
-	}
-	for _, n := range nodes {
-		if err := n.reopen(); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trioOf(t, func(c *Config) {
+			inSegments(c)
+			c.Log = Compaction{SnapshotThreshold: 8, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 4}
+		})
+		leader := leaderOf(t, nodes)
+		late := without(nodes, leader)[0]
+		late.awaitReady(ReadyOK)
+		late.close()
+		for range 40 {
+			leader.propose("entry")
+		}
+		eventually(t, "the log to go on without what the late server lacks", func() bool {
+			first, _ := leader.parts.log.FirstIndex()
+			return first > 20
+		})
+		if err := late.reopen(); err != nil {
 			t.Fatal(err)
 		}
-	}
-	leaderOf(t, nodes).propose("after a restart")
-	eventually(t, "everybody to have everything", func() bool {
+		eventually(t, "the late server to have a snapshot and what follows", func() bool { return len(late.journal.commands()) == 40 })
 		for _, n := range nodes {
-			if len(n.journal.commands()) != 41 {
-				return false
+			n.close()
+		}
+		for _, n := range nodes {
+			if err := n.reopen(); err != nil {
+				t.Fatal(err)
 			}
 		}
-		return true
+		leaderOf(t, nodes).propose("after a restart")
+		eventually(t, "everybody to have everything", func() bool {
+			for _, n := range nodes {
+				if len(n.journal.commands()) != 41 {
+					return false
+				}
+			}
+			return true
+		})
 	})
 }
 
 func TestLogIsNotOpenedAsAnotherKind(t *testing.T) {
 	testenv.Slow(t)
-	for kept, as := range map[string]string{LogBolt: LogRaftWAL, LogRaftWAL: LogBolt} {
-		cfg := config(t, "solo")
-		cfg.LogStore = kept
-		n := open(t, cfg)
-		n.awaitReady(ReadyOK)
-		n.propose("kept")
-		n.close()
-		before := storetest.Checksums(t, cfg.DataDir)
-		n.cfg.LogStore = as
-		if err := n.reopen(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "uses the log store "+kept) {
-			t.Errorf("a log of %s opened as %s: %v", kept, as, err)
+	synctest.Test(t, func(t *testing.T) {
+		for kept, as := range map[string]string{LogBolt: LogRaftWAL, LogRaftWAL: LogBolt} {
+			cfg := config(t, "solo")
+			cfg.LogStore = kept
+			n := open(t, cfg)
+			n.awaitReady(ReadyOK)
+			n.propose("kept")
+			n.close()
+			before := storetest.Checksums(t, cfg.DataDir)
+			n.cfg.LogStore = as
+			if err := n.reopen(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "uses the log store "+kept) {
+				t.Errorf("a log of %s opened as %s: %v", kept, as, err)
+			}
+			if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
+				t.Error("what was refused was changed")
+			}
+			n.cfg.LogStore = kept
+			if err := n.reopen(); err != nil {
+				t.Error(err)
+			}
 		}
-		if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
-			t.Error("what was refused was changed")
-		}
-		n.cfg.LogStore = kept
-		if err := n.reopen(); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }
 
 func TestSegmentsAreInspectedAndVerifiedOffline(t *testing.T) {
 	testenv.Slow(t)
-	cfg := config(t, "solo")
-	inSegments(&cfg)
-	n := open(t, cfg)
-	n.awaitReady(ReadyOK)
-	n.propose("early")
-	n.propose("late")
-	n.close()
-	before := storetest.Checksums(t, cfg.DataDir)
-	i := inspect(t, cfg.DataDir, Selection{Count: 1})
-	if len(i.Damage) > 0 || i.Configuration == nil || len(i.Entries) != 1 || !cmp.Equal(i.Entries[0].Commands, []string{"late"}) {
-		t.Errorf("inspection %+v", i)
-	}
-	if v := verify(t, cfg.DataDir); len(v.Damage) > 0 || v.LastIndex != i.LastIndex || v.StateIndex != v.LastIndex {
-		t.Errorf("verification %+v", v)
-	}
-	if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
-		t.Error("reading changed the directory")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		inSegments(&cfg)
+		n := open(t, cfg)
+		n.awaitReady(ReadyOK)
+		n.propose("early")
+		n.propose("late")
+		n.close()
+		before := storetest.Checksums(t, cfg.DataDir)
+		i := inspect(t, cfg.DataDir, Selection{Count: 1})
+		if len(i.Damage) > 0 || i.Configuration == nil || len(i.Entries) != 1 || !cmp.Equal(i.Entries[0].Commands, []string{"late"}) {
+			t.Errorf("inspection %+v", i)
+		}
+		if v := verify(t, cfg.DataDir); len(v.Damage) > 0 || v.LastIndex != i.LastIndex || v.StateIndex != v.LastIndex {
+			t.Errorf("verification %+v", v)
+		}
+		if diff := cmp.Diff(before, storetest.Checksums(t, cfg.DataDir)); diff != "" {
+			t.Error("reading changed the directory")
+		}
+	})
 }
 
 func TestDamagedSegmentsAreRefused(t *testing.T) {

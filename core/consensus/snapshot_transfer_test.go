@@ -8,6 +8,7 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -30,41 +31,42 @@ func (f freezing) Write(p []byte) (int, error) {
 // A leader that hangs, or a network that breaks, in the middle of a snapshot holds up raft's main loop, which reads it.
 func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 	testenv.Slow(t)
-	var left atomic.Int64
-	left.Store(math.MaxInt64)
-	thaw := make(chan struct{})
-	cfg := config(t, "leader")
-	cfg.Timing.Stall = patience // copying the journal takes seconds on a busy machine
-	cfg.Log = Compaction{SnapshotThreshold: 20, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 5}
-	cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := dialTCP(ctx, address)
-		return freezing{conn, &left, thaw}, err
-	}
-	leader := open(t, cfg)
-	leader.awaitReady(ReadyOK)
-	const entries, size = 40, 100 << 10 // more than the buffers between them take, though they are compressed
-	noise := make([]byte, size)
-	for range entries {
-		_, _ = rand.Read(noise)
-		leader.propose(base64.StdEncoding.EncodeToString(noise))
-	}
-	eventually(t, "the log is compacted", func() bool {
-		first, err := leader.parts.log.FirstIndex()
-		return err == nil && first > entries/2
+	synctest.Test(t, func(t *testing.T) {
+		var left atomic.Int64
+		left.Store(math.MaxInt64)
+		thaw := make(chan struct{})
+		cfg := config(t, "leader")
+		cfg.Log = Compaction{SnapshotThreshold: 20, SnapshotInterval: 20 * time.Millisecond, TrailingLogs: 5}
+		cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := dialPipe(ctx, address)
+			return freezing{conn, &left, thaw}, err
+		}
+		leader := open(t, cfg)
+		leader.awaitReady(ReadyOK)
+		const entries, size = 40, 100 << 10 // more than the buffers between them take, though they are compressed
+		noise := make([]byte, size)
+		for range entries {
+			_, _ = rand.Read(noise)
+			leader.propose(base64.StdEncoding.EncodeToString(noise))
+		}
+		eventually(t, "the log is compacted", func() bool {
+			first, err := leader.parts.log.FirstIndex()
+			return err == nil && first > entries/2
+		})
+		left.Store(entries * size / 2)
+		joining := config(t, "joining")
+		joining.Peers, joining.JoinOnly = []string{leader.cfg.Advertise}, true
+		follower := open(t, joining)
+		eventually(t, "the snapshot stops half-way", func() bool { return left.Load() < 0 })
+		time.Sleep(2 * quick.Stall)
+		if death, dead := follower.Death(); dead {
+			t.Errorf("the server that waited for the rest died: %v", death)
+		}
+		if len(leader.muster.get().voters()) > 1 {
+			t.Error("the server was promoted before it had the snapshot")
+		}
+		close(thaw)
+		eventually(t, "the server holds what the leader does", func() bool { return len(follower.journal.commands()) == entries })
+		eventually(t, "the server is promoted", func() bool { return len(leader.muster.get().voters()) == 2 })
 	})
-	left.Store(entries * size / 2)
-	joining := config(t, "joining")
-	joining.Peers, joining.JoinOnly = []string{leader.cfg.Advertise}, true
-	follower := open(t, joining)
-	eventually(t, "the snapshot stops half-way", func() bool { return left.Load() < 0 })
-	time.Sleep(2 * quick.Stall)
-	if death, dead := follower.Death(); dead {
-		t.Errorf("the server that waited for the rest died: %v", death)
-	}
-	if len(leader.muster.get().voters()) > 1 {
-		t.Error("the server was promoted before it had the snapshot")
-	}
-	close(thaw)
-	eventually(t, "the server holds what the leader does", func() bool { return len(follower.journal.commands()) == entries })
-	eventually(t, "the server is promoted", func() bool { return len(leader.muster.get().voters()) == 2 })
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
@@ -100,15 +101,17 @@ func rootPage(b []byte) uint64 {
 
 func TestUnfinishedSnapshotsAreReaped(t *testing.T) {
 	t.Parallel()
-	cfg := config(t, "solo")
-	unfinished := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3.tmp")
-	if err := os.MkdirAll(unfinished, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	open(t, cfg)
-	if _, err := os.Stat(unfinished); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("unfinished snapshot is still there: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		unfinished := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3.tmp")
+		if err := os.MkdirAll(unfinished, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		open(t, cfg)
+		if _, err := os.Stat(unfinished); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("unfinished snapshot is still there: %v", err)
+		}
+	})
 }
 
 func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
@@ -151,17 +154,19 @@ func TestUnreadableSnapshotIsRefusedAndNotChanged(t *testing.T) {
 
 func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
 	t.Parallel()
-	cfg := stopped(t)
-	old := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3")
-	if err := os.MkdirAll(old, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	cfg.Listener = nil
-	n := open(t, cfg)
-	if !n.log.contains("an old snapshot is corrupt") || !n.log.contains("1-2-3/meta.json: no such file") {
-		t.Errorf("log:\n%s", n.log)
-	}
-	n.awaitReady(ReadyOK)
+	synctest.Test(t, func(t *testing.T) {
+		cfg := stopped(t)
+		old := filepath.Join(cfg.DataDir, datadir.SnapshotsDir, "1-2-3")
+		if err := os.MkdirAll(old, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		cfg.Listener = nil
+		n := open(t, cfg)
+		if !n.log.contains("an old snapshot is corrupt") || !n.log.contains("1-2-3/meta.json: no such file") {
+			t.Errorf("log:\n%s", n.log)
+		}
+		n.awaitReady(ReadyOK)
+	})
 }
 
 func TestLogWithoutAClusterIDIsRefused(t *testing.T) {

@@ -28,7 +28,7 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 		return err
 	}
 	done := make(chan error, 1)
-	go func() { // ends with raft at the latest
+	go func() { // ends with raft, unless the request is still queued at its shutdown
 		err := r.LeadershipTransferToServer(target.ID, target.Address).Error()
 		if err != nil {
 			m.contacts.update(string(target.ID), func(c *contact) { c.TransferFailed = time.Now() })
