@@ -120,3 +120,37 @@ func TestAFollowerThatIsCutOffCampaignsOnce(t *testing.T) {
 		closeVirtual(t, nodes)
 	})
 }
+
+// Leadership moves and controllers restart, so candidates hold idle connections to processes that no longer exist.
+func TestFailoverIsFastAfterRestarts(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trioOf(t, func(c *Config) { c.Timing = Timing{} })
+		settle := func() {
+			for _, n := range nodes {
+				n.awaitReady(ReadyOK)
+			}
+			time.Sleep(time.Second)
+		}
+		settle()
+		for round := range 12 {
+			former := leaderOf(t, nodes)
+			next := without(nodes, former)[round%2]
+			if err := former.TransferLeadership(t.Context(), next.cfg.Name); err != nil {
+				t.Fatal(err)
+			}
+			settle()
+			without(without(nodes, former), next)[0].restart()
+			settle()
+			next.stream.Isolate()
+			begin := time.Now()
+			leaderOf(t, without(nodes, next))
+			if took := time.Since(begin); took > 400*time.Millisecond {
+				t.Errorf("round %d: failover took %s of virtual time, want the lease of 250ms and one attempt", round, took)
+			}
+			next.restart()
+			settle()
+		}
+	})
+}
