@@ -197,3 +197,23 @@ func TestInheritedVariablesAreRemoved(t *testing.T) {
 		}
 	}
 }
+
+// A short task finalizes without waiting for the reply to its connection.
+func TestPMIxConnectionAndFinalizationKeepTheirOrder(t *testing.T) {
+	server := newCluster(t, Step{Type: Auto, Ranks: [][]uint32{{0}}}).servers[0]
+	_, fd3, err := server.Task(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fd3.Close()
+	h := &helper{pmix: newPMIx(server)} // it has no socket, so replies are dropped
+	for _, operation := range []string{"connected", "finalized"} {
+		h.dispatch(operation, "1", "0", "", "")
+		server.mu.Lock()
+		active := server.tasks[0].active
+		server.mu.Unlock()
+		if active != (operation == "connected") {
+			t.Errorf("%s was not recorded before the next request was read", operation)
+		}
+	}
+}
