@@ -73,7 +73,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
 	s.checks = checksFor(s.tenure.view(), s.node)
 	s.outbox.begin(welcome(s.tenure.config, s.tenure.binding(), s.checks), &s.welcomed)
-	join := joining{session: s, stepJobs: hello.GetSteps().GetJobs(), known: make(chan struct{})}
+	join := joining{session: s, stepJobs: hello.GetSteps().GetJobs()}
 	for _, run := range hello.GetRunning() {
 		join.running = append(join.running, attempt{core.JobID(run.GetJob()), run.GetAttempt()})
 	}
@@ -88,7 +88,7 @@ func (s *session) enter(ctx context.Context, join joining) error {
 		select {
 		case door <- join:
 			door = nil
-		case <-join.known:
+		case <-s.reconciled:
 			return nil
 		case <-s.tenure.done:
 			return errNotLeading()

@@ -43,8 +43,7 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 			node, job.DisplayID(), outputFile(job, stream))
 	}
 	if !job.State.Terminal() {
-		// The agent must have heard of the job before it is asked for its output.
-		if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
+		if err := t.awaitTold(ctx, node); err != nil {
 			return err
 		}
 	}

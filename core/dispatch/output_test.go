@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 
@@ -242,6 +243,42 @@ func TestOutputIsAskedForAfterTheLaunch(t *testing.T) {
 			}
 			a.report(core.JobCompleted, id)
 			a.acked()
+		}
+	})
+}
+
+// The welcome precedes the launches that an agent is owed.
+func TestNoRequestOvertakesTheLaunchAtAConnection(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.connect("n1", "a1").hangUp()
+		for round := range 300 {
+			id := r.start("n1")
+			job := r.job(id)
+			a := r.connect("n1", "a1")
+			ctx, cancel := context.WithCancel(t.Context())
+			var asking sync.WaitGroup
+			asking.Go(func() {
+				switch round % 3 {
+				case 0:
+					_ = r.Signal(job, 10, wire.SignalScope_SIGNAL_SCOPE_ALL)
+				case 1:
+					_ = r.ReadOutput(ctx, job, stdout, 0, true, func(*wire.OutputChunk) error { return nil })
+				default:
+					start := &wire.StepMessage{Job: uint64(id), Attempt: 1, Node: "n1"}
+					_ = r.PostStep(ctx, start, job.Spec.UID)
+				}
+			})
+			if launched := a.launched(); launched != id {
+				t.Fatalf("launched job %d, want %d", launched, id)
+			}
+			if a.next() == nil {
+				t.Fatal("the request was not sent")
+			}
+			a.report(core.JobCompleted, id)
+			a.acked()
+			cancel()
+			asking.Wait()
+			a.hangUp()
 		}
 	})
 }

@@ -27,6 +27,20 @@ func (r *routed) reach(index uint64) {
 	r.moved = make(chan struct{})
 }
 
+// awaitTold returns once the agent of a node, if it is connected, has been told of every job in the current view. A
+// request about a job must not overtake its launch.
+func (t *tenure) awaitTold(ctx context.Context, node string) error {
+	if s := t.session(node); s != nil && s.welcomed.Load() {
+		select {
+		case <-s.reconciled:
+		case <-s.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return t.routed.await(ctx, t.view().Index(), t.done)
+}
+
 // await returns once the router has looked at an index, ctx is done or the tenure over.
 func (r *routed) await(ctx context.Context, index uint64, over <-chan struct{}) error {
 	for {

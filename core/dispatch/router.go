@@ -64,8 +64,8 @@ func (r *router) follow(view *state.View) {
 // of it. What the state does not hold as running there, agents must end: it was given
 // up for lost, or is unknown. Its report is acknowledged when it comes, without effect.
 func (r *router) reconcile(join joining) {
-	defer close(join.known)
 	s := join.session
+	defer close(s.reconciled)
 	if r.tenure.session(s.node) != s {
 		return // a newer connection of the node has its place
 	}

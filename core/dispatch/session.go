@@ -39,6 +39,8 @@ type session struct {
 	heard        atomic.Int64 // of began: when the last message came, as a time.Duration
 	sendingSince atomic.Int64 // of began: when the Send under way began; 0: none is
 
+	reconciled chan struct{} // closed once the router has compared the hello with the state
+
 	ending sync.Once
 	done   chan struct{} // closed by end
 	cause  error         // why, set before done closes
@@ -58,6 +60,8 @@ func newSession(t *tenure, address string, stream Stream) *session {
 		outbox:  newOutbox(),
 		outputs: newOutputs(),
 		done:    make(chan struct{}),
+
+		reconciled: make(chan struct{}),
 	}
 }
 

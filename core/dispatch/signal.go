@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"context"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -15,6 +17,9 @@ func (d *Dispatch) Signal(job *core.Job, signal int32, scope wire.SignalScope) e
 	s := t.session(firstNode(job))
 	if s == nil || !s.welcomed.Load() || s.over() {
 		return core.Errorf(core.Unavailable, "the agent of node %s, where job %s runs, is not connected: try again", firstNode(job), job.DisplayID())
+	}
+	if err := t.awaitTold(context.Background(), s.node); err != nil { // the router waits for nobody
+		return err
 	}
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: &wire.SignalJob{
 		Job: uint64(job.ID), Attempt: job.Attempt, Signal: signal, Scope: scope,

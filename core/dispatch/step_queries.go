@@ -83,6 +83,9 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 	if !s.queries.supported {
 		return nil, core.Errorf(core.NotFound, "job %s has no steps: upgrade the agent of node %s", job.DisplayID(), node)
 	}
+	if err := t.awaitTold(ctx, node); err != nil {
+		return nil, core.Errorf(core.Unavailable, "node %s of job %s was not asked: %w", node, job.DisplayID(), err)
+	}
 	query := stepQuery{job: job, answer: make(chan stepAnswer, 1)}
 	request, ok := s.queries.open(query)
 	if !ok {

@@ -49,9 +49,10 @@ func (d *Dispatch) PostStep(ctx context.Context, m *wire.StepMessage, uid uint32
 	if t == nil {
 		return errNotLeading()
 	}
-	// The first agent must have heard of the job before it is sent anything for its host.
-	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
-		return err
+	if job := t.view().Job(core.JobID(m.GetJob())); job != nil {
+		if err := t.awaitTold(ctx, firstNode(job)); err != nil {
+			return err
+		}
 	}
 	m.ToCaller = false
 	t.steps.pass(m, uid, "")

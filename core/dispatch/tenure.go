@@ -43,7 +43,6 @@ type joining struct {
 	session  *session
 	running  []attempt
 	stepJobs []*wire.StepJob
-	known    chan struct{} // closed once the router has taken note of them
 }
 
 // attempt names one start of a job.
