@@ -146,7 +146,8 @@ func TestJobOfALostNodeMovesAndItsFirstAttemptEnds(t *testing.T) {
 func (w *wired) startNode(i int) {
 	w.t.Helper()
 	name := fmt.Sprint("n", i)
-	text := fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\nagent {\n  controllers = [%q]\n  cpus = 1\n  kill_wait = \"1s\"\n}\n",
+	text := fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\n"+
+		"agent {\n  controllers = [%q]\n  cpus = 1\n  kill_wait = \"1s\"\n  socket = \"none\"\n}\n",
 		name, filepath.Join(w.dir, name), w.net.Hosts[0].At(6817))
 	config := writeFile(w.t, w.dir, name+".hcl", text, 0o644)
 	err := w.net.Hosts[i].Run(func() error {

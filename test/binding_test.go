@@ -48,7 +48,7 @@ func (c *cluster) restartAgent(node *process, clusters ...*cluster) {
 	for _, other := range clusters {
 		addresses = append(addresses, other.addresses()...)
 	}
-	writeFile(c.t, c.dir, "n1.hcl", fmt.Sprintf("name = \"n1\"\ndata_dir = %q\ninsecure = true\nagent { controllers = %s }\n",
+	writeFile(c.t, c.dir, "n1.hcl", fmt.Sprintf("name = \"n1\"\ndata_dir = %q\ninsecure = true\nagent {\ncontrollers = %s\nsocket = \"none\"\n}\n",
 		filepath.Join(c.dir, "n1"), hclList(addresses)), 0o644)
 	node.log.reset()
 	node.start()
@@ -121,7 +121,7 @@ func TestRefusedAgentIsToldWhy(t *testing.T) {
 		{"n2", labels.String(), "labels, the limit is"},
 	} {
 		dir := t.TempDir()
-		config := fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\nagent {\ncontrollers = %s\nlabels = {\n%s}\n}\n",
+		config := fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\nagent {\ncontrollers = %s\nsocket = \"none\"\nlabels = {\n%s}\n}\n",
 			test.name, dir, hclList(c.addresses()), test.labels)
 		start(t, test.name, "agent", "-config", writeFile(t, dir, "config.hcl", config, 0o644)).awaitLogged(test.want)
 		c.replicas[0].awaitLogged(test.want)

@@ -103,7 +103,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		m := &chaosMachine{name: fmt.Sprint("n", i+1)}
 		m.data = filepath.Join(c.dir, m.name)
 		file := writeFile(t, c.dir, m.name+".hcl", fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\n"+
-			"agent {\ncontrollers = %s\ncpus = 6\nmemory = \"8GiB\"\nkill_wait = \"1s\"\ncontrol_groups = \"off\"\n}\n",
+			"agent {\ncontrollers = %s\ncpus = 6\nmemory = \"8GiB\"\nkill_wait = \"1s\"\ncontrol_groups = \"off\"\nsocket = \"none\"\n}\n",
 			m.name, m.data, hclList(controllers)), 0o644)
 		c.onHost(chaosControllers+i, func() { m.process = start(t, m.name, "agent", "-config", file) })
 		c.machines = append(c.machines, m)

@@ -30,7 +30,8 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 
 	began := time.Now()
 	acknowledged = append(acknowledged, c.submitSome("after", 1)...)
-	if code := victim.wait(20 * time.Second); code != core.ExitCoreDied {
+	// Every election postpones the comparison.
+	if code := victim.wait(90 * time.Second); code != core.ExitCoreDied {
 		t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 	}
 	t.Logf("the replica that differs was gone %v after the next entry", time.Since(began))

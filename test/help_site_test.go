@@ -125,7 +125,7 @@ func (s *exampleSite) configureDaemons(t *testing.T, ports []string) {
 			"raft {\nlisten = %q\npeers = %s\njoin_only = true\nstabilization_time = \"100ms\"\n}\nprobes { listen = %q }\nmetrics { listen = %q }\n",
 			name, data, s.secure.settings("controller", name), ports[4*i], ports[4*i+1], hclList(peers), ports[4*i+2], ports[4*i+3]), 0o644)
 	}
-	writeFile(t, etc, "agent.hcl", fmt.Sprintf("name = \"n5\"\ndata_dir = %q\n%s\nagent { controllers = %s }\n",
+	writeFile(t, etc, "agent.hcl", fmt.Sprintf("name = \"n5\"\ndata_dir = %q\n%s\nagent {\ncontrollers = %s\nsocket = \"none\"\n}\n",
 		filepath.Join(s.work, "n5"), s.secure.settings("agent", "n5"), hclList(s.addresses())), 0o644)
 	lendMachineCode(t, filepath.Join(s.work, "dev"))
 }

@@ -164,7 +164,8 @@ func TestPeopleAndMachinesComeInByToken(t *testing.T) {
 		t.Errorf("login says %q", out)
 	}
 	config := run(run("", "join-token", "agent", "n1", socket), "join", leader.api, "--dir", filepath.Join(c.dir, "n1-tls"))
-	config += fmt.Sprintf("data_dir = %q\nagent {\n  controllers = [%q]\n  kill_wait = \"1s\"\n}\n", filepath.Join(c.dir, "n1"), leader.api)
+	config += fmt.Sprintf("data_dir = %q\nagent {\n  controllers = [%q]\n  kill_wait = \"1s\"\n  socket = \"none\"\n}\n",
+		filepath.Join(c.dir, "n1"), leader.api)
 	start(t, "n1", "agent", "-config", writeFile(t, c.dir, "n1.hcl", config, 0o600))
 	eventually(t, 20*time.Second, "the node has joined", func() bool { return strings.Contains(run("", "nodes"), "n1") })
 	run("", "node", "drain", "n1", "--reason", "test", socket)
