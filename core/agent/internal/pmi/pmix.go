@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/pmix"
@@ -19,6 +20,7 @@ type pmixServer struct {
 	variables []string                // for every task
 	program   func() (string, error)  // finds the helper once
 	helper    func() (*helper, error) // starts the helper once
+	requests  atomic.Pointer[inbox]   // from the helper; nil until it runs
 	shm       sharedMemory
 
 	mu     sync.Mutex      // guards the fields below
@@ -129,6 +131,14 @@ func (p *pmixServer) setJoined(rank uint32, active bool) {
 	p.mu.Unlock()
 	if active && len(absent) > 0 {
 		p.server.abortMissing(absent[0])
+	}
+}
+
+// drain waits until the connection and finalization of an exited task are recorded. libpmix reports a connection before
+// it serves the client, but does not wait for the reply, so a short task can exit before the report is read.
+func (p *pmixServer) drain() {
+	if requests := p.requests.Load(); requests != nil {
+		requests.drain()
 	}
 }
 

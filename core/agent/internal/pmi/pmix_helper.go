@@ -98,7 +98,14 @@ func (h *helper) run(program string, ready chan<- error) error {
 }
 
 func (h *helper) serve(ready chan<- error) error {
-	reader := bufio.NewReader(h.messages)
+	raw, err := h.messages.SyscallConn()
+	if err != nil {
+		return err
+	}
+	requests := newInbox(raw)
+	defer requests.stop()
+	h.pmix.requests.Store(requests)
+	reader := bufio.NewReader(requests)
 	for {
 		fields, err := readMessage(reader)
 		switch {

@@ -217,3 +217,37 @@ func TestPMIxConnectionAndFinalizationKeepTheirOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestExitWaitsForTheHelpersReports(t *testing.T) {
+	c := newCluster(t, Step{Type: Auto, Ranks: [][]uint32{{0, 1}}})
+	server := c.servers[0]
+	ours, theirs, err := socketPair(syscall.SOCK_STREAM)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ours.Close()
+	defer theirs.Close()
+	fake, ready := &helper{messages: theirs}, make(chan error)
+	server.spawn(func() { _ = (&helper{pmix: server.pmix, messages: ours}).serve(ready) })
+	fake.send("ready", "127.0.0.1:1")
+	<-ready
+	for range 100 {
+		for _, operation := range []string{"connected", "finalized"} {
+			fake.send(operation, "1", "0", "", "")
+			if got := server.Exited(0); got != (operation == "connected") {
+				t.Fatalf("after %q, unfinished is %v", operation, got)
+			}
+		}
+	}
+	if err := context.Cause(c.ctx); err != nil {
+		t.Errorf("the step was aborted: %v", err)
+	}
+
+	// Half a message and a dead helper must not block an exit.
+	if _, err := theirs.Write([]byte{0, 0}); err != nil {
+		t.Fatal(err)
+	}
+	server.Exited(0)
+	_ = theirs.Close()
+	server.Exited(0)
+}

@@ -121,6 +121,9 @@ func (s *Server) Exited(rank uint32) (unfinished bool) {
 	if session != nil {
 		session.drain()
 	}
+	if s.pmix != nil {
+		s.pmix.drain()
+	}
 	s.mu.Lock()
 	unfinished = t.active
 	s.mu.Unlock()
