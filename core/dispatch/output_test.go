@@ -250,19 +250,22 @@ func TestOutputIsAskedForAfterTheLaunch(t *testing.T) {
 // The welcome precedes the launches that an agent is owed.
 func TestNoRequestOvertakesTheLaunchAtAConnection(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room) {
+		r.stepQueries = true
 		r.connect("n1", "a1").hangUp()
-		for round := range 300 {
+		for round := range 400 {
 			id := r.start("n1")
 			job := r.job(id)
 			a := r.connect("n1", "a1")
 			ctx, cancel := context.WithCancel(t.Context())
 			var asking sync.WaitGroup
 			asking.Go(func() {
-				switch round % 3 {
+				switch round % 4 {
 				case 0:
 					_ = r.Signal(job, 10, wire.SignalScope_SIGNAL_SCOPE_ALL)
 				case 1:
 					_ = r.ReadOutput(ctx, job, stdout, 0, true, func(*wire.OutputChunk) error { return nil })
+				case 2:
+					_, _, _ = r.LiveSteps(ctx, []*core.Job{job}, false, false)
 				default:
 					start := &wire.StepMessage{Job: uint64(id), Attempt: 1, Node: "n1"}
 					_ = r.PostStep(ctx, start, job.Spec.UID)

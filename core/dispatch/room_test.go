@@ -37,7 +37,8 @@ type room struct {
 	batches []core.ReportJobs           // guarded by mu; all that were proposed
 	shown   *state.View                 // guarded by mu; nil: the store's
 
-	timeLimits *wire.TimeLimitSupport // announced by the agents that connect
+	timeLimits  *wire.TimeLimitSupport // announced by the agents that connect
+	stepQueries bool                   // likewise
 }
 
 // inRoom runs a test in a bubble of virtual time with a leader's room in it.
@@ -273,6 +274,7 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 	}()
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
 		Node: wire.FromRegisterNode(registration(node, incarnation)), Running: running, TimeLimits: r.timeLimits,
+		StepQueries: r.stepQueries,
 	}}})
 	return a
 }

@@ -82,15 +82,9 @@ func TestStepsWaitInTheSpoolBelowTheirFeatureLevel(t *testing.T) {
 
 func TestLiveStepsSkipsNodesThatDoNotAnswer(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room) {
-		connect := func(node string) *agent {
-			a := &agent{stream: newStream(), t: t, node: node, ended: make(chan error, 1)}
-			go func() { a.ended <- r.Serve(t.Context(), "192.0.2.7:40000", a.stream) }()
-			hello := &wire.AgentHello{Node: wire.FromRegisterNode(registration(node, "a")), StepQueries: true}
-			a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
-			a.next()
-			return a
-		}
-		live, hung, old := connect("live"), connect("hung"), r.connect("old", "a")
+		old := r.connect("old", "a")
+		r.stepQueries = true
+		live, hung := r.connect("live", "a"), r.connect("hung", "a")
 		defer live.hangUp()
 		defer hung.hangUp()
 		defer old.hangUp()
