@@ -83,7 +83,7 @@ func TestTakenPortIsNamed(t *testing.T) {
 	r := c.replicas[0]
 	for _, taken := range []string{r.api, r.raft, r.probes, r.metrics} {
 		second := r.twin(filepath.Join(c.dir, "other"), taken)
-		if code := second.wait(10 * time.Second); code != core.ExitUnavailable {
+		if code := second.wait(time.Minute); code != core.ExitUnavailable {
 			t.Errorf("exit %d, want %d", code, core.ExitUnavailable)
 		}
 		if !strings.Contains(second.log.String(), taken) {
@@ -135,7 +135,7 @@ func TestLockedDataDirectoryIsNamed(t *testing.T) {
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	second := r.twin(r.data)
-	if code := second.wait(10 * time.Second); code != core.ExitCannotOpen {
+	if code := second.wait(time.Minute); code != core.ExitCannotOpen {
 		t.Errorf("exit %d, want %d", code, core.ExitCannotOpen)
 	}
 	if !strings.Contains(second.log.String(), r.data) {

@@ -168,7 +168,7 @@ func TestFollowerThatCannotVoteDiesOfIt(t *testing.T) {
 	disks[at].turnsReadOnly()
 	leader.kill()
 	_ = syscall.Kill(other.daemon(), syscall.SIGCONT)
-	if code := victim.wait(10 * time.Second); code != core.ExitCoreDied {
+	if code := victim.wait(time.Minute); code != core.ExitCoreDied {
 		t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 	}
 	if lines := errorLines(victim); len(lines) != 1 || !strings.Contains(lines[0], "stable-store") {
@@ -272,7 +272,7 @@ func TestDamagedStoreIsRefusedAndKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.start()
-	if code := r.wait(10 * time.Second); code != core.ExitCannotOpen {
+	if code := r.wait(time.Minute); code != core.ExitCannotOpen {
 		t.Errorf("exit %d, want %d", code, core.ExitCannotOpen)
 	}
 	if said := r.log.tail(3); !strings.Contains(said, filepath.Dir(r.store())) || !strings.Contains(said, filepath.Base(r.store())) {

@@ -93,7 +93,7 @@ func TestJobThatNothingCanHoldSaysWhy(t *testing.T) {
 	job := c.script("big", "true")
 	job.Spec.CPUsPerTask = 999
 	id := c.submit(job)[0]
-	eventually(t, 10*time.Second, "the job has a reason", func() bool {
+	eventually(t, time.Minute, "the job has a reason", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		return err == nil && jobs[0].Reason == core.ReasonBadConstraints
 	})

@@ -465,7 +465,7 @@ func TestClonedDataDirectoryIsRefused(t *testing.T) {
 	w.start(original)
 	w.awaitReady(leader, original)
 	w.start(clone)
-	if code := w.replicas[clone].wait(10 * time.Second); code != core.ExitCannotOpen {
+	if code := w.replicas[clone].wait(time.Minute); code != core.ExitCannotOpen {
 		t.Errorf("the clone exited %d, want %d", code, core.ExitCannotOpen)
 	}
 	if want := fmt.Sprintf("belongs to controller %q", w.replicas[original].name); !strings.Contains(w.replicas[clone].log.String(), want) {

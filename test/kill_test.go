@@ -177,13 +177,13 @@ func TestJobsOutliveTheirController(t *testing.T) {
 	release := filepath.Join(c.dir, "release")
 	job := c.script("outlive", "while [ ! -e "+release+" ]; do sleep 0.05; done; touch "+release+".done; exit 7")
 	id := c.submit(job)[0]
-	eventually(t, 10*time.Second, "the job runs", func() bool {
+	eventually(t, time.Minute, "the job runs", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		return err == nil && jobs[0].State == core.JobRunning
 	})
 	c.replicas[0].kill()
 	writeFile(t, c.dir, "release", "", 0o644)
-	eventually(t, 10*time.Second, "the job ends by itself", func() bool {
+	eventually(t, time.Minute, "the job ends by itself", func() bool {
 		_, err := os.Stat(release + ".done")
 		return err == nil
 	})

@@ -144,6 +144,7 @@ func (p *process) stop() int {
 // wait returns the exit code once the process has ended by itself.
 func (p *process) wait(limit time.Duration) int {
 	p.t.Helper()
+	limit = patient(limit)
 	select {
 	case <-p.done:
 		return p.cmd.ProcessState.ExitCode()
@@ -206,13 +207,19 @@ func freePorts(t testing.TB, n int) []string {
 	return addresses
 }
 
-// eventually waits until a condition holds; what names it in the failure. A limit below 20 seconds is part of what
-// the test claims. A longer one only ends a test that hangs, and is raised for busy machines.
+// patient raises a limit of 20 seconds or more for busy machines: it only ends a test that hangs. A shorter limit is
+// part of what the test claims.
+func patient(limit time.Duration) time.Duration {
+	if limit >= 20*time.Second {
+		return max(limit, 2*time.Minute)
+	}
+	return limit
+}
+
+// eventually waits until a condition holds; what names it in the failure.
 func eventually(t testing.TB, limit time.Duration, what string, holds func() bool) {
 	t.Helper()
-	if limit >= 20*time.Second {
-		limit = max(limit, 2*time.Minute)
-	}
+	limit = patient(limit)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)

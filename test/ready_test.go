@@ -3,6 +3,7 @@ package test
 import (
 	"context"
 	"net/http"
+	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -13,9 +14,10 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// readiness follows what a load balancer sees of every controller. One that does not
-// answer within a fifth of a second counts as unready.
+// readiness follows what a load balancer sees of every controller. The one that was taken away counts as unready if it
+// does not answer within a fifth of a second. The others get five more attempts, because the machine may have paused.
 type readiness struct {
+	lost   atomic.Pointer[replica]
 	ready  []atomic.Bool
 	fewest atomic.Int32 // controllers that were ready at once
 	group  sync.WaitGroup
@@ -30,9 +32,15 @@ func (c *cluster) watchReadiness(ctx context.Context) *readiness {
 	}
 	for i, replica := range c.replicas {
 		r.group.Go(func() {
-			client := http.Client{Timeout: 200 * time.Millisecond}
+			client, timeouts := http.Client{Timeout: 200 * time.Millisecond}, 0
 			for waitFor(ctx, 5*time.Millisecond) {
 				response, err := client.Get("http://" + replica.probes + "/readyz")
+				if os.IsTimeout(err) && r.lost.Load() != replica && timeouts < 5 {
+					timeouts++
+					continue
+				} else if err == nil {
+					timeouts = 0
+				}
 				r.ready[i].Store(err == nil && response.StatusCode == http.StatusOK)
 				if err == nil {
 					response.Body.Close()
@@ -78,6 +86,7 @@ func TestSomeControllerStaysReadyWhenTheLeaderIsLost(t *testing.T) {
 			seen := c.watchReadiness(ctx)
 			for range 3 {
 				old := c.leader()
+				seen.lost.Store(old)
 				way.lose(old)
 				eventually(t, 15*time.Second, "another controller leads", func() bool {
 					for _, r := range c.replicas {

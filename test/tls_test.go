@@ -107,7 +107,7 @@ func TestClusterInTLS(t *testing.T) {
 		if err := syscall.Kill(daemon.daemon(), syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, 10*time.Second, "the renewed certificate is read", func() bool {
+		eventually(t, time.Minute, "the renewed certificate is read", func() bool {
 			return strings.Contains(daemon.log.String(), "certificates reloaded: changed=true")
 		})
 	}

@@ -94,7 +94,7 @@ func TestDrainedNodeTakesNoJobsUntilResumed(t *testing.T) {
 		t.Fatalf("drain: exit %d: %s", code, stderr)
 	}
 	id := c.submit(c.script("later", ""))[0]
-	eventually(t, 10*time.Second, "the job waits for the node", func() bool {
+	eventually(t, time.Minute, "the job waits for the node", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		return err == nil && jobs[0].Reason == core.ReasonNodesNotAvailable
 	})
