@@ -61,7 +61,7 @@ func TestActivationsUnderLoadLoseNoJob(t *testing.T) {
 	began := time.Now()
 	var killed *replica
 	for i := range 200 {
-		eventually(t, time.Minute, "jobs come", func() bool { return got.count() >= (i+1)*jobs/200 })
+		eventually(t, hangTimeout, "jobs come", func() bool { return got.count() >= (i+1)*jobs/200 })
 		if i == 100 {
 			killed = c.leader()
 			got.duringBurst(killed.kill)
@@ -122,7 +122,7 @@ func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 3 {
-		job := c.finish(c.submit(c.script(fmt.Sprintf("victim-%d", i), ""))[0], 20*time.Second)
+		job := c.finish(c.submit(c.script(fmt.Sprintf("victim-%d", i), ""))[0], hangTimeout)
 		if job.State != core.JobCompleted || !strings.HasPrefix(job.PlacedBy().Policy, "backfill@") {
 			t.Fatalf("job ended %s, placed by %q, want COMPLETED by the embedded policy", job.State, job.PlacedBy().Policy)
 		}
@@ -143,13 +143,13 @@ func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 	if _, stderr, code := cli(t, c, "", "plugin", "activate", policy.String()); code != 0 {
 		t.Fatalf("activate exits %d: %s", code, stderr)
 	}
-	if job := c.finish(c.submit(c.script("after", ""))[0], 20*time.Second); job.PlacedBy().Policy != policy.String() {
+	if job := c.finish(c.submit(c.script("after", ""))[0], hangTimeout); job.PlacedBy().Policy != policy.String() {
 		t.Errorf("after another configuration the job was placed by %q", job.PlacedBy().Policy)
 	}
 	if _, stderr, code := cli(t, c, "", "plugin", "deactivate", "mode"); code != 0 {
 		t.Fatalf("deactivate exits %d: %s", code, stderr)
 	}
-	if job := c.finish(c.submit(c.script("last", ""))[0], 20*time.Second); !strings.HasPrefix(job.PlacedBy().Policy, "backfill@") {
+	if job := c.finish(c.submit(c.script("last", ""))[0], hangTimeout); !strings.HasPrefix(job.PlacedBy().Policy, "backfill@") {
 		t.Errorf("after deactivation the job was placed by %q", job.PlacedBy().Policy)
 	}
 }

@@ -49,9 +49,9 @@ func TestKilledAgentLosesNoJob(t *testing.T) {
 			t.Errorf("job %d left %q (%v), want that it ran once", id, text, err)
 		}
 	}
-	c.finish(c.submit(c.script("started", ""))[0], time.Minute) // an agent killed while it starts leaves its trial cgroup
+	c.finish(c.submit(c.script("started", ""))[0], hangTimeout) // an agent killed while it starts leaves its trial cgroup
 	agent.kill()
-	eventually(t, 20*time.Second, "nothing is left of the agent's jobs", func() bool {
+	eventually(t, hangTimeout, "nothing is left of the agent's jobs", func() bool {
 		return len(processesOf(t, filepath.Join(c.dir, "n1"))) == 0
 	})
 	if host, err := cgroup.Open(filepath.Join(c.dir, "n1", "spool")); err == nil {
@@ -75,14 +75,14 @@ func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
 	run := func(body string) *core.Job {
 		job := c.script("writer", body)
 		job.Spec.Output = ""
-		return c.finish(c.submit(job)[0], time.Minute)
+		return c.finish(c.submit(job)[0], hangTimeout)
 	}
 	ended := run("head -c 100M /dev/zero")
 	if ended.State != core.JobFailed || !strings.Contains(ended.Message, "no space left for the output file") {
 		t.Errorf("the job that filled the disk ended %s: %q", ended.State, ended.Message)
 	}
 	next := c.submit(c.script("next", "true"))[0]
-	eventually(t, 20*time.Second, "the next job has run, or the node is drained", func() bool {
+	eventually(t, hangTimeout, "the next job has run, or the node is drained", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: next}, false)
 		return err == nil && jobs[0].State == core.JobCompleted || strings.Contains(c.node("n1").DrainReason, "no space left")
 	})
@@ -96,7 +96,7 @@ func TestFullDiskFailsTheJobAndNeverItsAgent(t *testing.T) {
 		}
 	}
 	c.rowel("node", "resume", "n1")
-	if ended = c.finish(next, time.Minute); ended.State != core.JobCompleted || !alive(agent.cmd.Process.Pid) {
+	if ended = c.finish(next, hangTimeout); ended.State != core.JobCompleted || !alive(agent.cmd.Process.Pid) {
 		t.Errorf("with room again a job ended %s: %q", ended.State, ended.Message)
 	}
 }
@@ -130,12 +130,12 @@ func TestJobOfALostNodeMovesAndItsFirstAttemptEnds(t *testing.T) {
 		t.Error("the node that is cut off ended its job: nobody could have told it to")
 	}
 	w.net.Heal()
-	eventually(t, time.Minute, "the first attempt is ended", func() bool { return !alive(pidFrom(t, marks, first)) })
+	eventually(t, hangTimeout, "the first attempt is ended", func() bool { return !alive(pidFrom(t, marks, first)) })
 	if !alive(pidFrom(t, marks, second)) {
 		t.Error("the second attempt was ended with the first")
 	}
 	writeFile(t, marks, "go", "", 0o644)
-	ended := w.finish(id, time.Minute)
+	ended := w.finish(id, hangTimeout)
 	if ended.State != core.JobFailed || ended.ExitCode != 5 || ended.Attempt != 2 || ended.Placements[0].Node != fmt.Sprint("n", second) {
 		t.Errorf("job ended %s with %d at attempt %d on %v, want exit code 5 of attempt 2 on n%d",
 			ended.State, ended.ExitCode, ended.Attempt, ended.Placements, second)
@@ -157,7 +157,7 @@ func (w *wired) startNode(i int) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	eventually(w.t, 20*time.Second, "node "+name+" has registered", func() bool {
+	eventually(w.t, hangTimeout, "node "+name+" has registered", func() bool {
 		_, err := w.client.Node(w.t.Context(), name, false)
 		return err == nil
 	})
@@ -167,7 +167,7 @@ func (w *wired) startNode(i int) {
 // node's number.
 func (w *wired) nodeWith(marks, other string) (node int) {
 	w.t.Helper()
-	eventually(w.t, time.Minute, "the job runs on a node other than "+other, func() bool {
+	eventually(w.t, hangTimeout, "the job runs on a node other than "+other, func() bool {
 		for i := 1; i < len(w.net.Hosts); i++ {
 			text, _ := os.ReadFile(filepath.Join(marks, fmt.Sprint("n", i)))
 			if name := fmt.Sprint("n", i); name != other && bytes.HasSuffix(text, []byte("\n")) {

@@ -51,12 +51,12 @@ func TestDatabaseGetsEachJobOnce(t *testing.T) {
 	more := func() {
 		t.Helper()
 		before := len(rows(t, db))
-		eventually(t, time.Minute, "more jobs are in the database", func() bool { return len(rows(t, db)) > before })
+		eventually(t, hangTimeout, "more jobs are in the database", func() bool { return len(rows(t, db)) > before })
 	}
 	submissions := func() {
 		t.Helper()
 		before := got.count()
-		eventually(t, time.Minute, "submissions go on", func() bool { return got.count() > before+20 })
+		eventually(t, hangTimeout, "submissions go on", func() bool { return got.count() > before+20 })
 	}
 
 	more()
@@ -68,7 +68,7 @@ func TestDatabaseGetsEachJobOnce(t *testing.T) {
 	got.duringBurst(leader.kill)
 	more()
 	leader.start()
-	eventually(t, time.Minute, "the killed leader is ready again", leader.ready) // without it the next one would leave no majority
+	eventually(t, hangTimeout, "the killed leader is ready again", leader.ready) // without it the next one would leave no majority
 	db.Kill()
 	leader = c.leader()
 	got.duringBurst(leader.kill)
@@ -80,7 +80,7 @@ func TestDatabaseGetsEachJobOnce(t *testing.T) {
 	stop()
 	clients.Wait()
 	c.checkRanOnce(got, marks)
-	eventually(t, time.Minute, "every job is in the database", func() bool { return len(rows(t, db)) >= got.count() })
+	eventually(t, hangTimeout, "every job is in the database", func() bool { return len(rows(t, db)) >= got.count() })
 	found := rows(t, db)
 	for id, name := range got.names {
 		if found[id] != 1 {
@@ -98,8 +98,8 @@ func TestArchiveIsReadFromTheCommandLine(t *testing.T) {
 	db := postgrestest.New(t)
 	c := newCluster(t, 1, fmt.Sprintf("accounting {\n  postgres { dsn = %q }\n}\n", db.DSN()))
 	c.addAgent("n1", 2)
-	c.finish(c.submit(c.script("past", ""))[0], 30*time.Second)
-	eventually(t, time.Minute, "the job is in the database", func() bool { return len(rows(t, db)) == 1 })
+	c.finish(c.submit(c.script("past", ""))[0], hangTimeout)
+	eventually(t, hangTimeout, "the job is in the database", func() bool { return len(rows(t, db)) == 1 })
 	connection, err := pgx.Connect(t.Context(), db.DSN())
 	if err != nil {
 		t.Fatal(err)

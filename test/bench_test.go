@@ -75,7 +75,7 @@ func BenchmarkTrueJobs(b *testing.B) {
 	agent := c.addAgent("n1", 8)
 	job := c.script("true", "")
 	job.Payload, job.Spec.Output = core.Payload{Argv: []string{"/bin/true"}}, "true-%j.out"
-	c.finish(c.submit(slices.Repeat([]core.Submission{job}, 8)...)[7], time.Minute) // starts what is kept for the next jobs
+	c.finish(c.submit(slices.Repeat([]core.Submission{job}, 8)...)[7], hangTimeout) // starts what is kept for the next jobs
 	controller, node := c.replicas[0].daemon(), func() []int { return append(childrenOf(b, agent.daemon()), agent.daemon()) }
 	before, beforeJobs := usedBy(b, controller), usedBy(b, node()...)
 	b.ResetTimer()
@@ -86,7 +86,7 @@ func BenchmarkTrueJobs(b *testing.B) {
 		left -= batch
 	}
 	c.finish(last, 5*time.Minute)
-	eventually(b, time.Minute, "those before the last are over", func() bool {
+	eventually(b, hangTimeout, "those before the last are over", func() bool {
 		left, err := c.client.Jobs(b.Context(), api.JobFilter{})
 		return err == nil && len(left) == 0
 	})
@@ -129,7 +129,7 @@ func BenchmarkSubmitToStart(b *testing.B) {
 	for i := range b.N {
 		began := time.Now()
 		id := c.submit(job)[0]
-		c.finish(id, time.Minute)
+		c.finish(id, hangTimeout)
 		ended[i], started[i] = time.Since(began), c.clockOf(id).Sub(began)
 	}
 	b.StopTimer()

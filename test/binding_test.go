@@ -7,14 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
 
 func (p *process) awaitLogged(text string) {
 	p.t.Helper()
-	eventually(p.t, 30*time.Second, "the log says "+text, func() bool { return strings.Contains(p.log.String(), text) })
+	eventually(p.t, hangTimeout, "the log says "+text, func() bool { return strings.Contains(p.log.String(), text) })
 }
 
 // startGated starts a job that appends a line to the file NAME, and exits 7 once NAME.go exists.
@@ -23,7 +22,7 @@ func (c *cluster) startGated(name string) core.JobID {
 	job := c.script(name, fmt.Sprintf("echo private; echo ran >> %s; while [ -e %[1]s -a ! -e %[1]s.go ]; do sleep 0.05; done; exit 7", name))
 	job.Spec.Output = ""
 	id := c.submit(job)[0]
-	eventually(c.t, 30*time.Second, name+" runs", func() bool {
+	eventually(c.t, hangTimeout, name+" runs", func() bool {
 		_, err := os.Stat(filepath.Join(c.dir, name))
 		return err == nil
 	})
@@ -34,7 +33,7 @@ func (c *cluster) startGated(name string) core.JobID {
 func (c *cluster) finishGated(name string, id core.JobID) *core.Job {
 	c.t.Helper()
 	writeFile(c.t, c.dir, name+".go", "", 0o644)
-	job := c.finish(id, time.Minute)
+	job := c.finish(id, hangTimeout)
 	if runs, _ := os.ReadFile(filepath.Join(c.dir, name)); job.ExitCode != 7 || string(runs) != "ran\n" {
 		c.t.Errorf("job ended %s with %d (%s) and wrote %q, want one run and exit code 7", job.State, job.ExitCode, job.Message, runs)
 	}

@@ -4,7 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -30,7 +29,7 @@ exit 0
 	}
 	c.rowel("plugin", "activate", check, "--grant", "command:site", "--grant", "command:typo",
 		"--partition", core.DefaultPartition, "--label", "rack=a", "--interval", "1s", "--fail-after", "1", "--recover-after", "1")
-	eventually(t, time.Minute, "n1 is drained", func() bool { return c.node("n1").Why() == "check command: NHC: no scratch" })
+	eventually(t, hangTimeout, "n1 is drained", func() bool { return c.node("n1").Why() == "check command: NHC: no scratch" })
 	if shown := c.rowel("node", "show", "n1"); !strings.Contains(shown, "undefined command typo") {
 		t.Errorf("the undefined command is not reported:\n%s", shown)
 	}
@@ -40,5 +39,5 @@ exit 0
 	if err := os.Remove(marker); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, "n1 is back", func() bool { return c.node("n1").State() == core.NodeIdle })
+	eventually(t, hangTimeout, "n1 is back", func() bool { return c.node("n1").State() == core.NodeIdle })
 }

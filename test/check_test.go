@@ -4,7 +4,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -18,16 +17,16 @@ func TestFullDiskKeepsJobsOffItsNodeUntilThereIsRoom(t *testing.T) {
 	d := newDisk(t, 16)
 	c.addAgent("n1", 4)
 	running := c.submit(c.script("long", "sleep 300"))[0]
-	eventually(t, 20*time.Second, "the job runs", func() bool { return c.node("n1").Jobs == 1 })
+	eventually(t, hangTimeout, "the job runs", func() bool { return c.node("n1").Jobs == 1 })
 
 	check := c.install(t, buildGuest(t, "../../plugins/check/disk")).String()
 	config := writeFile(t, c.dir, "disk.json", `{"paths": ["`+d.path+`"], "min_free_percent": 50}`, 0o644)
 	c.rowel("plugin", "activate", check, "--config", config, "--interval", "1s", "--fail-after", "2", "--recover-after", "2")
-	eventually(t, 30*time.Second, "the check says fit", func() bool { return strings.Contains(c.rowel("node", "show", "n1"), "Check=disk Verdict=fit") })
+	eventually(t, hangTimeout, "the check says fit", func() bool { return strings.Contains(c.rowel("node", "show", "n1"), "Check=disk Verdict=fit") })
 
 	filler := writeFile(t, d.path, "filler", strings.Repeat("x", 10<<20), 0o644)
 	state := func(want core.NodeState) func() bool { return func() bool { return c.node("n1").State() == want } }
-	eventually(t, 30*time.Second, "the node is drained", state(core.NodeDraining))
+	eventually(t, hangTimeout, "the node is drained", state(core.NodeDraining))
 	if why := c.node("n1").Why(); !strings.HasPrefix(why, "check disk: "+d.path+" has ") {
 		t.Errorf("the reason is %q", why)
 	}
@@ -35,12 +34,12 @@ func TestFullDiskKeepsJobsOffItsNodeUntilThereIsRoom(t *testing.T) {
 
 	c.replicas[0].kill()
 	c.replicas[0].start()
-	eventually(t, 30*time.Second, "the controller is ready again", c.replicas[0].ready)
+	eventually(t, hangTimeout, "the controller is ready again", c.replicas[0].ready)
 	c.rowel("node", "drain", "n1", "--reason", "new fan")
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, "the check holds nothing against the node", func() bool { return len(c.node("n1").Objections) == 0 })
+	eventually(t, hangTimeout, "the check holds nothing against the node", func() bool { return len(c.node("n1").Objections) == 0 })
 	if node := c.node("n1"); node.State() != core.NodeDraining || node.Why() != "new fan" {
 		t.Errorf("the operator's node is %s: %s", node.State(), node.Why())
 	}
@@ -48,7 +47,7 @@ func TestFullDiskKeepsJobsOffItsNodeUntilThereIsRoom(t *testing.T) {
 		t.Errorf("the job that waits is %+v, %v", jobs, err)
 	}
 	c.rowel("node", "resume", "n1")
-	if job := c.finish(waiting, 30*time.Second); job.State != core.JobCompleted {
+	if job := c.finish(waiting, hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("the job that waited ended %s", job.State)
 	}
 	c.cancel(running)

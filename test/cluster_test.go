@@ -90,7 +90,7 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 	t.Cleanup(client.Close)
 	c.client = client
 	for _, r := range c.replicas {
-		eventually(t, time.Minute, r.name+" is ready", r.ready) // it may have to compile its policy first
+		eventually(t, hangTimeout, r.name+" is ready", r.ready) // it may have to compile its policy first
 	}
 	return c
 }
@@ -134,7 +134,7 @@ func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	config := writeFile(c.t, c.dir, name+".hcl", text, 0o644)
 	agent := startVersion(c.t, cmp.Or(c.binary, rowel), name, "agent", "-config", config)
 	c.agents = append(c.agents, agent)
-	eventually(c.t, 20*time.Second, "node "+name+" has registered", func() bool {
+	eventually(c.t, hangTimeout, "node "+name+" has registered", func() bool {
 		_, err := c.client.Node(c.t.Context(), name, false)
 		return err == nil
 	})
@@ -145,7 +145,7 @@ func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 func (c *cluster) leader() *replica {
 	c.t.Helper()
 	var found *replica
-	eventually(c.t, 20*time.Second, "one controller leads", func() bool {
+	eventually(c.t, hangTimeout, "one controller leads", func() bool {
 		for _, r := range c.replicas {
 			if r.leads() {
 				found = r

@@ -181,7 +181,7 @@ func (c *cluster) tellAsNobody() (ended *core.Job, output string) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	ended = c.finish(submitted.Jobs[0], time.Minute)
+	ended = c.finish(submitted.Jobs[0], hangTimeout)
 	stdout, stderr, _ := cli(c.t, c, "", "logs", ended.ID.String())
 	return ended, stdout + stderr
 }

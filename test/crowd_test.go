@@ -66,7 +66,7 @@ func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
 		slow[port] = conn
 	}
 	away.start()
-	eventually(t, 60*time.Second, "the controller that was away is ready", away.ready)
+	eventually(t, hangTimeout, "the controller that was away is ready", away.ready)
 	if !leader.ready() {
 		t.Error("the leader's probe does not answer")
 	}

@@ -73,7 +73,7 @@ func TestReplicaWithoutQuorumIsNotReady(t *testing.T) {
 		t.Errorf("/livez of the survivor answered %d, want 200: restarting it would not help", code)
 	}
 	c.replicas[0].start()
-	eventually(t, 20*time.Second, "the survivor is ready again", survivor.ready)
+	eventually(t, hangTimeout, "the survivor is ready again", survivor.ready)
 }
 
 // TestTakenPortIsNamed starts a second controller on one port after the other of the first.
@@ -83,7 +83,7 @@ func TestTakenPortIsNamed(t *testing.T) {
 	r := c.replicas[0]
 	for _, taken := range []string{r.api, r.raft, r.probes, r.metrics} {
 		second := r.twin(filepath.Join(c.dir, "other"), taken)
-		if code := second.wait(time.Minute); code != core.ExitUnavailable {
+		if code := second.wait(hangTimeout); code != core.ExitUnavailable {
 			t.Errorf("exit %d, want %d", code, core.ExitUnavailable)
 		}
 		if !strings.Contains(second.log.String(), taken) {
@@ -123,7 +123,7 @@ func TestProbesThatAreOffOpenNoPort(t *testing.T) {
 	config := fmt.Sprintf("data_dir = %q\ninsecure = true\napi { listen = %q }\nraft { listen = %q }\nmetrics { listen = %q }\nprobes {\n  enabled = false\n  listen = %q\n}\n",
 		data, ports[0], ports[1], ports[2], ports[3])
 	start(t, "silent", "controller", "-config", writeFile(t, t.TempDir(), "silent.hcl", config, 0o644))
-	eventually(t, 30*time.Second, "the controller is ready", func() bool { return probe("http://"+ports[2]+"/readyz") == http.StatusOK })
+	eventually(t, hangTimeout, "the controller is ready", func() bool { return probe("http://"+ports[2]+"/readyz") == http.StatusOK })
 	if conn, err := net.Dial("tcp", ports[3]); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("somebody listens on the probes' port: %v, %v", conn, err)
 	}
@@ -135,7 +135,7 @@ func TestLockedDataDirectoryIsNamed(t *testing.T) {
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]
 	second := r.twin(r.data)
-	if code := second.wait(time.Minute); code != core.ExitCannotOpen {
+	if code := second.wait(hangTimeout); code != core.ExitCannotOpen {
 		t.Errorf("exit %d, want %d", code, core.ExitCannotOpen)
 	}
 	if !strings.Contains(second.log.String(), r.data) {
@@ -157,10 +157,10 @@ func TestAgentsLeaveALeaderThatCannotEnd(t *testing.T) {
 	frozen := disks[c.indexOf(leader)]
 	t.Cleanup(frozen.thaw) // before the process is waited for
 	frozen.freezes()
-	if code := leader.wait(20 * time.Second); code != core.ExitCoreDied {
+	if code := leader.wait(hangTimeout); code != core.ExitCoreDied {
 		t.Errorf("the controller exited %d, want 70", code)
 	}
-	if job := c.finish(c.submit(c.script("after", ""))[0], time.Minute); job.State != core.JobCompleted {
+	if job := c.finish(c.submit(c.script("after", ""))[0], hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("the job ended %s", job.State)
 	}
 	for line := range strings.Lines(agent.log.String()) {
@@ -207,7 +207,7 @@ func TestPausedLeaderIsReplaced(t *testing.T) {
 	signal(syscall.SIGCONT)
 	resumed = true
 	for _, id := range ids {
-		if job := c.finish(id, time.Minute); job.State != core.JobCompleted {
+		if job := c.finish(id, hangTimeout); job.State != core.JobCompleted {
 			t.Errorf("job %d ended %s", id, job.State)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testguest"
@@ -80,7 +79,7 @@ func TestDevStaysUpUntilInterrupted(t *testing.T) {
 	t.Parallel()
 	p := start(t, "dev", "dev", "--port", "0")
 	var address string
-	eventually(t, time.Minute, "dev prints an address", func() bool {
+	eventually(t, hangTimeout, "dev prints an address", func() bool {
 		_, rest, found := strings.Cut(p.log.String(), "export ROWEL_ADDR=")
 		address, _, _ = strings.Cut(rest, "\n")
 		return found

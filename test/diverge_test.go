@@ -26,12 +26,12 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 	victim.stop()
 	victim.falsify("honest-3", "forged-3")
 	victim.start()
-	eventually(t, 20*time.Second, "the forged replica is ready", victim.ready)
+	eventually(t, hangTimeout, "the forged replica is ready", victim.ready)
 
 	began := time.Now()
 	acknowledged = append(acknowledged, c.submitSome("after", 1)...)
 	// Every election postpones the comparison.
-	if code := victim.wait(90 * time.Second); code != core.ExitCoreDied {
+	if code := victim.wait(hangTimeout); code != core.ExitCoreDied {
 		t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 	}
 	t.Logf("the replica that differs was gone %v after the next entry", time.Since(began))
@@ -47,7 +47,7 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 	acknowledged = append(acknowledged, c.submitSome("later", 1)...)
 
 	victim.start()
-	if code := victim.wait(20 * time.Second); code != core.ExitCannotOpen {
+	if code := victim.wait(hangTimeout); code != core.ExitCannotOpen {
 		t.Errorf("started again it exited %d, want %d", code, core.ExitCannotOpen)
 	}
 	if said := victim.log.tail(3); !strings.Contains(said, "quarantined") || !strings.Contains(said, "move the data directory away") {
@@ -68,7 +68,7 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	victim.start()
-	eventually(t, 20*time.Second, "the replica is back with an empty store", victim.ready)
+	eventually(t, hangTimeout, "the replica is back with an empty store", victim.ready)
 	c.checkQueued(acknowledged)
 }
 

@@ -40,7 +40,7 @@ func BenchmarkFailover(b *testing.B) {
 				waits[i] = c.longestWait(began, job)
 				<-ended
 				way.back(leader)
-				eventually(b, 30*time.Second, leader.name+" is ready again", leader.ready)
+				eventually(b, hangTimeout, leader.name+" is ready again", leader.ready)
 			}
 			b.StopTimer()
 			slices.Sort(waits)

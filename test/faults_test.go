@@ -20,10 +20,6 @@ import (
 // death soon enough to wait for.
 const smallDisk = "  stall_timeout = \"2s\"\n  disk_reserve = \"0B\"\n"
 
-// deadline is for processes that never end. How long they take is in the table of docs/benchmarks.md; a disk that other
-// tests keep busy as well takes its time.
-const deadline = 30 * time.Second
-
 // accident is what can happen to one replica.
 type accident struct {
 	name    string
@@ -104,7 +100,7 @@ func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
 			acknowledged = append(acknowledged, c.submitSome("after", 20)...)
 			resumed := time.Since(began)
 			stop := c.keepSubmittingOf(fault.scriptBytes())
-			code := leader.wait(deadline)
+			code := leader.wait(hangTimeout)
 			acknowledged = append(acknowledged, stop()...)
 			if code != core.ExitCoreDied {
 				t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
@@ -131,7 +127,7 @@ func TestFaultsEndASingleController(t *testing.T) {
 			fault.happens(r, d)
 			unready, noticed := r.watchProbe(began)
 			stop := c.keepSubmittingOf(fault.scriptBytes())
-			code := r.wait(deadline)
+			code := r.wait(hangTimeout)
 			acknowledged = append(acknowledged, stop()...)
 			if code != core.ExitCoreDied {
 				t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
@@ -142,7 +138,7 @@ func TestFaultsEndASingleController(t *testing.T) {
 			}
 			fault.repair(r, d)
 			r.start()
-			eventually(t, 20*time.Second, "the controller is ready again", r.ready)
+			eventually(t, hangTimeout, "the controller is ready again", r.ready)
 			c.checkQueued(acknowledged)
 		})
 	}
@@ -168,7 +164,7 @@ func TestFollowerThatCannotVoteDiesOfIt(t *testing.T) {
 	disks[at].turnsReadOnly()
 	leader.kill()
 	_ = syscall.Kill(other.daemon(), syscall.SIGCONT)
-	if code := victim.wait(time.Minute); code != core.ExitCoreDied {
+	if code := victim.wait(hangTimeout); code != core.ExitCoreDied {
 		t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 	}
 	if lines := errorLines(victim); len(lines) != 1 || !strings.Contains(lines[0], "stable-store") {
@@ -178,7 +174,7 @@ func TestFollowerThatCannotVoteDiesOfIt(t *testing.T) {
 	acknowledged = append(acknowledged, c.submitSome("after", 5)...)
 	disks[at].mountAgain()
 	victim.start()
-	eventually(t, 20*time.Second, "the follower is ready again", victim.ready)
+	eventually(t, hangTimeout, "the follower is ready again", victim.ready)
 	c.checkQueued(acknowledged)
 }
 
@@ -194,7 +190,7 @@ func TestReplicaThatCannotApplyAnEntryDiesOfIt(t *testing.T) {
 	for range 2 {
 		victim.log.reset()
 		victim.start()
-		if code := victim.wait(20 * time.Second); code != core.ExitCoreDied {
+		if code := victim.wait(hangTimeout); code != core.ExitCoreDied {
 			t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 		}
 		if lines := errorLines(victim); len(lines) != 1 || !strings.Contains(lines[0], "kind=state-machine") {
@@ -246,7 +242,7 @@ func cutPower(t *testing.T, log string) {
 			t.Errorf("rowel raft verify exits %d after the power cut:\n%s", code, damage)
 		}
 		r.start()
-		eventually(t, 20*time.Second, "the controller is ready again", r.ready)
+		eventually(t, hangTimeout, "the controller is ready again", r.ready)
 		c.checkQueued(acknowledged)
 	}
 	if len(acknowledged) < cuts {
@@ -272,7 +268,7 @@ func TestDamagedStoreIsRefusedAndKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.start()
-	if code := r.wait(time.Minute); code != core.ExitCannotOpen {
+	if code := r.wait(hangTimeout); code != core.ExitCannotOpen {
 		t.Errorf("exit %d, want %d", code, core.ExitCannotOpen)
 	}
 	if said := r.log.tail(3); !strings.Contains(said, filepath.Dir(r.store())) || !strings.Contains(said, filepath.Base(r.store())) {

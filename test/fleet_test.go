@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -31,7 +30,7 @@ func TestFleetNeedsNoHandWork(t *testing.T) {
 	}
 	logs := func(p *process, text string) {
 		t.Helper()
-		eventually(t, time.Minute, "the log has "+text, func() bool { return strings.Contains(p.log.String(), text) })
+		eventually(t, hangTimeout, "the log has "+text, func() bool { return strings.Contains(p.log.String(), text) })
 	}
 	token := writeFile(t, c.dir, "token", run("join-token", "agent", "d[1-9]", "--reusable"), 0o600)
 	boot := func(name, settings string) *process {
@@ -48,7 +47,7 @@ func TestFleetNeedsNoHandWork(t *testing.T) {
 	node = twin // as after a reboot: it has nothing but the token
 	logs(node, "node registered")
 	job := c.submit(c.script("long", "sleep 600"))[0]
-	eventually(t, time.Minute, "the job runs", func() bool { return strings.Contains(run("nodes", "d[1]"), "MIXED") })
+	eventually(t, hangTimeout, "the job runs", func() bool { return strings.Contains(run("nodes", "d[1]"), "MIXED") })
 
 	login := boot("d2", fmt.Sprintf("login_only = true\nsocket = %q", filepath.Join(t.TempDir(), "s")))
 	logs(login, "agent enrolled")
@@ -60,7 +59,7 @@ func TestFleetNeedsNoHandWork(t *testing.T) {
 	logs(login, "certificate renewed")
 
 	run("node", "remove", "d1", "--force")
-	if state := c.finish(job, time.Minute).State; state != core.JobNodeFail {
+	if state := c.finish(job, hangTimeout).State; state != core.JobNodeFail {
 		t.Errorf("the job of the removed node is %s", state)
 	}
 	logs(node, "restart its agent")

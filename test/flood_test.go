@@ -9,7 +9,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
@@ -36,7 +35,7 @@ func (r *replica) restartLimited(dir string, memoryMiB uint64) *cgroup.Group {
 	r.stop()
 	r.attr = new(syscall.SysProcAttr)
 	_ = group.Start(r.attr, func() error { r.start(); return nil })
-	eventually(t, time.Minute, "the controller is ready", r.ready)
+	eventually(t, hangTimeout, "the controller is ready", r.ready)
 	return group
 }
 
@@ -92,5 +91,5 @@ func TestFloodIsRefusedBeforeTheControllerRunsOutOfMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, time.Minute, "submissions are accepted again", func() bool { return submit() == nil })
+	eventually(t, hangTimeout, "submissions are accepted again", func() bool { return submit() == nil })
 }

@@ -138,7 +138,7 @@ func (s *exampleSite) addControllers(t *testing.T) {
 }
 
 func (s *exampleSite) awaitVoterCount(t testing.TB, n int) {
-	eventually(t, time.Minute, "all members vote", func() bool {
+	eventually(t, hangTimeout, "all members vote", func() bool {
 		members, _, err := s.client.Members(t.Context(), false)
 		return err == nil && len(members) == n && !slices.ContainsFunc(members, func(m *wire.MemberStatus) bool { return !m.GetVoter() })
 	})

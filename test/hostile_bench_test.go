@@ -49,7 +49,7 @@ func BenchmarkHostilePolicy(b *testing.B) {
 					b.Error(err)
 				}
 			}
-			c.finish(ids[0], 20*time.Second)
+			c.finish(ids[0], hangTimeout)
 		})
 	}
 }

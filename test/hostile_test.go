@@ -40,7 +40,7 @@ func TestGarbageOnEveryPortHarmsNobody(t *testing.T) {
 	if !r.ready() {
 		t.Error("the controller is not ready after the noise")
 	}
-	if job := c.finish(c.submit(c.script("after", "exit 3"))[0], 20*time.Second); job.ExitCode != 3 {
+	if job := c.finish(c.submit(c.script("after", "exit 3"))[0], hangTimeout); job.ExitCode != 3 {
 		t.Errorf("the job after the noise ended %s with %d", job.State, job.ExitCode)
 	}
 }
@@ -93,7 +93,7 @@ func TestJobThatNothingCanHoldSaysWhy(t *testing.T) {
 	job := c.script("big", "true")
 	job.Spec.CPUsPerTask = 999
 	id := c.submit(job)[0]
-	eventually(t, time.Minute, "the job has a reason", func() bool {
+	eventually(t, hangTimeout, "the job has a reason", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		return err == nil && jobs[0].Reason == core.ReasonBadConstraints
 	})
@@ -114,11 +114,11 @@ func TestMissingWorkingDirectoryFailsTheJob(t *testing.T) {
 	c.addAgent("n1", 2)
 	job := c.script("lost", "true")
 	job.Spec.WorkDir = "/does/not/exist"
-	ended := c.finish(c.submit(job)[0], 20*time.Second)
+	ended := c.finish(c.submit(job)[0], hangTimeout)
 	if ended.State != core.JobFailed || ended.Reason != core.ReasonJobLaunchFailure || !strings.Contains(ended.Message, "/does/not/exist") {
 		t.Errorf("job ended %s (%s: %s), want FAILED (JobLaunchFailure) naming the directory", ended.State, ended.Reason, ended.Message)
 	}
-	if next := c.finish(c.submit(c.script("next", ""))[0], 20*time.Second); next.State != core.JobCompleted {
+	if next := c.finish(c.submit(c.script("next", ""))[0], hangTimeout); next.State != core.JobCompleted {
 		t.Errorf("the next job ended %s", next.State)
 	}
 }

@@ -57,7 +57,7 @@ func (w *wired) status(i int) *wire.StatusResponse {
 	w.t.Helper()
 	client := w.clientOf(i)
 	var status *wire.StatusResponse
-	eventually(w.t, 30*time.Second, w.replicas[i].name+" tells its status", func() bool { // it may not listen yet
+	eventually(w.t, hangTimeout, w.replicas[i].name+" tells its status", func() bool { // it may not listen yet
 		var err error
 		status, err = client.Status(w.t.Context())
 		return err == nil
@@ -100,12 +100,12 @@ func (w *wired) checkHolds(i int, held *holding) {
 func (w *wired) checkWaits(i int, why string) {
 	w.t.Helper()
 	r := w.replicas[i]
-	eventually(w.t, 30*time.Second, fmt.Sprintf("%s says that it waits: %s", r.name, why), func() bool {
+	eventually(w.t, hangTimeout, fmt.Sprintf("%s says that it waits: %s", r.name, why), func() bool {
 		return strings.Contains(strings.Join(w.status(i).GetWarnings(), "\n"), why)
 	})
 	w.awaitWord(i, "joining")
 	// The probe can answer before the first look at the peers is logged.
-	eventually(w.t, 20*time.Second, "the log of "+r.name+" says why it waits: "+why, func() bool {
+	eventually(w.t, hangTimeout, "the log of "+r.name+" says why it waits: "+why, func() bool {
 		return strings.Contains(r.log.String(), why)
 	})
 	if status := w.status(i); status.GetClusterId() != "" || status.GetRole() == "leader" {
@@ -148,7 +148,7 @@ func (w *wired) awaitVoters(of int, voters ...int) {
 		want = append(want, w.replicas[i].name+" at "+w.replicas[i].raft)
 	}
 	slices.Sort(want)
-	eventually(w.t, 60*time.Second, fmt.Sprintf("%s says that the voters are %v", w.replicas[of].name, want), func() bool {
+	eventually(w.t, hangTimeout, fmt.Sprintf("%s says that the voters are %v", w.replicas[of].name, want), func() bool {
 		return slices.Equal(w.voters(of), want)
 	})
 }
@@ -374,7 +374,7 @@ func TestServerOfAnotherClusterIsKeptOut(t *testing.T) {
 	w.start(5)
 	for n, trio := range trios {
 		stranger, mine := w.replicas[trio[2]], trios[1-n][2]
-		eventually(t, 30*time.Second, stranger.name+" refuses the leader of the cluster in whose place it is", func() bool {
+		eventually(t, hangTimeout, stranger.name+" refuses the leader of the cluster in whose place it is", func() bool {
 			return strings.Contains(stranger.log.String(), "cluster_id="+held[n].cluster)
 		})
 		w.checkMembers(&held[n], trio[0], trio[1], mine)
@@ -465,7 +465,7 @@ func TestClonedDataDirectoryIsRefused(t *testing.T) {
 	w.start(original)
 	w.awaitReady(leader, original)
 	w.start(clone)
-	if code := w.replicas[clone].wait(time.Minute); code != core.ExitCannotOpen {
+	if code := w.replicas[clone].wait(hangTimeout); code != core.ExitCannotOpen {
 		t.Errorf("the clone exited %d, want %d", code, core.ExitCannotOpen)
 	}
 	if want := fmt.Sprintf("belongs to controller %q", w.replicas[original].name); !strings.Contains(w.replicas[clone].log.String(), want) {

@@ -134,7 +134,7 @@ func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
 				<-time.After(time.Duration(50+random.IntN(500)) * time.Millisecond)
 				got.duringBurst(c.replicas[0].kill)
 				c.replicas[0].start()
-				eventually(t, 20*time.Second, "the controller is ready again", c.replicas[0].ready)
+				eventually(t, hangTimeout, "the controller is ready again", c.replicas[0].ready)
 			}
 			cancel()
 			group.Wait()
@@ -161,7 +161,7 @@ func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
 		got.duringBurst(leader.kill)
 		<-time.After(time.Duration(random.IntN(2000)) * time.Millisecond)
 		leader.start()
-		eventually(t, 30*time.Second, leader.name+" is ready again", leader.ready)
+		eventually(t, hangTimeout, leader.name+" is ready again", leader.ready)
 	}
 	cancel()
 	group.Wait()
@@ -177,18 +177,18 @@ func TestJobsOutliveTheirController(t *testing.T) {
 	release := filepath.Join(c.dir, "release")
 	job := c.script("outlive", "while [ ! -e "+release+" ]; do sleep 0.05; done; touch "+release+".done; exit 7")
 	id := c.submit(job)[0]
-	eventually(t, time.Minute, "the job runs", func() bool {
+	eventually(t, hangTimeout, "the job runs", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		return err == nil && jobs[0].State == core.JobRunning
 	})
 	c.replicas[0].kill()
 	writeFile(t, c.dir, "release", "", 0o644)
-	eventually(t, time.Minute, "the job ends by itself", func() bool {
+	eventually(t, hangTimeout, "the job ends by itself", func() bool {
 		_, err := os.Stat(release + ".done")
 		return err == nil
 	})
 	c.replicas[0].start()
-	ended := c.finish(id, 30*time.Second)
+	ended := c.finish(id, hangTimeout)
 	if ended.State != core.JobFailed || ended.ExitCode != 7 || ended.Attempt != 1 {
 		t.Errorf("job ended %s with %d at attempt %d, want FAILED with 7 at attempt 1", ended.State, ended.ExitCode, ended.Attempt)
 	}

@@ -360,7 +360,7 @@ func (w *wired) awaitAgreement() {
 		}
 		return b.String()
 	}
-	eventually(w.t, 20*time.Second, "all controllers have the same jobs", func() bool {
+	eventually(w.t, hangTimeout, "all controllers have the same jobs", func() bool {
 		first := own(w.replicas[0])
 		return first == own(w.replicas[1]) && first == own(w.replicas[2])
 	})

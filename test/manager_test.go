@@ -45,7 +45,7 @@ func TestServiceManagerAndControllerUnderstandEachOther(t *testing.T) {
 	if err := syscall.Kill(controller.cmd.Process.Pid, syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 20*time.Second, "the controller reads its configuration again", func() bool {
+	eventually(t, hangTimeout, "the controller reads its configuration again", func() bool {
 		return strings.Contains(controller.log.String(), "configuration reloaded")
 	})
 	if !controller.ready() {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -20,7 +19,7 @@ func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
 	t.Parallel()
 	dev := start(t, "dev", "dev", "--port", "0")
 	var address string
-	eventually(t, time.Minute, "dev prints an address", func() bool {
+	eventually(t, hangTimeout, "dev prints an address", func() bool {
 		_, rest, found := strings.Cut(dev.log.String(), "export ROWEL_ADDR=")
 		address, _, _ = strings.Cut(rest, "\n")
 		return found

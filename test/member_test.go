@@ -112,7 +112,7 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 	if roles := c.roles(); len(roles) != 2 || roles[gone.name] != "" {
 		t.Errorf("removed the leader %s, roles are %v", gone.name, roles)
 	}
-	if code := gone.wait(time.Minute); code != 0 || !strings.Contains(gone.log.String(), "no longer a member of its cluster") {
+	if code := gone.wait(hangTimeout); code != 0 || !strings.Contains(gone.log.String(), "no longer a member of its cluster") {
 		t.Errorf("the removed controller exits with %d", code)
 	}
 	if said := c.member(1, "remove", gone.name); !strings.Contains(said, "not found: the members are") {
@@ -121,10 +121,10 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 
 	edit(t, gone.config, "raft {", "raft {\n  on_removed = \"wait\"")
 	gone.start()
-	eventually(t, time.Minute, "the removed controller says that it is", func() bool { return gone.word() == "removed" })
+	eventually(t, hangTimeout, "the removed controller says that it is", func() bool { return gone.word() == "removed" })
 	c.mustRefuse(gone)
 	c.member(0, "add", gone.raft)
-	eventually(t, time.Minute, "the controller has its vote back", func() bool { return c.roles()[gone.name] == "voter" && gone.ready() })
+	eventually(t, hangTimeout, "the controller has its vote back", func() bool { return c.roles()[gone.name] == "voter" && gone.ready() })
 	if found, _, err := c.client.Job(t.Context(), core.JobRef{ID: jobs[0]}, false); err != nil || len(found) != 1 {
 		t.Errorf("the job is gone: %v", err)
 	}
@@ -134,7 +134,7 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 		other = followers[1]
 	}
 	gone.kill()
-	eventually(t, time.Minute, "the leader warns of who is silent", func() bool {
+	eventually(t, hangTimeout, "the leader warns of who is silent", func() bool {
 		stdout, _, _ := cli(t, c, "", "status", "--address", c.leader().api)
 		return strings.Contains(stdout, "controller "+gone.name+" at "+gone.raft+" has been unreachable for") && strings.Contains(stdout, "one more failure stops the cluster")
 	})

@@ -223,7 +223,7 @@ func (n *nemesis) reinstate(victim int) {
 		}
 		return members[i].GetRole()
 	}
-	eventually(n.t, 30*time.Second, r.name+" has its vote back", func() bool {
+	eventually(n.t, hangTimeout, r.name+" has its vote back", func() bool {
 		now := role()
 		return now == "voter" || now == "leader"
 	})

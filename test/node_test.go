@@ -46,14 +46,14 @@ func TestNodeShowTellsWhatIsWrongWithANode(t *testing.T) {
 	agent := c.addAgent("n1", 2)
 	agent.stop()
 	withoutControlGroups(t, agent.start)
-	eventually(t, 30*time.Second, "the agent's program has its clock", func() bool {
+	eventually(t, hangTimeout, "the agent's program has its clock", func() bool {
 		_, _, err := findVDSO(agent.daemon())
 		return err == nil
 	})
 	if err := shiftClock(agent.daemon(), -90*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, "a heartbeat tells of the clock", func() bool {
+	eventually(t, hangTimeout, "a heartbeat tells of the clock", func() bool {
 		node, err := c.client.Node(t.Context(), "n1", false)
 		return err == nil && node.ClockSkew < -time.Minute
 	})
@@ -66,7 +66,7 @@ func TestNodeShowTellsWhatIsWrongWithANode(t *testing.T) {
 			t.Errorf("node show does not say %s:\n%s", want, shown)
 		}
 	}
-	if job := c.finish(c.submit(c.script("plain", ""))[0], time.Minute); job.State != core.JobCompleted {
+	if job := c.finish(c.submit(c.script("plain", ""))[0], hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("a job ended %s: %s", job.State, job.Message)
 	}
 }

@@ -29,7 +29,7 @@ func TestJobsMoveAwayFromANodeThatCannotLaunch(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.rowel("node", "resume", node)
-		eventually(t, 20*time.Second, "the nodes are idle", func() bool { return c.node("n1").Jobs+c.node("n2").Jobs == 0 })
+		eventually(t, hangTimeout, "the nodes are idle", func() bool { return c.node("n1").Jobs+c.node("n2").Jobs == 0 })
 	}
 	prints := func(want, stdin string, args ...string) func() {
 		return func() {
@@ -57,7 +57,7 @@ func TestJobThatEndsDuringAnOutageKeepsItsEndTime(t *testing.T) {
 	c.replicas[0].kill()
 	node.kill()
 	writeFile(t, c.dir, "job.go", "", 0o644)
-	eventually(t, 20*time.Second, "the job has ended", func() bool { return len(processesOf(t, filepath.Join(c.dir, "n1"))) == 0 })
+	eventually(t, hangTimeout, "the job has ended", func() bool { return len(processesOf(t, filepath.Join(c.dir, "n1"))) == 0 })
 	<-time.After(time.Second)
 	back := time.Now()
 	c.replicas[0].start()

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -28,8 +27,8 @@ func TestPluginStateAndFeeds(t *testing.T) {
 
 	c.putFeed("gate", "third")
 	c.rowel("plugin", "shadow", "tally@1.0.0")
-	eventually(t, time.Minute, "the shadow reads the feed and counts to three", func() bool {
-		c.finish(c.submit(c.script("shadowed", ""))[0], time.Minute)
+	eventually(t, hangTimeout, "the shadow reads the feed and counts to three", func() bool {
+		c.finish(c.submit(c.script("shadowed", ""))[0], hangTimeout)
 		report, err := c.client.ShadowReport(t.Context())
 		return err == nil && strings.Contains(report.LastFault, "third call")
 	})
@@ -42,14 +41,14 @@ func TestPluginStateAndFeeds(t *testing.T) {
 
 	file := filepath.Join(c.dir, "cycles.bin")
 	record := start(t, "recording", "plugin", "record", file, "--address", strings.Join(c.addresses(), ","))
-	eventually(t, time.Minute, "the recording has begun", func() bool { info, err := os.Stat(file); return err == nil && info.Size() > 0 })
+	eventually(t, hangTimeout, "the recording has begun", func() bool { info, err := os.Stat(file); return err == nil && info.Size() > 0 })
 	first := c.submit(c.script("first", ""))[0]
 	c.rowel("update", fmt.Sprint(first), "--time=5")
 	c.rowel("submit", "--test-only", "--wrap", "true")
 	c.wantState("quota", "used", "2")
 	open := "open " + strings.Repeat("x", 2*core.MaxPieceBytes)
 	c.putFeed("gate", open)
-	c.finish(first, time.Minute)
+	c.finish(first, hangTimeout)
 
 	c.leader().kill()
 	if got := c.rowel("plugin", "data", "get", "gate"); got != open {
@@ -68,7 +67,7 @@ func TestPluginStateAndFeeds(t *testing.T) {
 	if submissions.Wait(); accepted.Load() != 1 {
 		t.Fatalf("%d concurrent submissions got the last place in the quota", accepted.Load())
 	}
-	c.finish(first+1, time.Minute)
+	c.finish(first+1, hangTimeout)
 	c.wantState("quota", "used", "3")
 	c.wantState("tally", fmt.Sprint("job/", first), "started")
 	c.wantState("tally", fmt.Sprint("job/", first+1), "started")
@@ -82,9 +81,9 @@ func TestPluginStateAndFeeds(t *testing.T) {
 		t.Errorf("the state after clear:\n%s", out)
 	}
 	c.putFeed("blocked", "ticket 17")
-	eventually(t, time.Minute, "the check reads the feed", func() bool { return strings.Contains(c.node("n1").Why(), "ticket 17") })
+	eventually(t, hangTimeout, "the check reads the feed", func() bool { return strings.Contains(c.node("n1").Why(), "ticket 17") })
 	c.rowel("plugin", "data", "remove", "blocked")
-	eventually(t, time.Minute, "the node is back", func() bool { return len(c.node("n1").Objections) == 0 })
+	eventually(t, hangTimeout, "the node is back", func() bool { return len(c.node("n1").Objections) == 0 })
 }
 
 func (c *cluster) putFeed(name, content string) {

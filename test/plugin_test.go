@@ -51,7 +51,7 @@ func TestInstalledPluginsOutliveTheLeader(t *testing.T) {
 	leader.start()
 	slices.Sort(installed)
 	for _, r := range c.replicas {
-		eventually(t, 20*time.Second, r.name+" is ready", r.ready)
+		eventually(t, hangTimeout, r.name+" is ready", r.ready)
 		if got := pluginsOf(t, r); !slices.Equal(got, installed) {
 			t.Errorf("%s has the plugins %v, want %v", r.name, got, installed)
 		}

@@ -26,7 +26,7 @@ func TestIdlePolicyIsReportedUntilItGivesAReason(t *testing.T) {
 		run("plugin", "activate", "mode@1.0.0", "--config", writeFile(t, c.dir, "mode.json", `{"idle":"`+idle+`"}`, 0o644))
 	}
 	awaitStranded := func(jobs string) {
-		eventually(t, time.Minute, "the metric counts "+jobs, func() bool {
+		eventually(t, hangTimeout, "the metric counts "+jobs, func() bool {
 			waitFor(t.Context(), 300*time.Millisecond)
 			response, err := http.Get("http://" + c.replicas[0].metrics + "/metrics")
 			if err != nil {
@@ -48,7 +48,7 @@ func TestIdlePolicyIsReportedUntilItGivesAReason(t *testing.T) {
 	activate("explained")
 	awaitStranded("0")
 	const reason = "mode: sim waits for dusk, load measured"
-	eventually(t, time.Minute, "queue shows the reason", func() bool {
+	eventually(t, hangTimeout, "queue shows the reason", func() bool {
 		return waitFor(t.Context(), 300*time.Millisecond) && strings.Contains(run("queue"), reason)
 	})
 	if explanation := run("explain", "1"); !strings.Contains(explanation, reason) {

@@ -28,7 +28,7 @@ func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
 			c.addAgent("n1", 2)
 			probed := c.replicas[0].probed(t)
 			for range 5 {
-				job := c.finish(c.submit(c.script("survivor", "exit 4"))[0], 30*time.Second)
+				job := c.finish(c.submit(c.script("survivor", "exit 4"))[0], hangTimeout)
 				if job.State != core.JobFailed || job.ExitCode != 4 {
 					t.Fatalf("job ended %s with %d (%s), want FAILED with 4", job.State, job.ExitCode, job.Message)
 				}

@@ -138,13 +138,12 @@ func alive(pid int) bool {
 func (p *process) stop() int {
 	p.t.Helper()
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
-	return p.wait(20 * time.Second)
+	return p.wait(hangTimeout)
 }
 
 // wait returns the exit code once the process has ended by itself.
 func (p *process) wait(limit time.Duration) int {
 	p.t.Helper()
-	limit = patient(limit)
 	select {
 	case <-p.done:
 		return p.cmd.ProcessState.ExitCode()
@@ -207,19 +206,12 @@ func freePorts(t testing.TB, n int) []string {
 	return addresses
 }
 
-// patient raises a limit of 20 seconds or more for busy machines: it only ends a test that hangs. A shorter limit is
-// part of what the test claims.
-func patient(limit time.Duration) time.Duration {
-	if limit >= 20*time.Second {
-		return max(limit, 2*time.Minute)
-	}
-	return limit
-}
+// hangTimeout ends a wait whose duration the test does not assert. It is long enough for a busy machine.
+const hangTimeout = 2 * time.Minute
 
 // eventually waits until a condition holds; what names it in the failure.
 func eventually(t testing.TB, limit time.Duration, what string, holds func() bool) {
 	t.Helper()
-	limit = patient(limit)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)

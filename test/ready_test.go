@@ -100,7 +100,7 @@ func TestSomeControllerStaysReadyWhenTheLeaderIsLost(t *testing.T) {
 					t.Errorf("submit while %s is lost: %v", old.name, err)
 				}
 				way.restore(old)
-				eventually(t, 20*time.Second, old.name+" is ready again", old.ready)
+				eventually(t, hangTimeout, old.name+" is ready again", old.ready)
 			}
 			cancel()
 			seen.group.Wait()

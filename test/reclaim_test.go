@@ -32,14 +32,14 @@ func TestFairPolicyReclaimsABorrowedQuota(t *testing.T) {
 	borrower, owner := c.script("borrower", "exec sleep 600"), c.script("owner", "true")
 	borrower.Spec.Account, owner.Spec.Account = "a", "b"
 	ids := c.submit(borrower, borrower)
-	eventually(t, time.Minute, "the second job borrows", runs(ids[1], 1))
+	eventually(t, hangTimeout, "the second job borrows", runs(ids[1], 1))
 	if job := c.finish(c.submit(owner)[0], 2*time.Minute); job.State != core.JobCompleted {
 		t.Errorf("the quota's owner ended %s", job.State)
 	}
-	eventually(t, time.Minute, "the borrower runs again", runs(ids[1], 2))
-	eventually(t, time.Minute, "the job within quota is undisturbed", runs(ids[0], 1))
+	eventually(t, hangTimeout, "the borrower runs again", runs(ids[1], 2))
+	eventually(t, hangTimeout, "the job within quota is undisturbed", runs(ids[0], 1))
 	for _, id := range ids {
 		cli(t, c, "", "cancel", id.String())
-		c.finish(id, time.Minute)
+		c.finish(id, hangTimeout)
 	}
 }

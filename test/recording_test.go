@@ -22,7 +22,7 @@ func TestRecordingUnderLoadReplaysExactly(t *testing.T) {
 	file := filepath.Join(c.dir, "cycles.bin")
 	record := start(t, "recording", "plugin", "record", file, "--json", "--address", strings.Join(c.addresses(), ","))
 	begun := func() bool { info, err := os.Stat(file); return err == nil && info.Size() > 0 }
-	eventually(t, 20*time.Second, "the recording has begun", begun)
+	eventually(t, hangTimeout, "the recording has begun", begun)
 
 	expected := make(map[core.JobID]expectation)
 	for i := range 40 {

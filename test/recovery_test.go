@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -42,7 +41,7 @@ func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
 	}
 
 	one.process.start()
-	eventually(t, 20*time.Second, one.name+" is ready alone", one.ready)
+	eventually(t, hangTimeout, one.name+" is ready alone", one.ready)
 	c.checkJobs(&held)
 	if next := held[len(held)-1]; next < 1_000_000 {
 		t.Errorf("the first job after the recovery has ID %d, which a lost one can have had", next)
@@ -50,7 +49,7 @@ func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
 
 	back := others[0]
 	back.process.start()
-	if code := back.process.wait(20 * time.Second); code != core.ExitOK || !strings.Contains(back.process.log.String(), "cluster was recovered without this controller") {
+	if code := back.process.wait(hangTimeout); code != core.ExitOK || !strings.Contains(back.process.log.String(), "cluster was recovered without this controller") {
 		t.Errorf("%s came back with its old directory and exited %d:\n%s", back.name, code, back.process.log.tail(5))
 	}
 	if err := os.RemoveAll(back.data); err != nil {
@@ -58,7 +57,7 @@ func TestOneOfThreeGoesOnAloneAfterRecovery(t *testing.T) {
 	}
 	lendMachineCode(t, back.data)
 	back.process.start()
-	eventually(t, 20*time.Second, back.name+" joins with an empty directory", back.ready)
+	eventually(t, hangTimeout, back.name+" joins with an empty directory", back.ready)
 	c.checkJobs(&held)
 	for _, r := range []*replica{one, back} {
 		r.process.stop()

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -60,7 +59,7 @@ func TestReplicaRestoredFromYesterdaysDiskCatchesUp(t *testing.T) {
 	w.stop(restored)
 	restore()
 	w.start(restored)
-	if code := w.replicas[restored].wait(20 * time.Second); code != core.ExitOK || !strings.Contains(w.replicas[restored].log.String(), "no longer a member") {
+	if code := w.replicas[restored].wait(hangTimeout); code != core.ExitOK || !strings.Contains(w.replicas[restored].log.String(), "no longer a member") {
 		t.Errorf("a disk whose place was taken exits %d:\n%s", code, w.replicas[restored].log.tail(5))
 	}
 	w.checkMembers(held, leader, other)

@@ -2,7 +2,6 @@ package test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -12,7 +11,7 @@ import (
 func (w *wired) remove(i int) {
 	w.t.Helper()
 	w.member(0, "remove", w.replicas[i].name)
-	if code := w.replicas[i].wait(time.Minute); code != core.ExitOK {
+	if code := w.replicas[i].wait(hangTimeout); code != core.ExitOK {
 		w.t.Errorf("%s exited %d when it was removed", w.replicas[i].name, code)
 	}
 }

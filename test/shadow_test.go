@@ -3,7 +3,6 @@ package test
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -19,16 +18,16 @@ func TestShadowOutlivesTheLeader(t *testing.T) {
 		t.Fatalf("shadow exits %d: %s", code, stderr)
 	}
 	compared := func() bool {
-		job := c.finish(c.submit(c.script("work", ""))[0], 20*time.Second)
+		job := c.finish(c.submit(c.script("work", ""))[0], hangTimeout)
 		if job.State != core.JobCompleted || !strings.HasPrefix(job.PlacedBy().Policy, "backfill@") {
 			t.Fatalf("the job ended %s, placed by %s", job.State, job.PlacedBy().Policy)
 		}
 		report, err := c.client.ShadowReport(t.Context())
 		return err == nil && report.Policy == policy && report.Cycles > 0 && report.Faults == 0
 	}
-	eventually(t, 20*time.Second, "cycles are compared", compared)
+	eventually(t, hangTimeout, "cycles are compared", compared)
 	c.leader().kill()
-	eventually(t, 30*time.Second, "cycles are compared by the next leader", compared)
+	eventually(t, hangTimeout, "cycles are compared by the next leader", compared)
 	if out, stderr, code := cli(t, c, "", "plugin", "shadow", "report"); code != 0 || !strings.Contains(out, "same jobs started ") {
 		t.Errorf("report exits %d: %s%s", code, stderr, out)
 	}

@@ -30,7 +30,7 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 	}
 	goesOn := c.submit(c.script("goes-on", mark("goes-on")+waits))[0]
 	ends := c.submit(c.script("ends", mark("ends")))[0]
-	c.finish(ends, time.Minute)
+	c.finish(ends, hangTimeout)
 	queued := c.submit(huge("queued"), huge("cancelled"))
 	c.awaitMark(marks, "goes-on")
 
@@ -64,7 +64,7 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 
 	want := []string{"goes-on RUNNING", "ends COMPLETED", "queued PENDING", "cancelled PENDING"}
 	for _, r := range c.replicas {
-		eventually(t, 20*time.Second, r.name+" is ready", r.ready)
+		eventually(t, hangTimeout, r.name+" is ready", r.ready)
 		client, err := api.NewClient([]string{r.api}, 10*time.Second)
 		if err != nil {
 			t.Fatal(err)
@@ -81,11 +81,11 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 	if err := os.WriteFile(until, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if job := c.finish(goesOn, time.Minute); job.State != core.JobCompleted || job.Attempt != 1 {
+	if job := c.finish(goesOn, hangTimeout); job.State != core.JobCompleted || job.Attempt != 1 {
 		t.Errorf("the job that went on is %s, attempt %d", job.State, job.Attempt)
 	}
 	again := c.submit(c.script("again", mark("again")))[0]
-	c.finish(again, time.Minute)
+	c.finish(again, hangTimeout)
 	for _, name := range []string{"goes-on", "ends", "since", "again"} {
 		if ran := c.awaitMark(marks, name); ran != 1 {
 			t.Errorf("%s ran %d times", name, ran)
@@ -97,7 +97,7 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 func (c *cluster) awaitMark(marks, name string) int {
 	c.t.Helper()
 	var text []byte
-	eventually(c.t, 20*time.Second, name+" runs", func() bool {
+	eventually(c.t, hangTimeout, name+" runs", func() bool {
 		var err error
 		text, err = os.ReadFile(filepath.Join(marks, name))
 		return err == nil
@@ -154,7 +154,7 @@ func TestSavedStateOutlivesAllControllers(t *testing.T) {
 	if _, stderr, code := cli(t, c, "", "snapshot", "save", file); code != 0 {
 		t.Fatalf("save: exit code %d: %s", code, stderr)
 	}
-	c.finish(lost, time.Minute) // which the saved state may have as running or waiting
+	c.finish(lost, hangTimeout) // which the saved state may have as running or waiting
 
 	agent.stop() // its jobs run on: a cluster that does not know them would have them ended
 	only := c.replicas[0]
@@ -164,7 +164,7 @@ func TestSavedStateOutlivesAllControllers(t *testing.T) {
 	}
 	lendMachineCode(t, only.data)
 	only.start()
-	eventually(t, 20*time.Second, "the new cluster is ready", only.ready)
+	eventually(t, hangTimeout, "the new cluster is ready", only.ready)
 	if _, stderr, code := cli(t, c, "", "snapshot", "restore", file); code != core.ExitFailure || !strings.Contains(stderr, "belongs to another cluster") {
 		t.Errorf("restore without --foreign: exit code %d: %s", code, stderr)
 	}
@@ -175,14 +175,14 @@ func TestSavedStateOutlivesAllControllers(t *testing.T) {
 	if err := os.WriteFile(until, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if job := c.finish(runs, time.Minute); job.State != core.JobCompleted || job.Attempt != 1 {
+	if job := c.finish(runs, hangTimeout); job.State != core.JobCompleted || job.Attempt != 1 {
 		t.Errorf("the job that still ran is %s (%s), attempt %d", job.State, job.Message, job.Attempt)
 	}
-	if job := c.finish(lost, time.Minute); job.State == core.JobNodeFail && c.awaitMark(marks, "lost") != 1 {
+	if job := c.finish(lost, hangTimeout); job.State == core.JobNodeFail && c.awaitMark(marks, "lost") != 1 {
 		t.Errorf("the job that ran when the state was saved ran again")
 	}
 	next := c.submit(c.script("next", mark("next")))[0]
-	if job := c.finish(next, time.Minute); next != 100 || job.State != core.JobCompleted {
+	if job := c.finish(next, hangTimeout); next != 100 || job.State != core.JobCompleted {
 		t.Errorf("the next job is %d, %s", next, job.State)
 	}
 	if ran := c.awaitMark(marks, "runs"); ran != 1 {

@@ -51,13 +51,13 @@ func TestNearlyFullDiskTakesNoJobInAndLetsTheOthersEnd(t *testing.T) {
 	}
 
 	filler := d.leaves(64 << 20)
-	eventually(t, 20*time.Second, "submissions are refused", func() bool { return submit() == core.Exhausted })
+	eventually(t, hangTimeout, "submissions are refused", func() bool { return submit() == core.Exhausted })
 	done, err := c.client.Cancel(t.Context(), core.JobSelection{Refs: []core.JobRef{{ID: waiting}}})
 	if err != nil || done.Errors[0] != nil {
 		t.Errorf("cancel: %v, %v", err, done.Errors)
 	}
 	writeFile(t, c.dir, "release", "", 0o644)
-	if job := c.finish(running, 30*time.Second); job.State != core.JobCompleted {
+	if job := c.finish(running, hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("the job that ran ended %s", job.State)
 	}
 	follower := c.replicas[(c.indexOf(c.leader())+1)%3].name
@@ -71,7 +71,7 @@ func TestNearlyFullDiskTakesNoJobInAndLetsTheOthersEnd(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 20*time.Second, "jobs are taken in again", func() bool {
+	eventually(t, hangTimeout, "jobs are taken in again", func() bool {
 		_, err := impatient.Submit(t.Context(), api.NewRequestKey(), []core.Submission{c.script("again", "")})
 		return err == nil
 	})
@@ -85,10 +85,10 @@ func TestLeaderWithoutRoomGivesWayToOneThatHasIt(t *testing.T) {
 	c := newClusterWith(t, 3, "  disk_reserve = \"128MiB\"\n", "", disks...)
 	full := c.indexOf(c.leader())
 	disks[full].leaves(64 << 20)
-	eventually(t, 30*time.Second, "another controller leads", func() bool { return c.indexOf(c.leader()) != full })
+	eventually(t, hangTimeout, "another controller leads", func() bool { return c.indexOf(c.leader()) != full })
 	c.submit(c.script("later", ""))
 	if _, err := c.client.TransferLeadership(t.Context(), c.replicas[full].name); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, "another controller leads again", func() bool { return c.indexOf(c.leader()) != full })
+	eventually(t, hangTimeout, "another controller leads again", func() bool { return c.indexOf(c.leader()) != full })
 }

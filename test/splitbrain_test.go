@@ -3,12 +3,11 @@ package test
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 func (w *wired) awaitWarning(i int, text string) {
 	w.t.Helper()
-	eventually(w.t, 30*time.Second, w.replicas[i].name+" warns: "+text, func() bool {
+	eventually(w.t, hangTimeout, w.replicas[i].name+" warns: "+text, func() bool {
 		return strings.Contains(strings.Join(w.status(i).GetWarnings(), "\n"), text)
 	})
 }

@@ -17,7 +17,7 @@ func awaitFile(name string) string { return "until [ -e " + name + " ]; do sleep
 
 func (c *cluster) waitForFile(name string) {
 	c.t.Helper()
-	eventually(c.t, time.Minute, name+" exists", func() bool {
+	eventually(c.t, hangTimeout, name+" exists", func() bool {
 		_, err := os.Stat(filepath.Join(c.dir, name))
 		return err == nil
 	})
@@ -48,7 +48,7 @@ func TestStepsAreListedMeasuredSignalledAndCancelled(t *testing.T) {
 	c.wantLines("sstat -nP -o jobid,ntasks 1", "1.1|2")
 	c.wantLines("sstat -anp -o jobid,nodelist -j 1", "1.batch|n1| 1.1|n[1-2]|")
 	for _, step := range []string{"1.batch", "1.1"} {
-		eventually(t, 30*time.Second, "sstat has the memory of "+step, func() bool {
+		eventually(t, hangTimeout, "sstat has the memory of "+step, func() bool {
 			kib, _ := strconv.Atoi(strings.TrimRight(c.rowel("sstat", "-nP", "-o", "maxrss", step), "K\n"))
 			return kib > 100
 		})
@@ -66,7 +66,7 @@ func TestStepsAreListedMeasuredSignalledAndCancelled(t *testing.T) {
 	c.rowel("scancel", "1.1")
 	c.waitForFile("after")
 	writeFile(t, c.dir, "end", "", 0o644)
-	c.finish(id, time.Minute)
+	c.finish(id, hangTimeout)
 	c.wantLines("sacct -nP -j 1 -o jobid,jobname,state",
 		"1|gang|COMPLETED 1.batch|batch|COMPLETED 1.0|short|FAILED 1.1|long|CANCELLED")
 	c.wantLines("sacct -nP -j 1.1,1.batch -o jobid,nnodes", "1.batch|1 1.1|2")
@@ -82,20 +82,20 @@ func TestJobWithoutStepsIsOneLineOfSacctUnlessStrict(t *testing.T) {
 	id := c.submit(job)[0]
 	c.waitForFile("up")
 	c.rowel("scancel", "1.batch")
-	c.finish(id, time.Minute)
+	c.finish(id, hangTimeout)
 	c.wantLines("sacct -nP -j 1 -o jobid", "1")
 	c.wantLines("sacct -nP -j 1.batch -o jobid,state,exitcode", "1.batch|CANCELLED|0:15")
 	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n strict = true\n}\n", 0o644))
 	c.rowel("run", "true")
-	c.finish(2, time.Minute)
+	c.finish(2, hangTimeout)
 	c.wantLines("sacct -nP -j 1,2 -o jobid", "1 1.batch 2 2.0")
 
-	eventually(t, time.Minute, "sdiag counts both jobs", func() bool {
+	eventually(t, hangTimeout, "sdiag counts both jobs", func() bool {
 		out := c.rowel("sdiag")
 		return strings.Contains(out, "Jobs submitted: 2\nJobs started:   2\n") && strings.Contains(out, "JobService_Submit") &&
 			!strings.Contains(out, "Jobs completed: 0")
 	})
-	eventually(t, time.Minute, "sinfo has the node's free memory", func() bool {
+	eventually(t, hangTimeout, "sinfo has the node's free memory", func() bool {
 		mib, _ := strconv.Atoi(strings.TrimSpace(c.rowel("sinfo", "-h", "-o", "%e")))
 		return mib > 0
 	})
@@ -110,7 +110,7 @@ func TestStepsOfArrayElementsAndRequeuedAttempts(t *testing.T) {
 	c.waitForFile("running")
 	c.wantLines("squeue -h -s 1_3.1 -o %i", "1_3.1")
 	c.rowel("requeue", "1_3")
-	c.finish(id, time.Minute)
+	c.finish(id, hangTimeout)
 	c.wantLines("sacct -nP -j 1_3 -o jobid,jobname", "1_3|gang 1_3.batch|batch 1_3.0|try1")
 	got := sortedLines(c.rowel("sacct", "-nPD", "-j", "1_3.0,1_3.1", "-o", "jobname,state"))
 	if want := "[cut|CANCELLED try0|COMPLETED try1|COMPLETED]"; fmt.Sprint(got) != want {
@@ -143,11 +143,11 @@ func TestStepsDuringAnOutageReachEveryController(t *testing.T) {
 		t.Errorf("sacct without an ID column: %q, want the job's line only", got)
 	}
 	for _, r := range c.replicas {
-		eventually(t, 30*time.Second, r.name+" has the steps", func() bool {
+		eventually(t, hangTimeout, r.name+" has the steps", func() bool {
 			return c.rowel("history", "--address", r.api, "--stale", "--steps", "-P", "--noheader", "-o", "jobid,jobname,state") == want
 		})
 	}
-	eventually(t, time.Minute, "the spool has no step records", func() bool {
+	eventually(t, hangTimeout, "the spool has no step records", func() bool {
 		left, err := os.ReadDir(filepath.Join(c.dir, "n1", "spool", "records"))
 		return err == nil && len(left) == 0
 	})

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -43,7 +42,7 @@ func (c *cluster) relayed(unit string) (total float64) {
 // awaitFile waits until a file below the cluster's directory contains a text a number of times.
 func (c *cluster) awaitFile(name, text string, times int) {
 	c.t.Helper()
-	eventually(c.t, time.Minute, fmt.Sprintf("%s contains %q %d times", name, text, times), func() bool {
+	eventually(c.t, hangTimeout, fmt.Sprintf("%s contains %q %d times", name, text, times), func() bool {
 		content, _ := os.ReadFile(filepath.Join(c.dir, name))
 		return strings.Count(string(content), text) >= times
 	})
@@ -154,21 +153,21 @@ func TestStepsRunWithoutControllers(t *testing.T) {
 	}
 
 	c.replicas[0].start()
-	eventually(t, time.Minute, "the controller is ready", c.replicas[0].ready)
+	eventually(t, hangTimeout, "the controller is ready", c.replicas[0].ready)
 	text, _ = os.ReadFile(filepath.Join(c.dir, "pid"))
 	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
 	c.rowel("suspend", id.String())
-	eventually(t, time.Minute, "the task is suspended", func() bool { return isSuspended(pid) })
+	eventually(t, hangTimeout, "the task is suspended", func() bool { return isSuspended(pid) })
 	c.rowel("resume", id.String())
-	eventually(t, time.Minute, "the task is resumed", func() bool { return !isSuspended(pid) })
+	eventually(t, hangTimeout, "the task is resumed", func() bool { return !isSuspended(pid) })
 	c.rowel("cancel", id.String())
-	if ended := c.finish(id, time.Minute); ended.State != core.JobCancelled {
+	if ended := c.finish(id, hangTimeout); ended.State != core.JobCancelled {
 		t.Errorf("the job ended %s: %s", ended.State, ended.Message)
 	}
-	eventually(t, time.Minute, "the first step is accounted", func() bool {
+	eventually(t, hangTimeout, "the first step is accounted", func() bool {
 		return strings.Contains(c.rowel("sacct", "-nP", "-j", id.String(), "-o", "JobID,State"), id.String()+".0|COMPLETED")
 	})
-	eventually(t, time.Minute, "the host and the job's peers are gone from n2", func() bool {
+	eventually(t, hangTimeout, "the host and the job's peers are gone from n2", func() bool {
 		left, _ := filepath.Glob(filepath.Join(c.dir, "n2", "spool", "[jl]*", id.String()+".1"))
 		return !alive(pid) && len(left) == 0
 	})
@@ -216,7 +215,7 @@ func TestStepStartsBesideABatchScript(t *testing.T) {
 		t.Errorf("exit code %d, output %q\n%s", code, stdout, stderr)
 	}
 	writeFile(t, c.dir, "go", "", 0o644)
-	if ended := c.finish(id, time.Minute); ended.State != core.JobCompleted {
+	if ended := c.finish(id, hangTimeout); ended.State != core.JobCompleted {
 		t.Errorf("the job ended %s: %s", ended.State, ended.Message)
 	}
 }

@@ -28,7 +28,7 @@ func gang(t *testing.T, controllers, nodes, tasks int, script string) (*cluster,
 // outputOf runs a job and returns the lines that it wrote, in order of the alphabet.
 func (c *cluster) outputOf(job core.Submission) (ended *core.Job, lines []string) {
 	c.t.Helper()
-	ended = c.finish(c.submit(job)[0], time.Minute)
+	ended = c.finish(c.submit(job)[0], hangTimeout)
 	text, err := os.ReadFile(filepath.Join(c.dir, "out"))
 	if err != nil {
 		c.t.Fatalf("job ended %s (%s): %v", ended.State, ended.Message, err)
@@ -68,7 +68,7 @@ func TestHooksRunOnEveryNodeWithTasks(t *testing.T) {
 	job.Spec.Nodes, job.Spec.Tasks, job.Spec.Output = 2, 2, "out"
 	drained := func(why string) {
 		t.Helper()
-		eventually(t, 20*time.Second, "n2 is drained: "+why, func() bool { return strings.Contains(c.node("n2").DrainReason, why) })
+		eventually(t, hangTimeout, "n2 is drained: "+why, func() bool { return strings.Contains(c.node("n2").DrainReason, why) })
 		if c.node("n1").Drain {
 			t.Errorf("n1 is drained too: %s", c.node("n1").DrainReason)
 		}
@@ -98,7 +98,7 @@ func TestHooksRunOnEveryNodeWithTasks(t *testing.T) {
 		t.Errorf("the job ended %s with output %q, want that its first step failed because of the %s", ended.State, lines, why)
 	}
 	drained(why)
-	eventually(t, 20*time.Second, "the last epilogs have run", func() bool { // they write into the test's directory
+	eventually(t, hangTimeout, "the last epilogs have run", func() bool { // they write into the test's directory
 		log, err := os.ReadFile(filepath.Join(c.dir, "hooks"))
 		return err == nil && strings.Count(string(log), "epilog") == 5
 	})
@@ -134,11 +134,11 @@ func TestTaskHooksRunAroundTheScriptAndEachTask(t *testing.T) {
 func TestUsageCountsTheTasksOnAllNodes(t *testing.T) {
 	t.Parallel()
 	c, job := gang(t, 1, 2, 2, rowel+" run true")
-	ended := c.finish(c.submit(job)[0], time.Minute)
+	ended := c.finish(c.submit(job)[0], hangTimeout)
 	if ended.State != core.JobCompleted {
 		t.Fatalf("the job ended %s: %s", ended.State, ended.Message)
 	}
-	eventually(t, 20*time.Second, "the history has what both nodes used", func() bool {
+	eventually(t, hangTimeout, "the history has what both nodes used", func() bool {
 		jobs, _, err := c.client.History(t.Context(), api.HistoryFilter{IDs: []core.JobID{ended.ID}})
 		if err != nil || len(jobs) != 1 {
 			return false
@@ -154,7 +154,7 @@ func TestStepOutlivesAgentsAndTheLeader(t *testing.T) {
 	t.Parallel()
 	c, job := gang(t, 3, 2, 2, rowel+` run sh -c 'echo began; while ! test -e go; do sleep 0.1; done; echo $SLURM_PROCID went; exit 3'`)
 	id := c.submit(job)[0]
-	eventually(t, 30*time.Second, "both tasks run", func() bool {
+	eventually(t, hangTimeout, "both tasks run", func() bool {
 		text, _ := os.ReadFile(filepath.Join(c.dir, "out"))
 		return strings.Count(string(text), "began") == 2
 	})
@@ -166,7 +166,7 @@ func TestStepOutlivesAgentsAndTheLeader(t *testing.T) {
 	for _, agent := range c.agents {
 		agent.start()
 	}
-	if ended := c.finish(id, time.Minute); ended.ExitCode != 3 {
+	if ended := c.finish(id, hangTimeout); ended.ExitCode != 3 {
 		t.Errorf("the job ended %s with %d (%s), want 3 from its tasks", ended.State, ended.ExitCode, ended.Message)
 	}
 	text, err := os.ReadFile(filepath.Join(c.dir, "out"))
@@ -184,7 +184,7 @@ func TestAllocationIsUsedFromOutside(t *testing.T) {
 	if want := []string{"0: a word", "0: n1", "1: a word", "1: n2", "by number"}; !slices.Equal(lines, want) || code != 5 {
 		t.Errorf("exit code %d, output %q, want 5 and %q\n%s", code, lines, want, stderr)
 	}
-	if job := c.finish(1, 20*time.Second); job.State != core.JobFailed || job.ExitCode != 5 {
+	if job := c.finish(1, hangTimeout); job.State != core.JobFailed || job.ExitCode != 5 {
 		t.Errorf("the job ended %s with %d, want the shell's 5", job.State, job.ExitCode)
 	}
 	stdout, stderr, code = cli(t, c, "", "run", "-N2", "-l", "sh", "-c", "echo $SLURMD_NODENAME; exit $SLURM_PROCID")

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -28,7 +27,7 @@ func TestStepsWorkThroughoutAnUpgrade(t *testing.T) {
 	long := c.script("long", both+" && until test -e go; do sleep 0.1; done && "+both)
 	long.Spec.Nodes, long.Spec.Tasks, long.Spec.Output = 2, 2, "long"
 	longID := c.submit(long)[0]
-	eventually(t, time.Minute, "the long job has run its first steps", func() bool {
+	eventually(t, hangTimeout, "the long job has run its first steps", func() bool {
 		text, _ := os.ReadFile(filepath.Join(c.dir, "long"))
 		return strings.Count(string(text), "\n") >= 4
 	})
@@ -52,11 +51,11 @@ func TestStepsWorkThroughoutAnUpgrade(t *testing.T) {
 		daemon.stop()
 		daemon.binary = rowel
 		daemon.start()
-		eventually(t, time.Minute, "the controller is ready", c.replicas[0].ready)
+		eventually(t, hangTimeout, "the controller is ready", c.replicas[0].ready)
 	}
 
 	writeFile(t, c.dir, "go", "", 0o644)
-	ended := c.finish(longID, time.Minute)
+	ended := c.finish(longID, hangTimeout)
 	text, _ := os.ReadFile(filepath.Join(c.dir, "long"))
 	if ended.ExitCode != 0 || strings.Count(string(text), "0 n1\n") != 4 || strings.Count(string(text), "1 n2\n") != 4 {
 		t.Errorf("the long job ended %s: %s", ended.State, text)

@@ -49,7 +49,7 @@ func newSwarm(t testing.TB, c *cluster, agents int) *swarm {
 
 func (s *swarm) await(t testing.TB, agents int) {
 	t.Helper()
-	eventually(t, time.Minute, "all agents are welcome", func() bool { return s.welcome.Load() == int32(agents) })
+	eventually(t, hangTimeout, "all agents are welcome", func() bool { return s.welcome.Load() == int32(agents) })
 }
 
 // converse registers a node and sends its heartbeats until the stream is lost.
@@ -102,7 +102,7 @@ func TestAgentsFindTheNextLeaderWithoutAStampede(t *testing.T) {
 	s := newSwarm(t, c, agents)
 	before := s.dials.Load()
 	c.leader().kill()
-	eventually(t, 20*time.Second, "the agents have lost the leader", func() bool { return s.welcome.Load() < agents })
+	eventually(t, hangTimeout, "the agents have lost the leader", func() bool { return s.welcome.Load() < agents })
 	s.await(t, agents)
 	// A pause that doubles up to 3 s, on average half of that: some eight attempts in the two
 	// seconds of an election, and each controller is asked by turns.
@@ -124,11 +124,11 @@ func BenchmarkThousandAgents(b *testing.B) {
 		dead := c.leader()
 		began := time.Now()
 		dead.kill()
-		eventually(b, 20*time.Second, "the agents have lost the leader", func() bool { return s.welcome.Load() < agents })
+		eventually(b, hangTimeout, "the agents have lost the leader", func() bool { return s.welcome.Load() < agents })
 		s.await(b, agents)
 		reconnected += time.Since(began)
 		dead.start()
-		eventually(b, 30*time.Second, dead.name+" is ready again", dead.ready)
+		eventually(b, hangTimeout, dead.name+" is ready again", dead.ready)
 	}
 	b.ReportMetric(busy.Seconds()/window.Seconds()/float64(b.N), "processors")
 	b.ReportMetric(reconnected.Seconds()/float64(b.N), "reconnect-s")

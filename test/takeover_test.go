@@ -43,10 +43,10 @@ func TestJobsLostDuringAnOutageAreNotBilledForIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.replicas[0].start()
-	eventually(t, 20*time.Second, "the controller is ready", c.replicas[0].ready)
+	eventually(t, hangTimeout, "the controller is ready", c.replicas[0].ready)
 	rebooted.start()
 	for _, id := range ids {
-		if job := c.finish(id, time.Minute); job.State != core.JobNodeFail || job.EndedAt.After(outage) {
+		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail || job.EndedAt.After(outage) {
 			t.Errorf("job %d ended %s (%s), %v after the outage began", id, job.State, job.Message, job.EndedAt.Sub(outage))
 		}
 	}
@@ -61,7 +61,7 @@ func TestRecoveryRunsNoFinishedAttemptAgain(t *testing.T) {
 	behind := c.leader()
 	behind.kill()
 	c.finishGated("job", id)
-	eventually(t, 20*time.Second, "the node has forgotten the job", func() bool {
+	eventually(t, hangTimeout, "the node has forgotten the job", func() bool {
 		records, err := os.ReadDir(filepath.Join(c.dir, "n1", "spool", "jobs"))
 		return err == nil && len(records) == 0
 	})
@@ -73,15 +73,15 @@ func TestRecoveryRunsNoFinishedAttemptAgain(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	behind.start()
-	eventually(t, 20*time.Second, "the controller is ready", behind.ready)
+	eventually(t, hangTimeout, "the controller is ready", behind.ready)
 	node.start()
-	if job := c.finish(id, time.Minute); job.State != core.JobNodeFail {
+	if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
 		t.Errorf("the job whose end was lost is %s, want NODE_FAIL", job.State)
 	}
-	if job := c.finish(c.submit(c.script("new", `test "$SLURM_RESTART_COUNT" = 0`))[0], time.Minute); job.State != core.JobCompleted {
+	if job := c.finish(c.submit(c.script("new", `test "$SLURM_RESTART_COUNT" = 0`))[0], hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("a new job is told that it was restarted: %s", job.State)
 	}
-	if job := c.finish(c.submit(c.script("step", rowel+" run -n2 --overcommit true"))[0], time.Minute); job.State != core.JobCompleted {
+	if job := c.finish(c.submit(c.script("step", rowel+" run -n2 --overcommit true"))[0], hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("a job that starts a step after the recovery is %s", job.State)
 	}
 }

@@ -107,11 +107,11 @@ func TestClusterInTLS(t *testing.T) {
 		if err := syscall.Kill(daemon.daemon(), syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, time.Minute, "the renewed certificate is read", func() bool {
+		eventually(t, hangTimeout, "the renewed certificate is read", func() bool {
 			return strings.Contains(daemon.log.String(), "certificates reloaded: changed=true")
 		})
 	}
-	if job := c.finish(submitted.Jobs[0], 20*time.Second); job.ExitCode != 3 || job.Spec.User != "root" {
+	if job := c.finish(submitted.Jobs[0], hangTimeout); job.ExitCode != 3 || job.Spec.User != "root" {
 		t.Errorf("the job of %s ended with %d", job.Spec.User, job.ExitCode)
 	}
 	if log := c.leader().log.String(); strings.Contains(log, "agent disconnected") {
@@ -167,7 +167,7 @@ func TestPeopleAndMachinesComeInByToken(t *testing.T) {
 	config += fmt.Sprintf("data_dir = %q\nagent {\n  controllers = [%q]\n  kill_wait = \"1s\"\n  socket = \"none\"\n}\n",
 		filepath.Join(c.dir, "n1"), leader.api)
 	start(t, "n1", "agent", "-config", writeFile(t, c.dir, "n1.hcl", config, 0o600))
-	eventually(t, 20*time.Second, "the node has joined", func() bool { return strings.Contains(run("", "nodes"), "n1") })
+	eventually(t, hangTimeout, "the node has joined", func() bool { return strings.Contains(run("", "nodes"), "n1") })
 	run("", "node", "drain", "n1", "--reason", "test", socket)
 	trail := run("", "audit", socket)
 	if !strings.Contains(trail, "NodeService.Drain") || !strings.Contains(trail, "AccessService.Enrol") {
@@ -217,12 +217,12 @@ func TestAuthorityIsReplacedWithoutARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, 30*time.Second, "connections that the old authority vouched for are closed", func() bool {
+	eventually(t, hangTimeout, "connections that the old authority vouched for are closed", func() bool {
 		return slices.ContainsFunc(c.replicas, func(r *replica) bool {
 			return strings.Contains(r.log.String(), "closing connection: the other controller's certificate is not signed")
 		})
 	})
-	eventually(t, 20*time.Second, "jobs are taken in", func() bool {
+	eventually(t, hangTimeout, "jobs are taken in", func() bool {
 		ctx, cancel := timeout(t, 5*time.Second)
 		defer cancel()
 		_, err := c.replicas[0].root().Submit(ctx, api.NewRequestKey(), []core.Submission{c.script("later", "")})

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
@@ -38,12 +37,12 @@ func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
 	if id := c.submit(c.script("after", ""))[0]; id <= 7 {
 		t.Errorf("job number %d was given out a second time", id)
 	}
-	eventually(t, 30*time.Second, "all three have a vote", func() bool {
+	eventually(t, hangTimeout, "all three have a vote", func() bool {
 		members, _, err := c.client.Members(t.Context(), false)
 		return err == nil && !slices.ContainsFunc(members, func(m *wire.MemberStatus) bool { return !m.GetVoter() })
 	})
 	c.replicas[0].kill() // the other two have it all
-	eventually(t, 20*time.Second, "another controller leads", func() bool { return c.replicas[1].leads() || c.replicas[2].leads() })
+	eventually(t, hangTimeout, "another controller leads", func() bool { return c.replicas[1].leads() || c.replicas[2].leads() })
 	if jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: 7}, false); err != nil || jobs[0].Spec.Name != "newest" {
 		t.Errorf("job 7 without the controller that brought it: %v", err)
 	}
@@ -57,7 +56,7 @@ func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 	c.form(3, "", "")
 	agent := c.addAgent("n1", 4)
 	long := c.submit(c.script("long", "touch began; until test -e go; do sleep 0.1; done; exit 3"))[0]
-	eventually(t, 20*time.Second, "the long job runs", func() bool {
+	eventually(t, hangTimeout, "the long job runs", func() bool {
 		_, err := os.Stat(filepath.Join(c.dir, "began"))
 		return err == nil
 	})
@@ -71,7 +70,7 @@ func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 	}
 	works := func() {
 		t.Helper()
-		if job := c.finish(c.submit(c.script("short", ""))[0], 30*time.Second); job.State != core.JobCompleted {
+		if job := c.finish(c.submit(c.script("short", ""))[0], hangTimeout); job.State != core.JobCompleted {
 			t.Errorf("a job ended %s (%s)", job.State, job.Message)
 		}
 	}
@@ -79,10 +78,10 @@ func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 	works()
 	for _, r := range append(slices.DeleteFunc(slices.Clone(c.replicas), func(r *replica) bool { return r == last }), last) {
 		upgrade(r.process)
-		eventually(t, 30*time.Second, r.name+" is ready", r.ready)
+		eventually(t, hangTimeout, r.name+" is ready", r.ready)
 		works()
 	}
-	eventually(t, 30*time.Second, "the cluster uses what is new", func() bool {
+	eventually(t, hangTimeout, "the cluster uses what is new", func() bool {
 		return slices.ContainsFunc(c.replicas, func(r *replica) bool {
 			return strings.Contains(r.log.String(), "feature level raised")
 		})
@@ -90,7 +89,7 @@ func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 	upgrade(agent)
 	works()
 	writeFile(t, c.dir, "go", "", 0o644)
-	if job := c.finish(long, 30*time.Second); job.ExitCode != 3 {
+	if job := c.finish(long, hangTimeout); job.ExitCode != 3 {
 		t.Errorf("the long job ended %s with %d, want 3", job.State, job.ExitCode)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -29,7 +28,7 @@ echo "$SLURM_JOB_NAME $SLURM_NTASKS $SLURM_CPUS_PER_TASK $1 $(basename "$PWD") $
 	if stdout != "Submitted batch job 1\n" || code != 0 {
 		t.Fatalf("exit %d: %s%s", code, stdout, stderr)
 	}
-	job := c.finish(1, 20*time.Second)
+	job := c.finish(1, hangTimeout)
 	if job.State != core.JobCompleted {
 		t.Fatalf("job ended %s (%s)", job.State, job.Message)
 	}
@@ -94,7 +93,7 @@ func TestDrainedNodeTakesNoJobsUntilResumed(t *testing.T) {
 		t.Fatalf("drain: exit %d: %s", code, stderr)
 	}
 	id := c.submit(c.script("later", ""))[0]
-	eventually(t, time.Minute, "the job waits for the node", func() bool {
+	eventually(t, hangTimeout, "the job waits for the node", func() bool {
 		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		return err == nil && jobs[0].Reason == core.ReasonNodesNotAvailable
 	})
@@ -104,7 +103,7 @@ func TestDrainedNodeTakesNoJobsUntilResumed(t *testing.T) {
 	if _, stderr, code := cli(t, c, "", "node", "resume", "n1"); code != 0 {
 		t.Fatalf("resume: exit %d: %s", code, stderr)
 	}
-	if job := c.finish(id, 20*time.Second); job.State != core.JobCompleted {
+	if job := c.finish(id, hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("job ended %s", job.State)
 	}
 }
@@ -117,7 +116,7 @@ func TestJobOverTwoNodesHoldsBoth(t *testing.T) {
 	c.addAgent("n2", 2)
 	job := c.script("gang", "true")
 	job.Spec.Nodes, job.Spec.Tasks = 2, 4
-	ended := c.finish(c.submit(job)[0], 20*time.Second)
+	ended := c.finish(c.submit(job)[0], hangTimeout)
 	if ended.State != core.JobCompleted || len(ended.Placements) != 2 || ended.Placements[0].CPUs != 2 {
 		t.Errorf("job ended %s with placements %v", ended.State, ended.Placements)
 	}

@@ -148,7 +148,7 @@ func (w *wired) awaitWord(i int, word string) {
 			w.t.Logf("/readyz of %s says %q", w.replicas[i].name, last)
 		}
 	}()
-	eventually(w.t, 60*time.Second, fmt.Sprintf("/readyz of %s says %q", w.replicas[i].name, word), func() bool {
+	eventually(w.t, hangTimeout, fmt.Sprintf("/readyz of %s says %q", w.replicas[i].name, word), func() bool {
 		last = w.readyz(i)
 		return last == word
 	})

@@ -90,7 +90,7 @@ func TestMixedJobsReachTheRightEnds(t *testing.T) {
 	}
 	c.cancel(cancelQueued...)
 	for _, id := range cancelRunning {
-		eventually(t, time.Minute, fmt.Sprintf("job %d runs its script", id), func() bool {
+		eventually(t, hangTimeout, fmt.Sprintf("job %d runs its script", id), func() bool {
 			_, err := os.Stat(filepath.Join(marks, names[id]))
 			return err == nil
 		})
