@@ -12,7 +12,7 @@ func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
 	return transport.New(transport.Config{
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
-		Logger: cfg.Logger.Named("transport"), Timeout: cfg.Timing.Transport,
+		Logger: m.libraryLog("transport"), Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
 		Greet:           m.hello, Admit: m.admit, OnReply: m.met, OnFailure: m.failed,
 	})

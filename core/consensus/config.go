@@ -212,7 +212,6 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = id
-	conf.Logger = c.Logger.Named("raft")
 	conf.HeartbeatTimeout = c.Timing.Heartbeat
 	conf.ElectionTimeout = c.Timing.Election
 	conf.LeaderLeaseTimeout = c.Timing.LeaderLease

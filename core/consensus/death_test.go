@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -125,6 +126,11 @@ func TestFailingLogStoreIsDeath(t *testing.T) {
 			t.Errorf("propose on a failing disk: %v", err)
 		}
 		n.mustBeDead(DeathLogStore, errDisk)
+		synctest.Wait()
+		// The supervisor logs the cause. Raft's view of it is for debugging.
+		if log := n.log.String(); strings.Contains(log, "[ERROR]") || !strings.Contains(log, "[DEBUG] solo.raft: failed to commit logs") {
+			t.Errorf("want raft's error at debug level:\n%s", log)
+		}
 	})
 }
 

@@ -224,7 +224,9 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 		}
 	}()
 	started := func() bool { return !m.starting.Load() }
-	return raft.NewRaft(m.cfg.raftConfig(id), m.fsm,
+	conf := m.cfg.raftConfig(id)
+	conf.Logger = m.libraryLog("raft")
+	return raft.NewRaft(conf, m.fsm,
 		&watchedLog{LogStore: m.parts.log, watch: m.watch, progress: m.progress, started: started, appended: m.proposer.stored},
 		&watchedStable{StableStore: m.parts.stable, watch: m.watch, started: started},
 		&watchedSnapshots{

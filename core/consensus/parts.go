@@ -39,7 +39,7 @@ func openParts(cfg Config) (*parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, cfg.Logger.Named("log"))
+	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, libraryLog{Logger: cfg.Logger.Named("log")})
 	if err != nil {
 		release()
 		return nil, err
@@ -51,7 +51,7 @@ func openParts(cfg Config) (*parts, error) {
 			return s.Close()
 		},
 	}
-	if p.keeper, err = snapfile.Open(cfg.DataDir, cfg.Logger); err != nil {
+	if p.keeper, err = snapfile.Open(cfg.DataDir, libraryLog{Logger: cfg.Logger}); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close
