@@ -110,13 +110,24 @@ test-short: plugins ## run the quick tests
 	@echo "Left to make test: slow tests, the cluster tests in test/ and test/ecosystem, and kubernetes/."
 
 test: plugins ## run all tests and list the skipped ones; RACE=1 adds the race detector
-	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes \
-		test-slurm
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-timed
 
 # The parts of `make test`.
 .PHONY: test-short test-cluster test-packages test-race test-kubernetes test-slurm test-ecosystem
+.PHONY: test-parallel test-timed test-mutations
+test-parallel:
+	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes test-slurm
+
 test-cluster:
-	@go $(GOTEST) ./test
+	@go $(GOTEST) -skip '^TestTimed' ./test
+
+# Data that the earlier stages left unwritten would delay the controllers' fsync.
+test-timed: plugins ## run the tests that assert a duration, one at a time; the machine must be idle
+	@sync --file-system "$${TMPDIR:-/tmp}"
+	@go $(GOTEST) -parallel 1 -run '^TestTimed' ./test
+
+test-mutations: plugins ## check that each timed test fails when its watcher is disabled; some require root
+	go $(GOTEST) -v -run '^TestMutations$$' ./test -mutate
 
 test-packages:
 	@go $(GOTEST) $(filter-out $(RACED),$(PACKAGES))

@@ -60,22 +60,6 @@ func TestDeadCoreExits70(t *testing.T) {
 	}
 }
 
-// TestReplicaWithoutQuorumIsNotReady kills two of three: the survivor lives, and takes
-// no traffic.
-func TestReplicaWithoutQuorumIsNotReady(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 3, "")
-	c.replicas[0].kill()
-	c.replicas[1].kill()
-	survivor := c.replicas[2]
-	eventually(t, 10*time.Second, "the survivor is not ready", func() bool { return !survivor.ready() })
-	if code := probe("http://" + survivor.probes + "/livez"); code != http.StatusOK {
-		t.Errorf("/livez of the survivor answered %d, want 200: restarting it would not help", code)
-	}
-	c.replicas[0].start()
-	eventually(t, hangTimeout, "the survivor is ready again", survivor.ready)
-}
-
 // TestTakenPortIsNamed starts a second controller on one port after the other of the first.
 func TestTakenPortIsNamed(t *testing.T) {
 	t.Parallel()

@@ -20,7 +20,17 @@ type outcome struct {
 	line          string        // of the death
 }
 
+// outcome returns the times of a controller that has exited.
+func (d *departure) outcome(resumed time.Duration, line string) outcome {
+	<-d.polled
+	<-d.ended
+	return outcome{d.unready, d.exited, resumed, line}
+}
+
 func (o outcome) String() string {
+	if o.unready == 0 {
+		return "no 503, " + brief(o.gone)
+	}
 	return fmt.Sprintf("%s, %s", brief(o.unready), brief(o.gone))
 }
 

@@ -2,10 +2,8 @@ package test
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -79,8 +77,8 @@ var deadly = []accident{
 func (r *replica) store() string { return filepath.Join(r.data, "raft", "raft.db") }
 
 // TestFaultsEndTheLeaderAndNotTheCluster lets each fault happen to the leader of three
-// while clients submit: its probe fails, its process says why in one line and exits 70,
-// the other two go on, and nothing acknowledged is lost.
+// while clients submit: its process says why in one line and exits 70, the other two go
+// on, and nothing acknowledged is lost. The timed tests assert how soon.
 func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
 	t.Parallel()
 	for _, fault := range deadly {
@@ -94,18 +92,17 @@ func TestFaultsEndTheLeaderAndNotTheCluster(t *testing.T) {
 			leader := c.leader()
 			acknowledged := c.submitSome("before", 20)
 
-			began := time.Now()
+			seen := leader.watchDeparture()
 			fault.happens(leader, disks[c.indexOf(leader)])
-			unready, noticed := leader.watchProbe(began)
 			acknowledged = append(acknowledged, c.submitSome("after", 20)...)
-			resumed := time.Since(began)
+			resumed := time.Since(seen.began)
 			stop := c.keepSubmittingOf(fault.scriptBytes())
 			code := leader.wait(hangTimeout)
 			acknowledged = append(acknowledged, stop()...)
 			if code != core.ExitCoreDied {
 				t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 			}
-			outcomes.record(t, outcomes.leading, fault.name, outcome{<-unready, <-noticed, resumed, leader.saysOnce(fault.says)})
+			outcomes.record(t, outcomes.leading, fault.name, seen.outcome(resumed, leader.saysOnce(fault.says)))
 			c.checkQueued(acknowledged)
 		})
 	}
@@ -123,16 +120,15 @@ func TestFaultsEndASingleController(t *testing.T) {
 			t.Cleanup(d.thaw) // before the process is waited for
 			r := c.replicas[0]
 			acknowledged := c.submitSome("before", 20)
-			began := time.Now()
+			seen := r.watchDeparture()
 			fault.happens(r, d)
-			unready, noticed := r.watchProbe(began)
 			stop := c.keepSubmittingOf(fault.scriptBytes())
 			code := r.wait(hangTimeout)
 			acknowledged = append(acknowledged, stop()...)
 			if code != core.ExitCoreDied {
 				t.Errorf("the process exited %d, want %d", code, core.ExitCoreDied)
 			}
-			outcomes.record(t, outcomes.alone, fault.name, outcome{unready: <-unready, gone: <-noticed, line: r.saysOnce(fault.says)})
+			outcomes.record(t, outcomes.alone, fault.name, seen.outcome(0, r.saysOnce(fault.says)))
 			if fault.repair == nil {
 				return
 			}
@@ -365,24 +361,6 @@ func (c *cluster) checkQueued(ids []core.JobID) {
 	}
 }
 
-// watchProbe tells how long after began the probe no longer answered 200, and how long
-// after it the process was gone.
-func (r *replica) watchProbe(began time.Time) (unready, gone <-chan time.Duration) {
-	first, last := make(chan time.Duration, 1), make(chan time.Duration, 1)
-	done := r.done
-	go func() {
-		for probe("http://"+r.probes+"/readyz") == http.StatusOK {
-			<-time.After(5 * time.Millisecond)
-		}
-		first <- time.Since(began)
-	}()
-	go func() {
-		<-done
-		last <- time.Since(began)
-	}()
-	return first, last
-}
-
 // saysOnce makes sure that there is one line at error level, with a text, and returns it.
 func (r *replica) saysOnce(text string) string {
 	r.t.Helper()
@@ -393,14 +371,11 @@ func (r *replica) saysOnce(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-var libraryLine = regexp.MustCompile(`consensus\.(raft|transport|snapshot): `)
-
-// errorLines returns what the process said at error level, but for the Raft library's
-// complaints about its peers and its snapshots.
+// errorLines returns what the process said at error level.
 func errorLines(r *replica) []string {
 	var lines []string
 	for line := range strings.SplitSeq(r.log.String(), "\n") {
-		if strings.Contains(line, "[ERROR]") && !libraryLine.MatchString(line) {
+		if strings.Contains(line, "[ERROR]") {
 			lines = append(lines, line)
 		}
 	}

@@ -11,6 +11,9 @@ import (
 // rowel is the binary under test.
 var rowel string
 
+// binaryEnv names a binary to test in place of this source tree's.
+const binaryEnv = "ROWEL_TEST_BINARY"
+
 func TestMain(m *testing.M) {
 	if times := os.Getenv(askerEnv); times != "" {
 		if err := ask(os.Args[1], times); err != nil {
@@ -19,10 +22,12 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	var err error
-	if rowel, err = testenv.BuildBinary(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+	if rowel = os.Getenv(binaryEnv); rowel == "" {
+		var err error
+		if rowel, err = testenv.BuildBinary(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
 	}
 	m.Run()
 }

@@ -1,9 +1,7 @@
 package test
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -15,8 +13,8 @@ import (
 )
 
 // TestFaultyPolicyNeverStopsAJob gives a controller policies that panic, never answer,
-// or propose what cannot be. Each job still runs, placed by the embedded policy, the probes
-// answer throughout, and status names the culprit.
+// or propose what cannot be. Each job still runs, placed by the embedded policy, and status
+// names the culprit.
 func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []string{"trap", "loop", "lie"} {
@@ -26,7 +24,6 @@ func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
 			// Fuel ends the loop: a short deadline would also hit the module's start and the fallback on a busy machine.
 			c := newCluster(t, 1, fmt.Sprintf("plugins {\n  policy = %q\n  fuel = 300\n}\n", wasm))
 			c.addAgent("n1", 2)
-			probed := c.replicas[0].probed(t)
 			for range 5 {
 				job := c.finish(c.submit(c.script("survivor", "exit 4"))[0], hangTimeout)
 				if job.State != core.JobFailed || job.ExitCode != 4 {
@@ -35,9 +32,6 @@ func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
 				if !strings.HasPrefix(job.PlacedBy().Policy, "backfill@") {
 					t.Errorf("the job was placed by %q, want the embedded backfill", job.PlacedBy().Policy)
 				}
-			}
-			if probes := probed(); probes == 0 {
-				t.Error("no probe was answered meanwhile")
 			}
 			status, err := c.client.Status(t.Context())
 			if err != nil {
@@ -51,40 +45,34 @@ func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
 	}
 }
 
-// patientProbe returns the answer of a probe, or the error.
-func patientProbe(url string) string {
-	response, err := (&http.Client{Timeout: time.Minute}).Get(url)
-	if err != nil {
-		return err.Error()
-	}
-	defer response.Body.Close()
-	body, _ := io.ReadAll(response.Body) // a part is no valid answer either
-	return strings.TrimSpace(string(body))
-}
-
-// probed polls /readyz until stop is called, which returns the number of answers. Any answer but ok fails the test,
-// except stalled: a busy disk causes that.
-func (r *replica) probed(t *testing.T) (stop func() int) {
-	t.Helper()
-	ctx, cancel := context.WithCancel(t.Context())
-	answers := make(chan int, 1)
-	go func() {
-		count := 0
-		for ; ctx.Err() == nil; count++ {
-			if word := patientProbe("http://" + r.probes + "/readyz"); word != "ok" && word != "stalled" {
-				t.Errorf("probe %d answered %q", count, word)
-				break
-			}
+// TestTimedFaultyPolicyStallsNoCommit submits and polls /readyz while a policy fails until its circuit breaker opens.
+// The policy that loops takes longer over each call than a commit may.
+func TestTimedFaultyPolicyStallsNoCommit(t *testing.T) {
+	for _, policy := range []string{"trap", "loop", "lie"} {
+		t.Run(policy, func(t *testing.T) {
+			c := newTimedCluster(t, 1, "", fmt.Sprintf("plugins {\n  policy = %q\n  deadline = %q\n  strikes = 2\n}\n",
+				buildPolicy(t, policy), 2*stallNotice))
+			c.addAgent("n1", 2)
+			r := c.replicas[0]
+			seen := r.watchDeparture()
+			eventually(t, hangTimeout, "the circuit breaker opens", func() bool {
+				began := time.Now()
+				c.submit(c.script("meanwhile", ""))
+				if took := time.Since(began); took > stallNotice {
+					t.Fatalf("a commit stalled for %v", took)
+				}
+				if code, word := r.readyz(t.Context()); code != http.StatusOK {
+					t.Fatalf("/readyz answered %d %s", code, word)
+				}
+				status, err := c.client.Status(t.Context())
+				return err == nil && status.GetPolicy().GetName() == policy && status.GetPolicy().GetCircuitOpen()
+			})
 			select {
-			case <-ctx.Done():
-			case <-time.After(20 * time.Millisecond):
+			case <-seen.polled:
+				t.Errorf("the controller left service: %s", seen.word)
+			default:
 			}
-		}
-		answers <- count
-	}()
-	return func() int {
-		cancel()
-		return <-answers
+		})
 	}
 }
 

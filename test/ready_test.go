@@ -3,7 +3,6 @@ package test
 import (
 	"context"
 	"net/http"
-	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -14,10 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 )
 
-// readiness follows what a load balancer sees of every controller. The one that was taken away counts as unready if it
-// does not answer within a fifth of a second. The others get five more attempts, because the machine may have paused.
+// readiness follows what a load balancer sees of every controller. One that does not answer within a fifth of a second
+// counts as unready.
 type readiness struct {
-	lost   atomic.Pointer[replica]
 	ready  []atomic.Bool
 	fewest atomic.Int32 // controllers that were ready at once
 	group  sync.WaitGroup
@@ -32,15 +30,9 @@ func (c *cluster) watchReadiness(ctx context.Context) *readiness {
 	}
 	for i, replica := range c.replicas {
 		r.group.Go(func() {
-			client, timeouts := http.Client{Timeout: 200 * time.Millisecond}, 0
+			client := http.Client{Timeout: 200 * time.Millisecond}
 			for waitFor(ctx, 5*time.Millisecond) {
 				response, err := client.Get("http://" + replica.probes + "/readyz")
-				if os.IsTimeout(err) && r.lost.Load() != replica && timeouts < 5 {
-					timeouts++
-					continue
-				} else if err == nil {
-					timeouts = 0
-				}
 				r.ready[i].Store(err == nil && response.StatusCode == http.StatusOK)
 				if err == nil {
 					response.Body.Close()
@@ -64,31 +56,25 @@ func (r *readiness) count() {
 	}
 }
 
-// TestSomeControllerStaysReadyWhenTheLeaderIsLost takes the leader away in each way and
+// TestTimedSomeControllerStaysReady takes the leader away in each way and
 // brings it back: whoever sends requests to ready controllers always has one, and every
 // request is answered.
-func TestSomeControllerStaysReadyWhenTheLeaderIsLost(t *testing.T) {
-	signal := func(r *replica, s syscall.Signal) {
-		if err := syscall.Kill(r.daemon(), s); err != nil {
-			t.Fatal(err)
-		}
-	}
+func TestTimedSomeControllerStaysReady(t *testing.T) {
 	ways := map[string]struct{ lose, restore func(*replica) }{
 		"kill -9": {func(r *replica) { r.kill() }, func(r *replica) { r.start() }},
 		"SIGTERM": {func(r *replica) { r.stop() }, func(r *replica) { r.start() }},
-		"SIGSTOP": {func(r *replica) { signal(r, syscall.SIGSTOP) }, func(r *replica) { signal(r, syscall.SIGCONT) }},
+		"SIGSTOP": {func(r *replica) { r.signal(syscall.SIGSTOP) }, func(r *replica) { r.signal(syscall.SIGCONT) }},
 	}
 	for name, way := range ways {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, 3, "")
+			c := newTimedCluster(t, 3, "", "")
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			seen := c.watchReadiness(ctx)
-			for range 3 {
+			for range 2 {
 				old := c.leader()
-				seen.lost.Store(old)
 				way.lose(old)
-				eventually(t, 15*time.Second, "another controller leads", func() bool {
+				eventually(t, leaderLoss+leaderGrace, "another controller leads", func() bool {
 					for _, r := range c.replicas {
 						if r != old && r.leads() {
 							return true
