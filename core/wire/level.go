@@ -13,7 +13,7 @@ import (
 
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
-// levels/LEVEL.txt (go test ./core/wire -freeze), and the level after it begins.
+// levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
 const FeatureLevel = 4
 
 //go:embed levels/1.txt

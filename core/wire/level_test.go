@@ -45,11 +45,19 @@ func parts() []string {
 }
 
 func TestEveryReleasedLevelHasItsList(t *testing.T) {
-	if *freeze {
-		if err := os.WriteFile(fmt.Sprintf("levels/%d.txt", FeatureLevel), []byte(strings.Join(parts(), "\n")+"\n"), 0o644); err != nil {
+	path := fmt.Sprintf("levels/%d.txt", FeatureLevel)
+	frozen, err := os.ReadFile(path)
+	if err != nil && *freeze {
+		if err := os.WriteFile(path, []byte(strings.Join(parts(), "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		t.Logf("levels/%d.txt is written: embed it in level.go, and raise FeatureLevel", FeatureLevel)
+	}
+	if err == nil {
+		for _, name := range parts() {
+			if !slices.Contains(strings.Split(string(frozen), "\n"), name) {
+				t.Errorf("%s is new, but level %d is released: raise FeatureLevel, and embed %s in level.go", name, FeatureLevel, path)
+			}
+		}
 	}
 	if len(released()) != FeatureLevel-1 {
 		t.Errorf("%d lists for feature level %d", len(released()), FeatureLevel)

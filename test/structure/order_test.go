@@ -76,17 +76,22 @@ func mapRanges(t *testing.T, places *token.FileSet, files []*ast.File, exports m
 // parse reads the files of a directory that are no tests.
 func parse(t *testing.T, directory string) ([]*ast.File, *token.FileSet) {
 	t.Helper()
+	places := token.NewFileSet()
+	return parseInto(t, places, directory), places
+}
+
+func parseInto(t *testing.T, places *token.FileSet, directory string) []*ast.File {
+	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(directory, "*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var files []*ast.File
-	places := token.NewFileSet()
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}
-		file, err := parser.ParseFile(places, path, nil, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(places, path, nil, parser.SkipObjectResolution|parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +100,7 @@ func parse(t *testing.T, directory string) ([]*ast.File, *token.FileSet) {
 	if len(files) == 0 {
 		t.Fatalf("no source in %s", directory)
 	}
-	return files, places
+	return files
 }
 
 // exportsOf asks the go command for the compiled types of all that a package imports.
