@@ -1,12 +1,14 @@
 package command
 
 import (
+	"cmp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/abbrev"
 )
 
 // Line is a command line parsed by the rules of getopt_long: options may follow arguments and be written as "-n4",
@@ -110,7 +112,7 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	name, value, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
 	flag := findFlag(flags, name)
 	single := !strings.HasPrefix(word, "--")
-	if flag == nil && !single && name != "help" { // --help never abbreviates another flag
+	if !single && name != "help" { // --help never abbreviates another flag
 		var err error
 		if flag, err = l.findByPrefix(flags, name); err != nil {
 			return nil, err
@@ -165,16 +167,17 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	return rest, nil
 }
 
-// RetryTimeoutAlias is a flag name that cannot be abbreviated, so that --re still means --reason or --requeue.
-const RetryTimeoutAlias = "retry-timeout"
-
-// findByPrefix returns the flag whose long name starts with name, or nil. An ambiguous prefix is an error.
+// findByPrefix returns the flag that name selected in a release, or else the one with that name, or else the one whose
+// long name starts with it, or nil. An ambiguous prefix is an error.
 func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
+	if flag := cmp.Or(findFlag(flags, abbrev.Option(l.flagOwner(), name)), findFlag(flags, name)); flag != nil {
+		return flag, nil
+	}
 	var names []string
 	var owners []cli.Flag
 	for _, f := range flags {
 		for _, n := range f.Names() {
-			if len(n) > 1 && (n != RetryTimeoutAlias || name == n) {
+			if len(n) > 1 {
 				names, owners = append(names, n), append(owners, f)
 			}
 		}
@@ -208,6 +211,15 @@ func (l *Line) name() string {
 		name += " " + c.Name
 	}
 	return name
+}
+
+// flagOwner returns the name of the command whose flags are being parsed. Before the last word of a command, they are
+// the program's.
+func (l *Line) flagOwner() string {
+	if len(l.Path) > 0 && l.Path[len(l.Path)-1].Subcommands != nil {
+		return "rowel"
+	}
+	return l.name()
 }
 
 // errorPrefix returns the prefix of error messages, such as "node drain: ", or "" without a command.

@@ -23,7 +23,7 @@ func AddressFlag() cli.Flag {
 func PatienceFlag() cli.Flag {
 	return &cli.DurationFlag{
 		Name:    "patience",
-		Aliases: []string{command.RetryTimeoutAlias},
+		Aliases: []string{"retry-timeout"},
 		Value:   api.DefaultRetryTimeout,
 		Usage: "`TIME` how long to retry while no controller can serve the request " +
 			"(default: 15s); also --retry-timeout",
