@@ -165,7 +165,7 @@ lint: ## run gofumpt, go vet and staticcheck
 
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
 .PHONY: compat
-compat: plugins ## check compatibility with the last release; needs the git history
+compat: plugins ## check compatibility with every release; needs the git history
 	CI=true go test -tags compat -count=1 -parallel 4 -timeout $(TESTLIMIT) $(TESTFLAGS) ./test/compat -buf $(BUF)
 
 # The database comes as a Go module too, so that whoever can build Rowel can ask it. Much of what it knows is about Go itself: what

@@ -17,7 +17,11 @@ import (
 func TestStepsWorkThroughoutAnUpgrade(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	released := testenv.ReleaseBinary(t)
+	testenv.EachRelease(t, testStepsDuringUpgrade)
+}
+
+func testStepsDuringUpgrade(t *testing.T, release testenv.Version) {
+	released := release.Binary(t)
 	c := &cluster{t: t, dir: t.TempDir(), binary: released}
 	c.form(1, "", "")
 	daemons := []*process{c.replicas[0].process, c.addAgent("n1", 4), c.addAgent("n2", 4)}

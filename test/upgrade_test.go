@@ -48,11 +48,15 @@ func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
 	}
 }
 
-// TestClusterIsUpgradedWhileItWorks does what docs/upgrading.md says, with the version that was released last: the controllers one after
-// the other, the leader last, then the agent, whose job runs on.
+// TestClusterIsUpgradedWhileItWorks does what docs/upgrading.md says, starting from each release: the controllers one
+// after the other, the leader last, then the agent, whose job runs on.
 func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 	t.Parallel()
-	c := &cluster{t: t, dir: t.TempDir(), binary: testenv.ReleaseBinary(t)}
+	testenv.EachRelease(t, testRollingUpgrade)
+}
+
+func testRollingUpgrade(t *testing.T, release testenv.Version) {
+	c := &cluster{t: t, dir: t.TempDir(), binary: release.Binary(t)}
 	c.form(3, "", "")
 	agent := c.addAgent("n1", 4)
 	long := c.submit(c.script("long", "touch began; until test -e go; do sleep 0.1; done; exit 3"))[0]
@@ -82,7 +86,7 @@ func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
 		works()
 	}
 	eventually(t, hangTimeout, "the cluster uses what is new", func() bool {
-		return slices.ContainsFunc(c.replicas, func(r *replica) bool {
+		return release.Level == wire.FeatureLevel || slices.ContainsFunc(c.replicas, func(r *replica) bool {
 			return strings.Contains(r.log.String(), "feature level raised")
 		})
 	})

@@ -1,5 +1,3 @@
-//go:build compat
-
 package compat
 
 import (
@@ -19,10 +17,13 @@ import (
 
 // cluster is one controller and one agent in a temporary directory.
 type cluster struct {
-	t      *testing.T
-	dir    string
-	binary string // runs the daemons and commands started from now on
+	t        *testing.T
+	dir      string
+	logStore string
+	binary   string // runs the daemons and commands started from now on
 }
+
+var logStores = []string{"bbolt", "raft-wal"}
 
 const controllerConfig = `
 name     = "ctl-1"
@@ -30,11 +31,12 @@ data_dir = %q
 api     { listen = "127.0.0.1:0" }
 probes  { enabled = false }
 metrics { enabled = false }
-jobs    { retention = "1s" }
+jobs    { retention = %q }
 raft {
   listen    = "127.0.0.1:0"
   log_store = %q
 }
+%s
 `
 
 const agentConfig = `
@@ -53,10 +55,15 @@ func newCluster(t *testing.T, binary, logStore string) *cluster {
 	dir, err := os.MkdirTemp("", "compat") // t.TempDir is too long for socket paths
 	check(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	c := &cluster{t: t, dir: dir, binary: binary}
-	writeFile(t, dir, "controller.hcl", fmt.Sprintf(controllerConfig, filepath.Join(dir, "controller"), logStore))
+	c := &cluster{t: t, dir: dir, logStore: logStore, binary: binary}
+	c.configure("1s", "")
 	writeFile(t, dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(dir, "agent"), c.address()))
 	return c
+}
+
+// configure sets the retention of finished jobs, and further blocks, for the next start of the controller.
+func (c *cluster) configure(retention, blocks string) {
+	writeFile(c.t, c.dir, "controller.hcl", fmt.Sprintf(controllerConfig, filepath.Join(c.dir, "controller"), retention, c.logStore, blocks))
 }
 
 func (c *cluster) address() string { return "unix:" + filepath.Join(c.dir, "controller", "rowel.sock") }
@@ -64,7 +71,7 @@ func (c *cluster) address() string { return "unix:" + filepath.Join(c.dir, "cont
 func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, c.binary, args...)
 	command.Dir = c.dir
-	command.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + c.dir, "ROWEL_ADDR=" + c.address()}
+	command.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "TZ=UTC", "HOME=" + c.dir, "ROWEL_ADDR=" + c.address()}
 	return command
 }
 
@@ -128,17 +135,17 @@ func (c *cluster) submit(line string, options ...string) string {
 }
 
 // activateReleased builds a shipped plugin from the release's source and SDK, then installs and activates it.
-func (c *cluster) activateReleased(name, config string, options ...string) {
+func (c *cluster) activateReleased(release testenv.Version, name, config string, options ...string) {
 	c.t.Helper()
-	file := releasedPlugin(c.t, name)
+	file := releasedPlugin(c.t, release, name)
 	ref := regexp.MustCompile(name + `@\d+\.\d+\.\d+`).FindString(c.rowel("plugin", "install", file))
 	configFile := writeFile(c.t, c.dir, name+".json", config)
 	c.rowel(append([]string{"plugin", "activate", ref, "--config", configFile}, options...)...)
 }
 
-func releasedPlugin(t *testing.T, name string) string {
+func releasedPlugin(t *testing.T, release testenv.Version, name string) string {
 	t.Helper()
-	tree, target := testenv.ReleaseTree(t), "bin/plugins/"+name+".wasm"
+	tree, target := release.Tree(t), "bin/plugins/"+name+".wasm"
 	unlock, err := testenv.Lock(filepath.Join(tree, target))
 	check(t, err)
 	defer unlock()

@@ -3,12 +3,9 @@
 package compat
 
 import (
-	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -30,20 +27,22 @@ licenses = "matlab:2"
 // The rolling upgrade of a live cluster is in test/upgrade_test.go.
 func TestDataOfTheRelease(t *testing.T) {
 	t.Parallel()
-	for _, logStore := range []string{"bbolt", "raft-wal"} {
-		t.Run(logStore, func(t *testing.T) {
-			t.Parallel()
-			testUpgrade(t, newCluster(t, testenv.ReleaseBinary(t), logStore))
-		})
-	}
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		for _, logStore := range logStores {
+			t.Run(logStore, func(t *testing.T) {
+				t.Parallel()
+				testUpgrade(t, release, newCluster(t, release.Binary(t), logStore))
+			})
+		}
+	})
 }
 
-func testUpgrade(t *testing.T, c *cluster) {
+func testUpgrade(t *testing.T, release testenv.Version, c *cluster) {
 	killController, killAgent := c.start("controller"), c.start("agent")
 	c.await("n1", "nodes")
 	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec))
 	finished := c.submit("true", "--wait", "--comment=only in the history")
-	c.activateReleased("require-account", `{"default": "physics"}`)
+	c.activateReleased(release, "require-account", `{"default": "physics"}`)
 	c.await(`^$`, "squeue", "--noheader", "--states=all")
 
 	inSnapshot := c.submit("echo element $SLURM_ARRAY_TASK_ID", "--hold", "--array=1-2", "--qos=short", "--licenses=matlab")
@@ -83,49 +82,4 @@ func testUpgrade(t *testing.T, c *cluster) {
 
 	c.rowel("snapshot", "restore", "backup.snap")
 	c.await(`^`+inSnapshot+`_\[1-2\] PENDING\n$`, "squeue", "--noheader", "--format=%i %T")
-}
-
-// readJSON returns the decoded JSON output of each command line.
-func (c *cluster) readJSON(lines []string) map[string]any {
-	c.t.Helper()
-	outputs := map[string]any{}
-	for _, line := range lines {
-		var values []any // some commands print one per line
-		for decoder := json.NewDecoder(strings.NewReader(c.rowel(strings.Fields(line + " --json")...))); decoder.More(); {
-			var value any
-			check(c.t, decoder.Decode(&value))
-			values = append(values, value)
-		}
-		outputs[line] = values
-	}
-	return outputs
-}
-
-// compareJSON reports the released values that are missing or different. Objects may gain fields.
-func compareJSON(t *testing.T, path string, released, current any) {
-	t.Helper()
-	switch want := released.(type) {
-	case map[string]any:
-		got, _ := current.(map[string]any)
-		for key := range want {
-			if value, found := got[key]; !found {
-				t.Errorf("%s/%s is missing", path, key)
-			} else if key != "elapsed_seconds" {
-				compareJSON(t, path+"/"+key, want[key], value)
-			}
-		}
-	case []any:
-		got, _ := current.([]any)
-		if len(got) != len(want) {
-			t.Errorf("%s is %v, was %v", path, current, released)
-			return
-		}
-		for i := range want {
-			compareJSON(t, fmt.Sprint(path, "/", i), want[i], got[i])
-		}
-	default:
-		if current != released {
-			t.Errorf("%s is %v, was %v", path, current, released)
-		}
-	}
 }

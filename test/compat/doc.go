@@ -1,6 +1,6 @@
-// Package compat checks this source tree against the last release (testenv.Release): the Go API, the protobuf schema,
-// commands and flags, configuration keys, metrics, plugins and stored data.
+// Package compat checks this source tree against every release (testenv.Releases): the Go API, the protobuf schema,
+// commands, flags and their abbreviations, configuration keys, metrics, plugins and stored data.
 //
-// Its tests have the build tag "compat" and need the git history. Run them with `make compat`. They derive their
-// expectations from the release itself, so there are no golden files to update.
+// Most tests have the build tag "compat" and derive their expectations from the releases in the git history. Run them
+// with `make compat`. TestFixtures needs no history: it opens the files in testdata that each release's binary wrote.
 package compat

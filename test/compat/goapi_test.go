@@ -34,11 +34,12 @@ func TestGoAPI(t *testing.T) {
 		{"SDK for WebAssembly", []string{"sdk"}, []string{"GOOS=wasip1", "GOARCH=wasm"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			released := loadAPI(t, testenv.ReleaseTree(t), tc.dirs, tc.env...)
 			current := loadAPI(t, sourceTree(t), tc.dirs, tc.env...)
-			for _, change := range incompatibleChanges(released, current) {
-				if !allowedChanges.MatchString(change) {
-					t.Error(change)
+			for _, release := range testenv.Releases() { // in sequence, so that shared packages are compiled once
+				for _, change := range incompatibleChanges(loadAPI(t, release.Tree(t), tc.dirs, tc.env...), current) {
+					if !allowedChanges.MatchString(change) {
+						t.Errorf("since %s: %s", release.Name, change)
+					}
 				}
 			}
 		})

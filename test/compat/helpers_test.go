@@ -1,8 +1,7 @@
-//go:build compat
-
 package compat
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/rowelhq/rowel/test/testenv"
 )
+
+var update = flag.Bool("update", false, "add the fixtures and the abbreviations of a new release")
 
 func check(t *testing.T, err error) {
 	t.Helper()

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -22,6 +23,8 @@ import (
 type inventory struct {
 	Commands map[string][]option // by path, once for each alias: "rowel node drain"
 	Keys     []string            // of the configuration and the specification
+
+	Meanings map[string]map[string]string // by command or "#SBATCH", then by the word after "--": the option's name
 }
 
 type option struct {
@@ -30,14 +33,35 @@ type option struct {
 	Type       string // in Go
 }
 
-func loadInventory(t *testing.T, tree, name string) (v inventory) {
+// inventories caches a func() (inventory, error) for each version.
+var inventories sync.Map
+
+// loadInventory builds and runs the inventory program of a version, once.
+func loadInventory(t *testing.T, tree, version string) inventory {
 	t.Helper()
 	root := sourceTree(t)
-	overlay := writeFile(t, t.TempDir(), "overlay.json", fmt.Sprintf(`{"Replace": {"cmd/rowel/compat.go": %q}}`,
-		filepath.Join(root, "test/compat/testdata/inventory.go")))
-	binary := filepath.Join(root, "bin", "test", name)
-	run(t, tree, "go", "build", "-buildvcs=false", "-ldflags=-s", "-overlay", overlay, "-o", binary, "./cmd/rowel")
-	check(t, json.Unmarshal([]byte(run(t, tree, binary)), &v))
+	parser := filepath.Join(root, "test/compat/testdata/parse-"+version+".go")
+	if _, err := os.Stat(parser); err != nil {
+		parser = filepath.Join(root, "test/compat/testdata/parse.go")
+	}
+	overlay := writeFile(t, t.TempDir(), "overlay.json", fmt.Sprintf(
+		`{"Replace": {"cmd/rowel/compat.go": %q, "cmd/rowel/compat_parse.go": %q}}`,
+		filepath.Join(root, "test/compat/testdata/inventory.go"), parser))
+	load, _ := inventories.LoadOrStore(version, sync.OnceValues(func() (v inventory, err error) {
+		binary := filepath.Join(root, "bin", "test", "inventory-"+version)
+		build := exec.Command("go", "build", "-C", tree, "-buildvcs=false", "-ldflags=-s", "-overlay", overlay, "-o", binary, "./cmd/rowel")
+		if _, err := output(build); err != nil {
+			return v, err
+		}
+		text, err := output(exec.Command(binary))
+		if err != nil {
+			return v, err
+		}
+		err = json.Unmarshal([]byte(text), &v)
+		return v, err
+	}))
+	v, err := load.(func() (inventory, error))()
+	check(t, err)
 	return v
 }
 
@@ -57,8 +81,12 @@ func keeps(t *testing.T, kind string, released, current []string) {
 
 func TestCommandsFlagsAndKeys(t *testing.T) {
 	t.Parallel()
-	released := loadInventory(t, testenv.ReleaseTree(t), "inventory-released")
-	current := loadInventory(t, sourceTree(t), "inventory")
+	testenv.EachRelease(t, testCommandsFlagsAndKeys)
+}
+
+func testCommandsFlagsAndKeys(t *testing.T, release testenv.Version) {
+	released := loadInventory(t, release.Tree(t), release.Name)
+	current := loadInventory(t, sourceTree(t), "current")
 	keeps(t, "key", released.Keys, current.Keys)
 	keeps(t, "command", slices.Sorted(maps.Keys(released.Commands)), slices.Sorted(maps.Keys(current.Commands)))
 	for path, options := range released.Commands {
@@ -102,23 +130,27 @@ func parses(t *testing.T, path string, flags ...string) {
 
 func TestSlurmLinks(t *testing.T) {
 	t.Parallel()
-	links := func(binary string) []string {
+	links := func(t *testing.T, binary string) []string {
 		dir := t.TempDir()
 		run(t, dir, binary, "slurm-links", dir)
 		names, err := fs.Glob(os.DirFS(dir), "*")
 		check(t, err)
 		return names
 	}
-	keeps(t, "Slurm command", links(testenv.ReleaseBinary(t)), links(testenv.Binary(t)))
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		keeps(t, "Slurm command", links(t, release.Binary(t)), links(t, testenv.Binary(t)))
+	})
 }
 
-// In both versions, a test in core/controller compares docs/metrics.md with the metrics that are served.
+// In every version, a test in core/controller compares docs/metrics.md with the metrics that are served.
 func TestMetricNamesAndTypes(t *testing.T) {
 	t.Parallel()
-	metrics := func(tree string) []string {
+	metrics := func(t *testing.T, tree string) []string {
 		page, err := os.ReadFile(filepath.Join(tree, "docs", "metrics.md"))
 		check(t, err)
 		return regexp.MustCompile(`(?m)^\| rowel_[^|]+\| \w+`).FindAllString(string(page), -1)
 	}
-	keeps(t, "metric", metrics(testenv.ReleaseTree(t)), metrics(sourceTree(t)))
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		keeps(t, "metric", metrics(t, release.Tree(t)), metrics(t, sourceTree(t)))
+	})
 }

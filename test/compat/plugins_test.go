@@ -11,20 +11,24 @@ import (
 
 func TestPluginsOfTheReleasedSDK(t *testing.T) {
 	t.Parallel()
+	testenv.EachRelease(t, testPlugins)
+}
+
+func testPlugins(t *testing.T, release testenv.Version) {
 	c := newCluster(t, testenv.Binary(t), "bbolt")
 	c.start("controller")
 	c.start("agent")
 	c.await("n1", "nodes")
 
-	c.activateReleased("require-account", `{"help": "ask the help desk"}`)
+	c.activateReleased(release, "require-account", `{"help": "ask the help desk"}`)
 	if _, err := c.try("submit", "--wrap", "true"); err == nil || !strings.Contains(err.Error(), "ask the help desk") {
 		t.Errorf("a job without an account gives %v, want the admission plugin's message", err)
 	}
 
-	c.activateReleased("fifo", "{}")
+	c.activateReleased(release, "fifo", "{}")
 	job := c.submit("true", "--account=physics", "--wait")
 	c.await(`"policy": "fifo@`, "job", "show", job, "--json") // not the fallback policy
 
-	c.activateReleased("disk", `{"min_free_percent": 100}`, "--fail-after=1")
+	c.activateReleased(release, "disk", `{"min_free_percent": 100}`, "--fail-after=1")
 	c.await(`disk.*% .*free`, "node", "show", "n1")
 }

@@ -18,5 +18,9 @@ func TestProtobufSchema(t *testing.T) {
 		testenv.Missing(t, "the flag -buf, which make compat sets")
 	}
 	buf := "github.com/bufbuild/buf/cmd/buf@" + *bufVersion
-	run(t, sourceTree(t), "go", "run", buf, "breaking", "--against", testenv.ReleaseTree(t))
+	for _, release := range testenv.Releases() { // in sequence, so that buf is compiled once
+		t.Run(release.Name, func(t *testing.T) {
+			run(t, sourceTree(t), "go", "run", buf, "breaking", "--against", release.Tree(t))
+		})
+	}
 }

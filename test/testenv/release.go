@@ -7,8 +7,30 @@ import (
 	"testing"
 )
 
-// Release is the commit of the last release, 0.1.0.
-const Release = "bc0144384a278b0bfe2d71ef56424c2c2640550c"
+// Version is a released version of Rowel.
+type Version struct {
+	Name   string
+	Commit string
+	Level  int // feature level
+}
+
+// Releases returns every release, the oldest first. The compatibility and upgrade tests run against each.
+func Releases() []Version {
+	return []Version{
+		{"0.1.0", Release, 3},
+		{"0.2.0", "652c449b85086a505edf1d252088f79c00b2072c", 4},
+	}
+}
+
+// EachRelease runs a parallel subtest for every release.
+func EachRelease(t *testing.T, test func(*testing.T, Version)) {
+	for _, release := range Releases() {
+		t.Run(release.Name, func(t *testing.T) {
+			t.Parallel()
+			test(t, release)
+		})
+	}
+}
 
 // exportRelease is a shell script with the arguments commit and directory. The marker file is written last, so that
 // an interrupted export starts again.
@@ -22,37 +44,46 @@ make -s core/plugin/embedded/backfill.wasm
 go build -buildvcs=false -o bin/rowel ./cmd/rowel
 touch .complete`
 
-// ReleaseTree returns the source tree of the last release, ready to compile. It is exported from the git history once
-// and cached. Callers must not change its sources.
-func ReleaseTree(t testing.TB) string {
+// Tree returns the source tree of the release, ready to compile. It is exported from the git history once and cached.
+// Callers must not change its sources.
+func (v Version) Tree(t testing.TB) string {
 	t.Helper()
 	root, err := SourceDir()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if exec.Command("git", "-C", root, "cat-file", "-e", Release+"^{tree}").Run() != nil {
-		Missing(t, "a git clone with the history back to the last release, %.7s", Release)
+	if exec.Command("git", "-C", root, "cat-file", "-e", v.Commit+"^{tree}").Run() != nil {
+		Missing(t, "a git clone with the history back to release %s, %.7s", v.Name, v.Commit)
 	}
 	cache, err := CacheDir()
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree := filepath.Join(cache, "release-"+Release[:7])
+	tree := filepath.Join(cache, "release-"+v.Commit[:7])
 	unlock, err := Lock(tree)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unlock()
-	export := exec.Command("sh", "-c", exportRelease, "sh", Release, tree)
+	export := exec.Command("sh", "-c", exportRelease, "sh", v.Commit, tree)
 	export.Dir, export.Env = root, append(os.Environ(), "MAKEFLAGS=")
 	if out, err := export.CombinedOutput(); err != nil {
-		t.Fatalf("build the last release: %v\n%s", err, out)
+		t.Fatalf("build release %s: %v\n%s", v.Name, err, out)
 	}
 	return tree
 }
 
-// ReleaseBinary returns the rowel binary of the last release.
-func ReleaseBinary(t testing.TB) string {
+// Binary returns the rowel binary of the release.
+func (v Version) Binary(t testing.TB) string {
 	t.Helper()
-	return filepath.Join(ReleaseTree(t), "bin", "rowel")
+	return filepath.Join(v.Tree(t), "bin", "rowel")
 }
+
+// Release is the commit of the first release, 0.1.0.
+const Release = "bc0144384a278b0bfe2d71ef56424c2c2640550c"
+
+// ReleaseTree is the Tree of the first release.
+func ReleaseTree(t testing.TB) string { return Releases()[0].Tree(t) }
+
+// ReleaseBinary is the Binary of the first release.
+func ReleaseBinary(t testing.TB) string { return Releases()[0].Binary(t) }

@@ -1,0 +1,128 @@
+package compat
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/history/postgres/postgrestest"
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// fixtureSpec has no time limit in its default partition, because a fixture's running job grows old.
+const fixtureSpec = `
+partition "batch" {
+  default = true
+  nodes   = "n1"
+}
+qos "short" {
+  priority = 5
+}
+licenses = "matlab:2"
+`
+
+const fixtureTLS = `
+tls {
+  ca   = "tls/ca.pem"
+  cert = "tls/ctl-1.pem"
+  key  = "tls/ctl-1.key"
+}
+`
+
+// record runs a release's controller and agent, kills them, and packs their files. The commands whose output it keeps
+// must print the same on any machine, for any user and at any later time.
+func record(t *testing.T, release testenv.Version, logStore, archive string) {
+	db := postgrestest.New(t)
+	c := newCluster(t, release.Binary(t), logStore)
+	check(t, os.Symlink(c.binary, filepath.Join(c.dir, "rowel")))
+	c.rowel("tls", "init", "rowel") // tokens require TLS; the keys are not packed
+	c.rowel("tls", "issue", "controller", "ctl-1")
+	c.configure("1s", archiveBlock(db)+fixtureTLS)
+	killController, killAgent := c.start("controller"), c.start("agent")
+	c.await("n1", "nodes")
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", fixtureSpec))
+	c.rowel("token", "create", "grafana", "--role=viewer")
+	c.recordPolicy(release)
+
+	var f fixture
+	f.Spooled = strings.TrimSpace(c.rowel("run", "sh", "-c", "echo $SLURM_JOB_ID")) // its output stays in the spool
+	f.Finished = c.submit("./rowel run --job-name=early true", "--wait", "--comment=only in the history")
+	steps := "sacct -P --format=jobid,jobname,state --jobs " + f.Finished
+	reads := []string{"history --jobs " + f.Finished, "partition show batch", "plugin history", "audit"}
+	if release.Level >= 4 {
+		c.await("early", strings.Fields(steps+" --archive")...)
+		c.rowel("plugin", "data", "put", "carbon", writeFile(t, c.dir, "carbon", "212\n"))
+		c.rowel("tls", "revoke", "--serial=52:9f:04:c1", "--reason=lost")
+		reads = append(reads, "tls revoked", "plugin data list", "plugin state show strict-c")
+	}
+	c.await("COMPLETED", strings.Fields(steps+" --archive")...)
+	c.await(`^$`, "squeue", "--noheader", "--states=all")
+	_, _ = c.try("plugin", "remove", "strict-c@1.0.0")
+	c.await("deactivate it first", "audit", "--json") // a stored error text
+
+	f.Held = c.submit("echo element $SLURM_ARRAY_TASK_ID", "--hold", "--array=1-2", "--qos=short", "--licenses=matlab")
+	c.rowel("snapshot", "save", "backup.snap")
+	c.await("SnapshotService.Save", "audit", "--json")
+	inLog := c.submit("true", "--hold", "--dependency=afterok:"+f.Held, "--time=5", "--mem=10M")
+	lock := writeFile(t, c.dir, "lock", "")
+	running := c.submit(`./rowel run --job-name=late sh -c 'echo started; while test -e lock; do sleep 0.2; done'; exit 4`)
+	c.await("started", "logs", running)
+
+	f.Spec = c.rowel("export")
+	f.Live = c.readJSON(append(reads, "job show "+f.Held, "job show "+inLog, "job show "+running))
+	f.Archived = c.readJSON([]string{"history --archive --jobs " + f.Finished})
+	killAgent()
+	killController()
+	check(t, os.Remove(lock))
+	f.Unreported = awaitResult(t, spool.At(c.spoolDir()), running)
+	f.Store = c.readJSON([]string{"raft inspect controller", "snapshot inspect backup.snap"})
+
+	dump := run(t, c.dir, testenv.Program(t, "pg_dump", "postgresql"), "--inserts", "--no-owner", db.DSN())
+	writeFile(t, c.dir, "archive.sql", regexp.MustCompile(`(?m)^(\\|SET ).*\n`).ReplaceAllString(dump, "")) // these depend on its version
+	text, err := json.MarshalIndent(f, "", "  ")
+	check(t, err)
+	writeFile(t, c.dir, "fixture.json", string(text))
+	run(t, c.dir, "tar", "--sparse", "--exclude=links/key", "--exclude=links/port", "-czf", archive,
+		"fixture.json", "controller", "agent", "backup.snap", "policy.wasm", "cycles.bin", "archive.sql")
+}
+
+// recordPolicy activates the release's example in C, which is small, and records some of its calls.
+func (c *cluster) recordPolicy(release testenv.Version) {
+	sdk := filepath.Join(release.Tree(c.t), "sdk", "c")
+	text, err := os.ReadFile(filepath.Join(sdk, "strict.c"))
+	check(c.t, err)
+	source := string(text)
+	if release.Level >= 4 {
+		source = strings.NewReplacer(`[\"jobs\"]`, `[\"jobs\",\"state\"]`,
+			"rowel_plan_begin();", `rowel_plan_begin(); rowel_state_set("key", 3, "value", 5);`).Replace(source)
+	}
+	run(c.t, c.dir, testenv.Program(c.t, "clang", "clang"), "--target=wasm32-wasi", "-O2", "-mexec-model=reactor", "-Wl,--strip-all",
+		"-I", sdk, "-o", "policy.wasm", writeFile(c.t, c.dir, "policy.c", source))
+	c.rowel("plugin", "install", "policy.wasm")
+	c.rowel("plugin", "activate", "strict-c@1.0.0")
+	recorder := c.command(c.t.Context(), "plugin", "record", "cycles.bin", "--duration=5s")
+	check(c.t, recorder.Start())
+	for start := time.Now(); time.Since(start) < 5*time.Second; time.Sleep(time.Second) {
+		c.submit("true", "--wait")
+	}
+	check(c.t, recorder.Wait())
+	c.await(`[1-9]\d* (calls|cycles)`, "plugin", "replay", "policy.wasm", "cycles.bin")
+}
+
+// awaitResult waits until the shim of a job has written its end.
+func awaitResult(t *testing.T, s *spool.Spool, job string) spool.Attempt {
+	attempt, err := spool.ParseAttempt(job + ".1")
+	check(t, err)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		if r, err := s.Read(attempt); err == nil && r.End != nil {
+			return attempt
+		} else if time.Now().After(deadline) {
+			t.Fatalf("job %s has no result in the spool: %v", job, err)
+		}
+	}
+}

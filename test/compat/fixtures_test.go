@@ -1,0 +1,135 @@
+package compat
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/history/postgres/postgrestest"
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// fixture is the file fixture.json in an archive that record wrote. Beside it are:
+//
+//	controller/   Raft store, snapshot and job history, after kill -9
+//	agent/        the spool, with a job's output, and a result and steps that were never reported
+//	backup.snap   from rowel snapshot save
+//	policy.wasm   the active policy, and its calls in cycles.bin
+//	archive.sql   a dump of the PostgreSQL archive
+type fixture struct {
+	Finished, Spooled, Held string // job IDs
+	Unreported              spool.Attempt
+	Spec                    string         // from rowel export
+	Store, Live             map[string]any // the release's JSON output by command line, without and with a controller
+	Archived                map[string]any // the same with the archive
+}
+
+// TestFixtures starts this version on the files that each release wrote. With -update it records those of a new
+// release, and never replaces any.
+func TestFixtures(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		for _, logStore := range logStores {
+			t.Run(logStore, func(t *testing.T) {
+				t.Parallel()
+				archive := filepath.Join(sourceTree(t), "test/compat/testdata", release.Name+"-"+logStore+".tar.gz")
+				if _, err := os.Stat(archive); err != nil && *update {
+					record(t, release, logStore, archive)
+				} else if err != nil {
+					t.Fatalf("%v; run: make compat TESTFLAGS=-update", err)
+				}
+				testFixture(t, release, logStore, archive)
+				if logStore == logStores[0] {
+					t.Run("PostgreSQL", func(t *testing.T) { testArchive(t, logStore, archive) })
+				}
+			})
+		}
+	})
+}
+
+func unpack(t *testing.T, logStore, archive string) (c *cluster, f fixture) {
+	c = newCluster(t, testenv.Binary(t), logStore)
+	c.configure("1h", "")
+	run(t, c.dir, "tar", "--touch", "--no-same-owner", "-xzf", archive) // the agent drops old output
+	text, err := os.ReadFile(filepath.Join(c.dir, "fixture.json"))
+	check(t, err)
+	check(t, json.Unmarshal(text, &f))
+	return c, f
+}
+
+// prints checks that each command line still gives the release's output.
+func (c *cluster) prints(released map[string]any) {
+	c.t.Helper()
+	if len(released) == 0 {
+		c.t.Error("the fixture has no output to compare")
+	}
+	for line, want := range released {
+		compareJSON(c.t, line, want, c.readJSON([]string{line})[line])
+	}
+}
+
+func testFixture(t *testing.T, release testenv.Version, logStore, archive string) {
+	c, f := unpack(t, logStore, archive)
+	c.rowel("raft", "verify", "controller")
+	c.prints(f.Store)
+	c.rowel("plugin", "replay", "policy.wasm", "cycles.bin")
+
+	// The controller accepts this result only until the machine reboots, so it is read directly.
+	if r, err := spool.At(c.spoolDir()).Read(f.Unreported); err != nil || r.End == nil || r.End.ExitCode != 4 {
+		t.Errorf("the spool has %+v (%v), want exit code 4", r, err)
+	}
+
+	c.start("controller")
+	c.await("^"+regexp.QuoteMeta(f.Spec)+"$", "export")
+	c.prints(f.Live)
+	c.start("agent")
+	c.await("^"+f.Spooled+"\n$", "logs", f.Spooled)
+	if job := f.Unreported.Job.String(); release.Level >= 4 {
+		c.await(`(?m)^`+f.Finished+`\.0\|early$`, "sacct", "-P", "--jobs", f.Finished, "--format=jobid,jobname")
+		c.await(`(?m)^`+job+`\.0\|late\|COMPLETED$`, "sacct", "-P", "--jobs", job, "--format=jobid,jobname,state")
+	}
+	c.await(`"policy": "strict-c@`, "job", "show", c.submit("true", "--wait"), "--json") // the stored plugin runs
+
+	c.rowel("cancel", f.Held)
+	c.rowel("snapshot", "restore", "backup.snap")
+	c.await(`^`+f.Held+`_\[1-2\] PENDING\n$`, "squeue", "--noheader", "--format=%i %T")
+}
+
+// testArchive reads the release's PostgreSQL archive, and adds a job with a step to it.
+func testArchive(t *testing.T, logStore, archive string) {
+	db := postgrestest.New(t)
+	c, f := unpack(t, logStore, archive)
+	dump, err := os.ReadFile(filepath.Join(c.dir, "archive.sql"))
+	check(t, err)
+	var connection *pgx.Conn
+	for deadline := time.Now().Add(time.Minute); connection == nil; time.Sleep(50 * time.Millisecond) {
+		if connection, err = pgx.Connect(t.Context(), db.DSN()); time.Now().After(deadline) {
+			check(t, err)
+		}
+	}
+	_, err = connection.Exec(t.Context(), string(dump))
+	check(t, err)
+	check(t, connection.Close(t.Context()))
+
+	c.configure("1h", archiveBlock(db))
+	c.start("controller")
+	c.await("COMPLETED", "history", "--archive", "--jobs", f.Finished)
+	c.prints(f.Archived)
+	c.start("agent")
+	job := c.submit(c.binary+" run --job-name=new true", "--wait")
+	c.await(`(?m)^`+job+`\.0\|new$`, "sacct", "--archive", "-P", "--jobs", job, "--format=jobid,jobname")
+}
+
+func archiveBlock(db *postgrestest.Server) string {
+	return fmt.Sprintf("accounting {\n  postgres { dsn = %q }\n}\n", db.DSN())
+}
+
+func (c *cluster) spoolDir() string { return filepath.Join(c.dir, "agent", "spool") }
