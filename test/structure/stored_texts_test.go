@@ -22,6 +22,9 @@ var update = flag.Bool("update", false, "list the stored texts of an unreleased 
 // textsFile lists the texts that Apply can store at a feature level. The lists begin with level 4.
 const textsFile = "core/state/testdata/texts-%d.txt"
 
+// foreignErrors starts a line that names a function of another module. Apply may stop calling it at any level.
+const foreignErrors = "errors of "
+
 // texts maps each line of a list to one place in the source.
 type texts map[string]token.Position
 
@@ -66,7 +69,7 @@ func checkTexts(t *testing.T, dir string, current int, found texts, rewrite bool
 		}
 		listed := strings.Split(strings.TrimSuffix(string(content), "\n"), "\n")
 		for _, text := range listed {
-			if _, kept := found[text]; !kept {
+			if _, kept := found[text]; !kept && !strings.HasPrefix(text, foreignErrors) {
 				problems = append(problems, fmt.Sprintf("%s lists %s, which was reworded or removed; %s", file, text, missing))
 			}
 		}
@@ -165,7 +168,7 @@ func (p *program) inspectCall(call *ast.CallExpr, found texts, ignored map[ast.N
 	case function != nil && function.Pkg() != nil && p.packages[function.Pkg().Path()] == nil && !infallible.MatchString(name):
 		for result := range function.Signature().Results().Variables() {
 			if result.Type().String() == "error" {
-				found["errors of "+name] = p.places.Position(call.Pos())
+				found[foreignErrors+name] = p.places.Position(call.Pos())
 			}
 		}
 	}
