@@ -19,6 +19,7 @@ type jobSteps struct {
 
 	early    []*wire.StepMessage // that came before the shim
 	wantHost bool                // likewise
+	lost     []*wire.LostNode    // likewise
 
 	lastQuery uint64
 	queries   map[uint64]chan *wire.StepAnswer
@@ -27,6 +28,9 @@ type jobSteps struct {
 // openSteps passes on what came before the job had its shim; the caller holds mu.
 func (j *job) openSteps(order *wire.RunJob) {
 	j.steps.managed, j.steps.uid = order.GetLaunch().GetManagedSteps(), order.GetLaunch().GetJob().GetSpec().GetUid()
+	if len(j.steps.lost) > 0 {
+		_ = j.shim.SetLostNodes(j.attempt, j.steps.lost)
+	}
 	for _, m := range j.steps.early {
 		_ = j.shim.PostStep(m)
 	}
@@ -48,6 +52,15 @@ func (j *job) postStep(m *wire.StepMessage) bool {
 		_ = c.PostStep(m) // the sender repeats it
 	}
 	return c == nil || managed
+}
+
+// setLostNodes tells the job's step manager which nodes the job has to do without.
+func (j *job) setLostNodes(lost []*wire.LostNode) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.steps.lost = lost; j.shim != nil && j.steps.managed {
+		_ = j.shim.SetLostNodes(j.attempt, lost) // whoever awaits the shim notices its death
+	}
 }
 
 // startHost has the shim start a step host beside the job's script, unless it has one.

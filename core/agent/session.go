@@ -299,6 +299,9 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 	case *wire.ControllerMessage_Step:
 		a.relay.take(kind.Step)
 	case *wire.ControllerMessage_StepJob:
+		if j := a.running(kind.StepJob.GetJob(), kind.StepJob.GetAttempt()); j != nil {
+			j.setLostNodes(kind.StepJob.GetLost())
+		}
 		a.relay.updateJob(kind.StepJob)
 	case *wire.ControllerMessage_Checks:
 		a.useChecks(kind.Checks)

@@ -164,11 +164,17 @@ func (r *room) proposed() (sizes []int) {
 // submit queues one job for some nodes.
 func (r *room) submit(nodes int) core.JobID {
 	r.t.Helper()
+	return r.submitWith(func(*core.Submission) {}, nodes)
+}
+
+func (r *room) submitWith(edit func(*core.Submission), nodes int) core.JobID {
+	r.t.Helper()
 	spec := core.JobSpec{
 		Name: "j", User: "ada", Partition: core.DefaultPartition, WorkDir: "/home/ada", Output: "slurm-%j.out",
 		Nodes: uint32(nodes), Tasks: uint32(nodes), CPUsPerTask: 1,
 	}
 	submission := core.Submission{Spec: spec, Payload: core.Payload{Argv: []string{"/bin/true"}}}
+	edit(&submission)
 	key := fmt.Sprint("key-", r.store.View().Index())
 	return r.apply(core.SubmitJobs{RequestKey: key, Jobs: []core.Submission{submission}}).(core.Submitted).Jobs[0]
 }

@@ -20,6 +20,7 @@ type router struct {
 	joined   map[string]*session     // by node; possibly over
 	holders  map[core.JobID]*session // whose ledger has the job; possibly over
 	checks   checkNews
+	losses   lossWatch
 }
 
 func newRouter(t *tenure) *router {
@@ -55,6 +56,9 @@ func (r *router) follow(view *state.View) {
 			r.observe(view, job)
 		}
 		r.followChecks(view)
+		if r.losses.changed(view) {
+			r.tenure.steps.jobs.followLosses(view)
+		}
 	}
 	r.index, r.restored = view.Index(), view.Restored()
 	r.tenure.routed.reach(r.index)
@@ -182,6 +186,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		ThreadsPerCore: threadsPerCore(view, job),
 		Slurm:          wire.FromSlurmSettings(view.Rules().Spec().Slurm),
 	}}})
+	r.tenure.steps.jobs.launched(job)
 }
 
 // addresses returns where the nodes of a job can be reached by its processes.

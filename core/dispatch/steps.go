@@ -121,6 +121,7 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 	answer := &wire.StepMessage{
 		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(),
 		ToCaller: !m.GetToCaller(), Manager: m.GetManager(), Undelivered: why,
+		Final: m.GetToCaller() && whyLost(s.tenure.view(), m.GetCallerNode()) != "",
 	}
 	if node == "" {
 		s.tell(answer, uid)
@@ -142,6 +143,11 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		return "permission denied: job " + job.DisplayID() + " belongs to another user; only its owner can start tasks in it"
 	case from != "" && !holdsNode(job, from):
 		return "node " + from + " is not allocated to job " + job.DisplayID()
+	}
+	if blocked, why := blockLost(view, job, m, from); blocked {
+		return why
+	}
+	switch {
 	case m.GetToCaller() && m.GetCallerNode() == "":
 		return s.tell(m, uid)
 	case m.GetToCaller():

@@ -30,15 +30,18 @@ type stepJob struct {
 	peers   []*wire.StepPeer // shared with queued messages, so replaced instead of changed
 	unheard map[string]bool  // nodes that are up but have not connected to this leader yet
 	digest  []byte           // of the peers; nil while a node is unheard
+	lost    []*wire.LostNode // replaced instead of changed, like peers
 	members map[string]*member
 }
 
-// member is an agent with direct links on one of a job's nodes.
+// member is an agent on one of a job's nodes that has direct links, or has to tell the step manager of lost nodes.
 type member struct {
 	session  *session
 	informed bool   // it has the job's record
 	digest   []byte // of its peers
 	phase    wire.StepJobPhase
+	lost     []*wire.LostNode
+	relayed  bool // it has no direct links, and needs neither the record nor the peers
 }
 
 func phaseOf(job *core.Job) wire.StepJobPhase {
@@ -82,23 +85,24 @@ func (s *stepJobs) track(view *state.View, job *core.Job) *stepJob {
 		s.jobs[job.ID] = j
 	}
 	j.job, j.record = job, nil
+	j.informAll()
+	return j
+}
+
+func (j *stepJob) informAll() {
 	for _, m := range j.members {
 		j.inform(m, nil)
 	}
-	return j
 }
 
 func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 	j := &stepJob{job: job, unheard: map[string]bool{}, members: map[string]*member{}}
+	j.lost = lostNodes(view, job)
 	for _, on := range job.Placements {
-		node, known := s.steps.nodes.find(on.Node)
-		if !known {
-			node.peer = &wire.StepPeer{Node: on.Node}
-			if registered := view.Node(on.Node); registered != nil && !registered.Down {
-				j.unheard[on.Node] = true
-			}
+		if _, known := s.steps.nodes.find(on.Node); !known && view.Node(on.Node) != nil && !j.hasLost(on.Node) {
+			j.unheard[on.Node] = true
 		}
-		j.peers = append(j.peers, node.peer)
+		j.peers = append(j.peers, s.peerOf(j, on.Node))
 		if to := s.steps.tenure.session(on.Node); to != nil && to.joined.Load() {
 			s.enrol(j, &member{session: to})
 		}
@@ -107,9 +111,11 @@ func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 	return j
 }
 
-// enrol adds an agent to a job if it has direct links. From then on it may start a host unseen.
+// enrol adds an agent to a job if it is a member. With direct links it may start a host unseen from then on.
 func (s *stepJobs) enrol(j *stepJob, m *member) {
-	if node, _ := s.steps.nodes.find(m.session.node); node.peer.GetAddress() == "" {
+	node, _ := s.steps.nodes.find(m.session.node)
+	m.relayed = node.peer.GetAddress() == ""
+	if m.relayed && !(node.managed && m.session.node == firstNode(j.job) && j.job.Spec.On().NoKill) {
 		delete(j.members, m.session.node)
 		return
 	}
@@ -141,29 +147,28 @@ func (s *stepJobs) join(view *state.View, to *session, listed []*wire.StepJob) {
 			continue
 		}
 		if j := s.track(view, job); j != nil {
-			s.rejoin(j, &member{session: to, informed: informed, digest: digest})
+			s.rejoin(view, j, &member{session: to, informed: informed, digest: digest})
 		}
 	}
 	to.joined.Store(true)
 }
 
 // rejoin enrols a newly connected agent, and tells the job's other agents if its endpoint has changed.
-func (s *stepJobs) rejoin(j *stepJob, m *member) {
+func (s *stepJobs) rejoin(view *state.View, j *stepJob, m *member) {
 	name := m.session.node
 	s.enrol(j, m)
-	node, _ := s.steps.nodes.find(name)
+	changed, peer := s.updateLosses(view, j), s.peerOf(j, name)
 	at := slices.IndexFunc(j.peers, func(p *wire.StepPeer) bool { return p.GetNode() == name })
-	if at >= 0 && (j.unheard[name] || !proto.Equal(j.peers[at], node.peer)) {
+	if at >= 0 && (j.unheard[name] || !proto.Equal(j.peers[at], peer)) {
 		delete(j.unheard, name)
 		j.peers = slices.Clone(j.peers)
-		j.peers[at] = node.peer
-		if j.updateDigest(); j.digest != nil {
-			for _, other := range j.members {
-				j.inform(other, nil)
-			}
-		}
+		j.peers[at] = peer
+		j.updateDigest()
+		changed = changed || j.digest != nil
 	}
-	if j.members[name] == m {
+	if changed {
+		j.informAll()
+	} else if j.members[name] == m {
 		j.inform(m, nil)
 	}
 }
@@ -206,20 +211,24 @@ func (j *stepJob) updateDigest() {
 	j.digest = hash.Sum(nil)
 }
 
-// inform sends an agent what it lacks, and a caller's key unless that is nil. An incomplete list of peers never
-// replaces one that the agent has, so a change of leader resends no list.
+// inform sends an agent what it lacks, and a caller's key unless that is nil. An incomplete list of peers replaces
+// the agent's only to cut off a lost node, so a change of leader resends no list.
 func (j *stepJob) inform(m *member, callerKey []byte) {
 	news := &wire.StepJob{Job: uint64(j.job.ID), Attempt: j.job.Attempt, Phase: phaseOf(j.job)}
-	if !m.informed || j.digest != nil && !bytes.Equal(m.digest, j.digest) {
+	if j.job.Spec.On().NoKill {
+		news.Lost = j.lost
+	}
+	newLosses := !sameLosses(m.lost, j.lost)
+	if !m.relayed && (!m.informed || newLosses || j.digest != nil && !bytes.Equal(m.digest, j.digest)) {
 		if j.record == nil {
 			j.record = wire.FromJob(j.job)
 		}
 		news.Record, news.Peers, news.Digest = j.record, j.peers, j.digest
 		m.informed, m.digest = true, j.digest
-	} else if callerKey == nil && m.phase == news.GetPhase() {
+	} else if callerKey == nil && !newLosses && m.phase == news.GetPhase() {
 		return
 	}
-	m.phase = news.GetPhase()
+	m.phase, m.lost = news.GetPhase(), j.lost
 	if callerKey != nil {
 		news.CallerKeys = [][]byte{callerKey}
 	}

@@ -36,7 +36,7 @@ func (d *Dispatch) OpenStepLinks(
 		return nil, core.Errorf(core.Unavailable, "the agent of node %s, where job %s runs, is not connected: try again",
 			firstNode(job), job.DisplayID())
 	}
-	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job)}
+	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job), Lost: lostNodes(view, job)}
 	if len(q.GetKey()) > 0 {
 		response.Peers = t.steps.jobs.grant(attempt{job.ID, job.Attempt}, q.GetKey())
 	}

@@ -70,6 +70,21 @@ func (e *entry) revokeCertificates(revocations []core.Revocation) error {
 // CheckCertificate returns a Denied error if a certificate was revoked, or replaced by a later enrolment.
 func (v *View) CheckCertificate(cert core.Certificate) error { return checkCertificate(v.read(), cert) }
 
+// streamGrace is how long after a revocation an agent's stream may still register its node.
+const streamGrace = 5 * time.Second
+
+// NodeRevoked reports whether the certificate of a node's agent is revoked, and the node has not registered by other
+// means since.
+func (v *View) NodeRevoked(node *core.Node) bool {
+	txn := v.read()
+	cert := agentCertificate(txn, node.Name)
+	if cert == nil {
+		return false
+	}
+	r := revocationOf(txn, cert.Certificate)
+	return r != nil && node.RegisteredAt.Sub(r.RevokedAt) <= streamGrace
+}
+
 func checkCertificate(txn *memdb.Txn, cert core.Certificate) error {
 	if r := revocationOf(txn, cert); r != nil {
 		return core.Errorf(core.Denied, "certificate revoked: %s %s (serial %s) on %s; issue a new certificate and key",

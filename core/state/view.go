@@ -55,6 +55,9 @@ func (v *View) NodeCount() int { return v.tables.nodes.names.tree.Len() }
 // ClaimedNodes yields the nodes that a check has to itself, by name.
 func (v *View) ClaimedNodes() iter.Seq[*core.Node] { return records(v.tables.nodes.claimed) }
 
+// DownNodesWithJobs yields the nodes that are down and still belong to a job with --no-kill, by name.
+func (v *View) DownNodesWithJobs() iter.Seq[*core.Node] { return records(v.tables.nodes.down) }
+
 // Member returns the controller with a Raft server ID, and false if none announced it.
 func (v *View) Member(serverID string) (core.Member, bool) {
 	member := first[core.Member](v.read(), tableMembers, indexID, []byte(serverID))

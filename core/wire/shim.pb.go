@@ -39,6 +39,7 @@ type ShimRequest struct {
 	//	*ShimRequest_StepQuery
 	//	*ShimRequest_StartHost
 	//	*ShimRequest_Move
+	//	*ShimRequest_LostNodes
 	Kind          isShimRequest_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -162,6 +163,15 @@ func (x *ShimRequest) GetMove() *MoveJob {
 	return nil
 }
 
+func (x *ShimRequest) GetLostNodes() *StepJob {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimRequest_LostNodes); ok {
+			return x.LostNodes
+		}
+	}
+	return nil
+}
+
 type isShimRequest_Kind interface {
 	isShimRequest_Kind()
 }
@@ -202,6 +212,10 @@ type ShimRequest_Move struct {
 	Move *MoveJob `protobuf:"bytes,12,opt,name=move,proto3,oneof"`
 }
 
+type ShimRequest_LostNodes struct {
+	LostNodes *StepJob `protobuf:"bytes,20,opt,name=lost_nodes,json=lostNodes,proto3,oneof"` // for the job's step manager, with job, attempt and lost only
+}
+
 func (*ShimRequest_Run) isShimRequest_Kind() {}
 
 func (*ShimRequest_End) isShimRequest_Kind() {}
@@ -219,6 +233,8 @@ func (*ShimRequest_StepQuery) isShimRequest_Kind() {}
 func (*ShimRequest_StartHost) isShimRequest_Kind() {}
 
 func (*ShimRequest_Move) isShimRequest_Kind() {}
+
+func (*ShimRequest_LostNodes) isShimRequest_Kind() {}
 
 type RunJob struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -972,7 +988,7 @@ var File_core_wire_shim_proto protoreflect.FileDescriptor
 
 const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\"\xbe\x03\n" +
+	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x19core/wire/step_link.proto\x1a\x1bcore/wire/step_record.proto\"\xf2\x03\n" +
 	"\vShimRequest\x12$\n" +
 	"\x03run\x18\x01 \x01(\v2\x10.rowel.v1.RunJobH\x00R\x03run\x12$\n" +
 	"\x03end\x18\x02 \x01(\v2\x10.rowel.v1.EndJobH\x00R\x03end\x120\n" +
@@ -985,7 +1001,9 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"step_query\x18\x06 \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x125\n" +
 	"\n" +
 	"start_host\x18\a \x01(\v2\x14.rowel.v1.RunningJobH\x00R\tstartHost\x12'\n" +
-	"\x04move\x18\f \x01(\v2\x11.rowel.v1.MoveJobH\x00R\x04moveB\x06\n" +
+	"\x04move\x18\f \x01(\v2\x11.rowel.v1.MoveJobH\x00R\x04move\x122\n" +
+	"\n" +
+	"lost_nodes\x18\x14 \x01(\v2\x11.rowel.v1.StepJobH\x00R\tlostNodesB\x06\n" +
 	"\x04kind\"\xef\x03\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
@@ -1089,11 +1107,12 @@ var (
 		(*StepMessage)(nil),         // 12: rowel.v1.StepMessage
 		(*StepQuery)(nil),           // 13: rowel.v1.StepQuery
 		(*RunningJob)(nil),          // 14: rowel.v1.RunningJob
-		(*Launch)(nil),              // 15: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 16: google.protobuf.Duration
-		(*JobReport)(nil),           // 17: rowel.v1.JobReport
-		KillCause(0),                // 18: rowel.v1.KillCause
-		(*StepAnswer)(nil),          // 19: rowel.v1.StepAnswer
+		(*StepJob)(nil),             // 15: rowel.v1.StepJob
+		(*Launch)(nil),              // 16: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
+		(*JobReport)(nil),           // 18: rowel.v1.JobReport
+		KillCause(0),                // 19: rowel.v1.KillCause
+		(*StepAnswer)(nil),          // 20: rowel.v1.StepAnswer
 	}
 )
 
@@ -1107,28 +1126,29 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	13, // 6: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
 	14, // 7: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
 	4,  // 8: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
-	15, // 9: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
-	16, // 10: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
-	3,  // 11: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
-	2,  // 12: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	16, // 13: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	16, // 14: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	5,  // 15: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	14, // 16: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
-	3,  // 17: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
-	17, // 18: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	18, // 19: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
-	8,  // 20: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	17, // 21: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	12, // 22: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
-	19, // 23: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	14, // 24: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 25: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	15, // 9: rowel.v1.ShimRequest.lost_nodes:type_name -> rowel.v1.StepJob
+	16, // 10: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
+	17, // 11: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
+	3,  // 12: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
+	2,  // 13: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
+	17, // 14: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	17, // 15: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	5,  // 16: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	14, // 17: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
+	3,  // 18: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
+	18, // 19: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	19, // 20: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
+	8,  // 21: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	18, // 22: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	12, // 23: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	20, // 24: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	14, // 25: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 26: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1139,6 +1159,7 @@ func file_core_wire_shim_proto_init() {
 	file_core_wire_agent_proto_init()
 	file_core_wire_log_proto_init()
 	file_core_wire_step_proto_init()
+	file_core_wire_step_link_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_shim_proto_msgTypes[0].OneofWrappers = []any{
 		(*ShimRequest_Run)(nil),
@@ -1150,6 +1171,7 @@ func file_core_wire_shim_proto_init() {
 		(*ShimRequest_StepQuery)(nil),
 		(*ShimRequest_StartHost)(nil),
 		(*ShimRequest_Move)(nil),
+		(*ShimRequest_LostNodes)(nil),
 	}
 	file_core_wire_shim_proto_msgTypes[7].OneofWrappers = []any{
 		(*ShimNews_Hello)(nil),

@@ -143,6 +143,7 @@ type OpenStepLinksResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ManagedSteps  bool                   `protobuf:"varint,1,opt,name=managed_steps,json=managedSteps,proto3" json:"managed_steps,omitempty"` // the agents of all the job's nodes support steps with a manager
 	Peers         []*StepPeer            `protobuf:"bytes,2,rep,name=peers,proto3" json:"peers,omitempty"`                                    // the job's nodes, in their order
+	Lost          []*LostNode            `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`                                      // only the relay may be used for these
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +192,66 @@ func (x *OpenStepLinksResponse) GetPeers() []*StepPeer {
 	return nil
 }
 
+func (x *OpenStepLinksResponse) GetLost() []*LostNode {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+// A node of a running job that is down, or whose certificate is revoked.
+type LostNode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // such as "node n2 is down: no heartbeat for 60s"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostNode) Reset() {
+	*x = LostNode{}
+	mi := &file_core_wire_step_link_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LostNode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LostNode) ProtoMessage() {}
+
+func (x *LostNode) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_link_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LostNode.ProtoReflect.Descriptor instead.
+func (*LostNode) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *LostNode) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *LostNode) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // The direct link endpoint of one node.
 type StepPeer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -203,7 +264,7 @@ type StepPeer struct {
 
 func (x *StepPeer) Reset() {
 	*x = StepPeer{}
-	mi := &file_core_wire_step_link_proto_msgTypes[2]
+	mi := &file_core_wire_step_link_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -215,7 +276,7 @@ func (x *StepPeer) String() string {
 func (*StepPeer) ProtoMessage() {}
 
 func (x *StepPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[2]
+	mi := &file_core_wire_step_link_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -228,7 +289,7 @@ func (x *StepPeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPeer.ProtoReflect.Descriptor instead.
 func (*StepPeer) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StepPeer) GetNode() string {
@@ -265,7 +326,7 @@ type StepSupport struct {
 
 func (x *StepSupport) Reset() {
 	*x = StepSupport{}
-	mi := &file_core_wire_step_link_proto_msgTypes[3]
+	mi := &file_core_wire_step_link_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +338,7 @@ func (x *StepSupport) String() string {
 func (*StepSupport) ProtoMessage() {}
 
 func (x *StepSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[3]
+	mi := &file_core_wire_step_link_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +351,7 @@ func (x *StepSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepSupport.ProtoReflect.Descriptor instead.
 func (*StepSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StepSupport) GetManagedSteps() bool {
@@ -321,7 +382,7 @@ func (x *StepSupport) GetJobs() []*StepJob {
 	return nil
 }
 
-// Describes a job on the node to an agent that has direct links.
+// Describes a job on the node to an agent that has direct links, or that manages the steps of a job with no_kill.
 type StepJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -331,13 +392,14 @@ type StepJob struct {
 	Peers         []*StepPeer            `protobuf:"bytes,5,rep,name=peers,proto3" json:"peers,omitempty"`                             // the job's nodes, in their order
 	Digest        []byte                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`                           // identifies record and peers
 	CallerKeys    [][]byte               `protobuf:"bytes,7,rep,name=caller_keys,json=callerKeys,proto3" json:"caller_keys,omitempty"` // additional keys of the job's owner to admit
+	Lost          []*LostNode            `protobuf:"bytes,8,rep,name=lost,proto3" json:"lost,omitempty"`                               // all nodes that a job with no_kill has to do without at present
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StepJob) Reset() {
 	*x = StepJob{}
-	mi := &file_core_wire_step_link_proto_msgTypes[4]
+	mi := &file_core_wire_step_link_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -349,7 +411,7 @@ func (x *StepJob) String() string {
 func (*StepJob) ProtoMessage() {}
 
 func (x *StepJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[4]
+	mi := &file_core_wire_step_link_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -362,7 +424,7 @@ func (x *StepJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepJob.ProtoReflect.Descriptor instead.
 func (*StepJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepJob) GetJob() uint64 {
@@ -414,6 +476,13 @@ func (x *StepJob) GetCallerKeys() [][]byte {
 	return nil
 }
 
+func (x *StepJob) GetLost() []*LostNode {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
 var File_core_wire_step_link_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_link_proto_rawDesc = "" +
@@ -422,10 +491,14 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x14OpenStepLinksRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\fR\x03key\"f\n" +
+	"\x03key\x18\x03 \x01(\fR\x03key\"\x8e\x01\n" +
 	"\x15OpenStepLinksResponse\x12#\n" +
 	"\rmanaged_steps\x18\x01 \x01(\bR\fmanagedSteps\x12(\n" +
-	"\x05peers\x18\x02 \x03(\v2\x12.rowel.v1.StepPeerR\x05peers\"J\n" +
+	"\x05peers\x18\x02 \x03(\v2\x12.rowel.v1.StepPeerR\x05peers\x12&\n" +
+	"\x04lost\x18\x03 \x03(\v2\x12.rowel.v1.LostNodeR\x04lost\"6\n" +
+	"\bLostNode\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"J\n" +
 	"\bStepPeer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -434,7 +507,7 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\rmanaged_steps\x18\x01 \x01(\bR\fmanagedSteps\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\fR\x03key\x12%\n" +
-	"\x04jobs\x18\x04 \x03(\v2\x11.rowel.v1.StepJobR\x04jobs\"\xed\x01\n" +
+	"\x04jobs\x18\x04 \x03(\v2\x11.rowel.v1.StepJobR\x04jobs\"\x95\x02\n" +
 	"\aStepJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12,\n" +
@@ -443,7 +516,8 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x05peers\x18\x05 \x03(\v2\x12.rowel.v1.StepPeerR\x05peers\x12\x16\n" +
 	"\x06digest\x18\x06 \x01(\fR\x06digest\x12\x1f\n" +
 	"\vcaller_keys\x18\a \x03(\fR\n" +
-	"callerKeys*\xa0\x01\n" +
+	"callerKeys\x12&\n" +
+	"\x04lost\x18\b \x03(\v2\x12.rowel.v1.LostNodeR\x04lost*\xa0\x01\n" +
 	"\fStepJobPhase\x12\x1e\n" +
 	"\x1aSTEP_JOB_PHASE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16STEP_JOB_PHASE_RUNNING\x10\x01\x12\x1c\n" +
@@ -467,31 +541,34 @@ func file_core_wire_step_link_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_link_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 5)
+	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 6)
 	file_core_wire_step_link_proto_goTypes   = []any{
 		StepJobPhase(0),               // 0: rowel.v1.StepJobPhase
 		(*OpenStepLinksRequest)(nil),  // 1: rowel.v1.OpenStepLinksRequest
 		(*OpenStepLinksResponse)(nil), // 2: rowel.v1.OpenStepLinksResponse
-		(*StepPeer)(nil),              // 3: rowel.v1.StepPeer
-		(*StepSupport)(nil),           // 4: rowel.v1.StepSupport
-		(*StepJob)(nil),               // 5: rowel.v1.StepJob
-		(*Job)(nil),                   // 6: rowel.v1.Job
+		(*LostNode)(nil),              // 3: rowel.v1.LostNode
+		(*StepPeer)(nil),              // 4: rowel.v1.StepPeer
+		(*StepSupport)(nil),           // 5: rowel.v1.StepSupport
+		(*StepJob)(nil),               // 6: rowel.v1.StepJob
+		(*Job)(nil),                   // 7: rowel.v1.Job
 	}
 )
 
 var file_core_wire_step_link_proto_depIdxs = []int32{
-	3, // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
-	5, // 1: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
-	0, // 2: rowel.v1.StepJob.phase:type_name -> rowel.v1.StepJobPhase
-	6, // 3: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
-	3, // 4: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
-	1, // 5: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
-	2, // 6: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
-	6, // [6:7] is the sub-list for method output_type
-	5, // [5:6] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	4, // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
+	3, // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode
+	6, // 2: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
+	0, // 3: rowel.v1.StepJob.phase:type_name -> rowel.v1.StepJobPhase
+	7, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
+	4, // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
+	3, // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
+	1, // 7: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
+	2, // 8: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
+	8, // [8:9] is the sub-list for method output_type
+	7, // [7:8] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_link_proto_init() }
@@ -506,7 +583,7 @@ func file_core_wire_step_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_link_proto_rawDesc), len(file_core_wire_step_link_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

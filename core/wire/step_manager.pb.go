@@ -652,10 +652,11 @@ func (x *StepNode) GetGpusPerTask() uint32 {
 type StepOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signal        int32                  `protobuf:"varint,1,opt,name=signal,proto3" json:"signal,omitempty"`
-	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"` // SIGTERM once, and SIGKILL after the kill wait
-	Cause         string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`          // of that, such as "DUE TO TIME LIMIT"; may be empty
-	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`        // instead of the above: copy the output for this viewer from now on
-	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`        // stop copying the output for this viewer
+	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"`              // SIGTERM once, and SIGKILL after the kill wait
+	Cause         string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`                       // of that, such as "DUE TO TIME LIMIT"; may be empty
+	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`                     // instead of the above: copy the output for this viewer from now on
+	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`                     // stop copying the output for this viewer
+	LostNode      string                 `protobuf:"bytes,6,opt,name=lost_node,json=lostNode,proto3" json:"lost_node,omitempty"` // instead of the above: the step fails, for the reason in cause, if it still has tasks there
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -721,6 +722,13 @@ func (x *StepOrder) GetAttach() string {
 func (x *StepOrder) GetDetach() string {
 	if x != nil {
 		return x.Detach
+	}
+	return ""
+}
+
+func (x *StepOrder) GetLostNode() string {
+	if x != nil {
+		return x.LostNode
 	}
 	return ""
 }
@@ -978,13 +986,14 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05ranks\x18\x02 \x03(\rR\x05ranks\x12)\n" +
 	"\x05share\x18\x03 \x01(\v2\x13.rowel.v1.StepShareR\x05share\x12\"\n" +
-	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\"\x87\x01\n" +
+	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\"\xa4\x01\n" +
 	"\tStepOrder\x12\x16\n" +
 	"\x06signal\x18\x01 \x01(\x05R\x06signal\x12\x1c\n" +
 	"\tterminate\x18\x02 \x01(\bR\tterminate\x12\x14\n" +
 	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
 	"\x06attach\x18\x04 \x01(\tR\x06attach\x12\x16\n" +
-	"\x06detach\x18\x05 \x01(\tR\x06detach\" \n" +
+	"\x06detach\x18\x05 \x01(\tR\x06detach\x12\x1b\n" +
+	"\tlost_node\x18\x06 \x01(\tR\blostNode\" \n" +
 	"\n" +
 	"StepAttach\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\"y\n" +

@@ -157,6 +157,12 @@ func (c *Client) QuerySteps(query *wire.StepQuery) error {
 	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_StepQuery{StepQuery: query}})
 }
 
+// SetLostNodes replaces the step manager's list of lost nodes. Shims of older versions ignore it.
+func (c *Client) SetLostNodes(attempt spool.Attempt, lost []*wire.LostNode) error {
+	news := &wire.StepJob{Job: uint64(attempt.Job), Attempt: attempt.Number, Lost: lost}
+	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_LostNodes{LostNodes: news}})
+}
+
 // StartHost starts a step host beside the job's script, unless one runs.
 func (c *Client) StartHost(attempt spool.Attempt) error {
 	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_StartHost{StartHost: attempt.Message()}})

@@ -211,6 +211,10 @@ func (s *server) obey(request *wire.ShimRequest) error {
 			answer = j.steps.Query(kind.StepQuery)
 		}
 		s.tell(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
+	case *wire.ShimRequest_LostNodes:
+		if j := s.job; j != nil && j.steps != nil && j.is(kind.LostNodes.GetJob(), kind.LostNodes.GetAttempt()) {
+			j.steps.SetLostNodes(kind.LostNodes.GetLost())
+		}
 	case *wire.ShimRequest_StartHost:
 		if j := s.job; j != nil && j.is(kind.StartHost.GetJob(), kind.StartHost.GetAttempt()) {
 			j.startHost()

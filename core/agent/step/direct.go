@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -19,9 +20,12 @@ const (
 	grantRenewal = 30 * time.Second       // age at which a grant is renewed before a dial; agents keep it for a minute
 	grantRetry   = 2 * time.Second        // the same after a link has failed
 	renewalWait  = 500 * time.Millisecond // then the dial goes ahead, since the controllers may be down
+
+	jobCheckInterval = 10 * time.Second // of asking the leader whether the job runs, and which nodes it has lost
 )
 
-// GrantFunc asks the leader to admit a public key to a job's nodes, and returns their endpoints.
+// GrantFunc asks the leader to admit a public key to a job's nodes, and returns their endpoints. Without a key it
+// only asks about the job.
 type GrantFunc func(ctx context.Context, key []byte) (*wire.OpenStepLinksResponse, error)
 
 // DirectLinks connects a process outside a job's nodes to their agents. Any number of callers can share it.
@@ -32,12 +36,15 @@ type DirectLinks struct {
 	managed  bool
 	first    string                   // the node of the step manager
 	routes   map[string]*direct.Route // by node, for those with direct links
+	stop     context.CancelFunc       // ends followJob
 
 	mu        sync.Mutex
 	peers     map[string]*wire.StepPeer // guarded by mu, like all below
 	grantedAt time.Time
 	renewing  chan struct{}         // closed when the renewal in progress ends; nil: there is none
 	ways      map[string]*DirectWay // by caller
+	lost      map[string]bool       // nodes whose links must not be used
+	finished  bool                  // the attempt no longer runs
 }
 
 // OpenDirectLinks gets a grant for a new key and starts dialling. It returns the error of grant. The caller must call
@@ -69,7 +76,30 @@ func OpenDirectLinks(ctx context.Context, job core.JobID, attempt uint32, grant 
 			route.Connect()
 		}
 	}
+	following, stop := context.WithCancel(context.WithoutCancel(ctx))
+	d.stop = stop
+	go d.followJob(following)
 	return d, nil
+}
+
+// followJob moves traffic to the relay for lost nodes and after the job's end, so that the leader can refuse it. The
+// link of a node that hangs or was revoked would stay open.
+func (d *DirectLinks) followJob(ctx context.Context) {
+	for finished := false; !finished && retry.Sleep(ctx, jobCheckInterval); {
+		job, err := d.grant(ctx, nil)
+		if finished = core.KindOf(err) == core.Conflict; err != nil && !finished {
+			continue // steps go on without controllers
+		}
+		lost := map[string]bool{}
+		for _, l := range job.GetLost() {
+			lost[l.GetNode()] = true
+		}
+		d.mu.Lock()
+		if d.finished = finished; !finished {
+			d.lost = lost
+		}
+		d.mu.Unlock()
+	}
 }
 
 // Managed reports whether the controller and the agents of all the job's nodes support managed steps.
@@ -77,6 +107,7 @@ func (d *DirectLinks) Managed() bool { return d.managed }
 
 // Close closes all links.
 func (d *DirectLinks) Close() {
+	d.stop()
 	for _, route := range d.routes {
 		route.Close()
 	}
@@ -162,7 +193,10 @@ func (d *DirectLinks) way(name string) *DirectWay {
 
 func (d *DirectLinks) receive(node string, p *frame.Packet) {
 	m, err := p.Decode()
-	if err != nil || !m.GetToCaller() {
+	d.mu.Lock()
+	lost := d.lost[node]
+	d.mu.Unlock()
+	if err != nil || lost || !m.GetToCaller() {
 		return
 	}
 	m.Job, m.Attempt, m.Node = d.job.GetJob(), d.job.GetAttempt(), node // an agent speaks only for its own node
@@ -210,13 +244,16 @@ func (w *DirectWay) Post(m *wire.StepMessage) {
 		node = w.links.first
 	}
 	route := w.links.routes[node]
-	if route == nil {
+	w.links.mu.Lock()
+	relayed := route == nil || w.links.finished || w.links.lost[node]
+	if !relayed {
+		w.used[node] = true
+	}
+	w.links.mu.Unlock()
+	if relayed {
 		w.relay().Post(m)
 		return
 	}
-	w.links.mu.Lock()
-	w.used[node] = true
-	w.links.mu.Unlock()
 	route.Send(frame.Of(m))
 }
 

@@ -15,6 +15,9 @@ import (
 // partPatience is how long a step that has failed waits for its hosts to confirm that they end their tasks.
 const partPatience = 2 * time.Second
 
+// killTimeout is how long after their SIGKILL the tasks of a silent node are waited for.
+const killTimeout = 5 * time.Second
+
 // run is a call from the grant of its resources to the end of its tasks.
 type run struct {
 	call    *Call
@@ -97,6 +100,8 @@ func (r *run) attend(ctx context.Context) error {
 			r.members[0].sendInput(&wire.TaskInput{Resized: size})
 		case order := <-orders:
 			switch {
+			case order.GetLostNode() != "":
+				r.giveUp(r.byNode[order.GetLostNode()], order.GetCause())
 			case order.GetAttach()+order.GetDetach() != "":
 				r.mirror.follow(order)
 			case order.GetTerminate():
@@ -134,12 +139,7 @@ func (r *run) take(m *wire.StepMessage) {
 	switch {
 	case from == nil || from.link == nil:
 	case m.GetUndelivered() != "":
-		from.link.Close()
-		r.inbox.add(func() {
-			if !closed(from.over) {
-				offer(r.done, error(core.Errorf(core.Unavailable, "%s", m.GetUndelivered())))
-			}
-		})
+		r.giveUp(from, m.GetUndelivered())
 	case r.manager == nil: // an older controller refuses the field for late confirmations
 		r.hear(from, from.link.Take(m))
 	default:
@@ -147,6 +147,19 @@ func (r *run) take(m *wire.StepMessage) {
 			r.inbox.addConfirmed(from.link, m.GetNumber(), func() { r.hear(from, body) })
 		}
 	}
+}
+
+// giveUp stops waiting for a node, which may be nil. The step fails unless the node's tasks have all exited.
+func (r *run) giveUp(m *member, why string) {
+	if m == nil || m.link == nil {
+		return
+	}
+	m.link.Close()
+	r.inbox.add(func() {
+		if !closed(m.over) {
+			offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
+		}
+	})
 }
 
 // hear handles what tasks say. It blocks while their output cannot be written.
@@ -173,12 +186,19 @@ func (r *run) hear(from *member, body *wire.StepBody) {
 }
 
 // tend keeps the links alive, reports usage and failed tasks, and says once when a node stops answering.
+// A cancelled step does not wait for such a node.
 func (r *run) tend(now time.Time) {
+	r.mu.Lock()
+	killed := !r.killAt.IsZero() && now.Sub(r.killAt) >= killTimeout
+	r.mu.Unlock()
 	for _, m := range r.members {
 		if m.link == nil || closed(m.over) && m.link.Flushed() {
 			continue
 		}
 		m.link.Tend(now)
+		if killed && !m.link.Flushed() && m.link.SilentSince(now.Add(-killTimeout)) {
+			r.giveUp(m, "step "+r.name()+" was cancelled, and node "+m.node+" does not respond")
+		}
 		was := m.silent
 		if m.silent = m.link.Silent(now); m.silent && !was {
 			r.print("rowel: no response from the tasks on node %s for %v: still waiting", m.node, steplink.Silence)

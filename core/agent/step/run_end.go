@@ -22,6 +22,7 @@ type ending struct {
 	firstExit *time.Timer   // of --wait
 
 	cancelled bool
+	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
 	state     wire.JobState // if it does not follow from the exit code
 	message   string
 	exitCode  *int // instead of the highest of the tasks'
@@ -143,6 +144,14 @@ func (r *run) cancel(signal syscall.Signal, cause string) {
 	r.mu.Lock()
 	first := !r.cancelled
 	r.cancelled = true
+	killAt := time.Now()
+	if signal != syscall.SIGKILL {
+		wait := time.Duration(r.grant.GetContext().GetKillWaitMilliseconds()) * time.Millisecond
+		killAt = killAt.Add(cmp.Or(wait, defaultKillWait))
+	}
+	if r.killAt.IsZero() || killAt.Before(r.killAt) {
+		r.killAt = killAt
+	}
 	i := slices.IndexFunc(r.members, func(m *member) bool { return m.left > 0 })
 	r.mu.Unlock()
 	for _, m := range r.members {

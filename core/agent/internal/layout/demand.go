@@ -56,7 +56,7 @@ func (p *Pool) Admit(request *wire.StepRequest) (*Demand, error) {
 			refusal = err
 		}
 	}
-	return nil, refusal
+	return nil, p.explain(refusal)
 }
 
 // shapes returns the sizes to try for a request. In strict mode everything that Slurm inherits from the job is binding.

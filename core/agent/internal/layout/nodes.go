@@ -56,7 +56,7 @@ func (p *Pool) selectNodes(d *Demand) error {
 			noCount, request.GetRelative(), len(p.nodes)-1)
 	}
 	for i := first; i < len(p.nodes); i++ {
-		if !skip[i] {
+		if !skip[i] && p.nodes[i].lost == "" {
 			d.optional = append(d.optional, i)
 		}
 	}

@@ -29,6 +29,10 @@ type offer struct {
 func (p *Pool) offer(position int, d *Demand, respect bool) *offer {
 	n := p.nodes[position]
 	o := &offer{node: n, position: position, demand: d, respect: respect, strict: p.strict}
+	if n.lost != "" {
+		o.limit = lostError{n.lost}
+		return o
+	}
 	o.freeCPUs = n.usableCPUs(d.cpuUnit(n), respect)
 	most := uint32(len(o.freeCPUs))
 	if d.request.GetOvercommit() && !d.fill {

@@ -40,6 +40,7 @@ type node struct {
 	heldMemory uint64
 	heldOther  core.Gres
 	load       uint64 // CPUs that the tasks of its steps asked for
+	lost       string // why no step can use it; empty: it is usable
 }
 
 // NewPool returns the idle resources of a job. strict selects Slurm's defaults for steps.

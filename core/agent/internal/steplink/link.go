@@ -20,8 +20,8 @@ const (
 	// Silence is the time without a message after which the other end seems unreachable.
 	Silence = 25 * time.Second
 	// CallerTimeout is how long a transport may report a caller as absent before its step is ended. It may be
-	// reconnecting to an agent or a controller.
-	CallerTimeout = time.Minute
+	// reconnecting to an agent or a controller. With Keepalive and one repeat, it makes the 70 s of docs/jobs.md.
+	CallerTimeout = 55 * time.Second
 
 	defaultWindowBytes = 1 << 20
 	bulkBytes          = 256 << 10
@@ -273,10 +273,13 @@ func (l *Link) AwaitFlushed(stop <-chan struct{}) bool {
 }
 
 // Silent reports whether nothing has arrived on an open link for Silence.
-func (l *Link) Silent(now time.Time) bool {
+func (l *Link) Silent(now time.Time) bool { return l.SilentSince(now.Add(-Silence)) }
+
+// SilentSince reports whether nothing has arrived on an open link after a time.
+func (l *Link) SilentSince(at time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return !l.closed && now.Sub(l.heardAt) >= Silence
+	return !l.closed && !l.heardAt.After(at)
 }
 
 // Close drops what is queued and all later messages. The link still confirms what it receives.

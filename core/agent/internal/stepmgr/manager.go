@@ -42,6 +42,7 @@ type Manager struct {
 	viewers   map[string]*viewer // by name
 	waiting   []*step            // in order of arrival
 	running   []*step            // in order of ID
+	lost      map[string]string  // why the job has to do without a node, by node
 	nextID    uint32
 	timer     *time.Timer // nil: there are no callers
 	tendedAt  time.Time
@@ -101,8 +102,11 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 func (m *Manager) welcome(message *wire.StepMessage, reply steplink.Transport) *step {
 	if m.pool == nil {
 		m.pool, m.callers = m.newPool(), map[string]*step{}
+		m.pool.SetLost(m.lost)
 	}
-	s := &step{caller: message.GetCaller(), link: steplink.New(reply, steplink.Reply(message))}
+	s := &step{
+		caller: message.GetCaller(), callerNode: message.GetCallerNode(), link: steplink.New(reply, steplink.Reply(message)),
+	}
 	m.callers[s.caller] = s
 	if m.timer == nil {
 		m.tendedAt, m.timer = time.Now(), time.AfterFunc(steplink.Beat, m.tend)
@@ -181,6 +185,7 @@ func (m *Manager) finish(s *step, result *wire.StepResult) {
 	}
 	m.running = slices.DeleteFunc(m.running, is)
 	m.pool.Release(s.parts)
+	m.noteNodeFailure(result)
 	record := s.end(result)
 	m.config.Record(record)
 	m.endViewers(s, record)

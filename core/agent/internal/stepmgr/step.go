@@ -14,9 +14,10 @@ import (
 
 // step is one caller's step, from its request until shortly after its end. The manager's lock guards it.
 type step struct {
-	caller string
-	link   *steplink.Link
-	lostAt time.Time // since when the caller seems absent; zero: it is not
+	caller     string
+	callerNode string // empty: the manager's node, or none of the job's
+	link       *steplink.Link
+	lostAt     time.Time // since when the caller seems absent; zero: it is not
 
 	name     string
 	limit    time.Duration  // 0: none
