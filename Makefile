@@ -84,7 +84,7 @@ test-install: ## test `go install` and the Debian package
 	go test -tags install -count=1 -timeout 20m $(TESTFLAGS) ./test/install
 
 demo: build ## run examples/hello.sh as a job on a temporary single-process cluster
-	bin/rowel dev --port 0 -- examples/hello.sh
+	bin/rowel dev --port 0 --wasm -- examples/hello.sh
 
 # The race detector looks at the core's goroutines: at packages that have some, and in them at our code. Compiling guests
 # under it takes six times as long, and hashicorp/raft reads the ID of a server without its lock while an address of that

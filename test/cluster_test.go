@@ -90,7 +90,10 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 	t.Cleanup(client.Close)
 	c.client = client
 	for _, r := range c.replicas {
-		eventually(t, hangTimeout, r.name+" is ready", r.ready) // it may have to compile its policy first
+		eventually(t, hangTimeout, r.name+" is ready", r.ready)
+	}
+	for _, r := range c.replicas { // so that no test races with the change from native code
+		eventually(t, hangTimeout, r.name+" has loaded a policy", func() bool { return strings.Contains(r.log.String(), "policy loaded") })
 	}
 	return c
 }

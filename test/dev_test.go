@@ -33,7 +33,7 @@ func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
 	if stdout != "out\n" || code != 5 {
 		t.Errorf("stdout %q, exit %d, want \"out\\n\" and 5", stdout, code)
 	}
-	for _, part := range []string{"err\n", "backfill@", "WebAssembly"} {
+	for _, part := range []string{"err\n", "backfill@", "policy runtime: "} {
 		if !strings.Contains(stderr, part) {
 			t.Errorf("stderr lacks %q:\n%s", part, stderr)
 		}
@@ -43,8 +43,8 @@ func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
 // TestDemo runs what `make demo` runs once it has built.
 func TestDemo(t *testing.T) {
 	t.Parallel()
-	stdout, stderr, code := dev(t, "--port", "0", "--", "examples/hello.sh")
-	if code != core.ExitOK || !strings.Contains(stdout, "Hello from job 1") {
+	stdout, stderr, code := dev(t, "--port", "0", "--wasm", "--", "examples/hello.sh")
+	if code != core.ExitOK || !strings.Contains(stderr, "policy runtime: WebAssembly") || !strings.Contains(stdout, "Hello from job 1") {
 		t.Errorf("exit %d\n%s\n%s", code, stdout, stderr)
 	}
 }

@@ -41,7 +41,7 @@ var mutations = []mutation{
 	{"guard-exit", "core/supervisor/farewell.go", "overdue(", "return nil", "TestTimedStalledDisk", "no exit 70"},
 	{"guard-silence", "core/probe/relay.go", "(r *Relay) answers(", "return r.heard.Load().report", "TestTimedPausedControllerIsNotReady", "no 503"},
 	{"leader-loss", "core/consensus/readiness.go", "(mon *monitor) hasLeader(", "if mon.caughtUp { return true }", "TestTimedLostQuorum", "no 503"},
-	{"leader-grace", "core/consensus/readiness.go", "(mon *monitor) hasLeader(", "mon.followed = time.Time{}", "TestTimedSomeControllerStaysReady/kill", "no controller was ready"},
+	{"leader-grace", "core/consensus/readiness.go", "(mon *monitor) hasLeader(", "if !l.Leading && time.Since(r.LastContact()) > mon.member.cfg.Timing.Heartbeat/2 { return false }", "TestTimedSomeControllerStaysReady/SIGSTOP", "no controller was ready"},
 	{"policy-isolation", "core/controller/policies.go", "(f followed) Cycle(", "mutationLock.Lock(); defer mutationLock.Unlock()", "TestTimedFaultyPolicyStallsNoCommit/loop", "stalled"},
 	{"policy-isolation", "core/controller/machine.go", "(m machine) Apply(", "mutationLock.Lock(); defer mutationLock.Unlock()", "", ""},
 }

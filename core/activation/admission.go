@@ -16,20 +16,19 @@ import (
 
 // rule is an admission rule that is active.
 type rule struct {
-	activation core.Activation // of the guest, or what the slot wants
-	guest      *guest          // nil: it is not at work here, and onFailure decides
-	onFailure  string
+	activation core.Activation // of the guest
+	guest      *guest
 	done       func()
 }
 
 func (r rule) readsGiven() bool {
-	return r.guest != nil && !slices.Contains(r.guest.plugin.Manifest().Inputs, abi.InputBrief)
+	return !slices.Contains(r.guest.plugin.Manifest().Inputs, abi.InputBrief)
 }
 
 // Admit asks the admission rules that are active about a job, in their order. Each sees
 // the job as those before it changed it, and so does the caller. notes are sentences for
-// who submits. An error that is Denied is a rule's refusal, and names the rule. user is who
-// asks, as the controller knows them.
+// who submits. An error that is Denied is a rule's refusal, and names the rule. The error is
+// Unavailable while a rule is not loaded. user is who asks, as the controller knows them.
 func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
 	notes, err = r.admit(ctx, job, func(brief bool) *candidate {
 		c := &candidate{user: user, job: job}
@@ -47,7 +46,16 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 // admit runs the rules. It calls describe only if there are any, before it fills in the job's defaults. brief
 // is true if no rule reads the given fields.
 func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(brief bool) *candidate) (notes []string, err error) {
-	rules, view := r.takeRules(ctx)
+	rules, view, err := r.takeRules()
+	if errors.Is(err, ErrLoading) {
+		wait, cancel := context.WithTimeout(ctx, ruleWait)
+		r.Await(wait, core.PluginAdmission)
+		cancel()
+		rules, view, err = r.takeRules()
+	}
+	if err != nil {
+		return nil, err
+	}
 	defer func() {
 		for _, asked := range rules {
 			asked.done()
@@ -73,45 +81,40 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(br
 	return notes, nil
 }
 
-// takeRules returns the rules in their order. A controller that has just come to lead
-// waits for those that it is about to load.
-func (r *Room) takeRules(ctx context.Context) ([]rule, *state.View) {
-	view, missing := r.seat()
-	for _, slot := range missing {
-		if slot.Kind == core.PluginAdmission {
-			r.Settle(ctx)
-			view = r.config.View()
-			break
-		}
-	}
+// takeRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only to
+// calls: a rule that was not called has not judged the job.
+func (r *Room) takeRules() ([]rule, *state.View, error) {
+	view, _ := r.seat()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	slots := r.ruleSlots
-	if r.edition != view.PluginSlotsEdition() {
-		slots = view.PluginSlots(core.PluginAdmission)
+	if name := r.loadingOf(core.PluginAdmission); name != "" {
+		return nil, nil, core.Errorf(core.Unavailable, "admission rules are not ready: %s is %w; try again shortly", name, ErrLoading)
 	}
-	var rules []rule
-	for _, slot := range slots {
+	var seats []*seat
+	for _, slot := range r.ruleSlots {
 		if slot.Active == nil {
 			continue
 		}
-		next := rule{activation: *slot.Active, onFailure: abi.OnFailureDeny, done: func() {}}
-		if s := r.seats[place{slot.Kind, slot.Name}]; s != nil && s.guest != nil {
-			next.activation, next.guest, next.done = s.at, s.guest, r.hold(s.guest)
-		} else if p := view.Plugin(slot.Active.PluginRef); p != nil {
-			next.onFailure = p.OnFailure
+		s := r.seats[place{slot.Kind, slot.Name}]
+		if s == nil {
+			return nil, nil, core.Errorf(core.Unavailable, "this controller is stopping")
 		}
-		rules = append(rules, next)
+		if s.guest == nil {
+			return nil, nil, core.Errorf(core.Unavailable,
+				"admission rule %s failed to start: %v; ask an administrator to roll it back or deactivate it", slot.Active.PluginRef, s.failed.err)
+		}
+		seats = append(seats, s)
 	}
-	return rules, view
+	var rules []rule
+	for _, s := range seats {
+		rules = append(rules, rule{activation: s.at, guest: s.guest, done: r.hold(s.guest)})
+	}
+	return rules, view, nil
 }
 
 // ask has one rule review a job, applies its amendments, and returns its note.
 func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candidate) (note string, err error) {
-	var inputs []string
-	if asked.guest != nil {
-		inputs = asked.guest.plugin.Manifest().Inputs
-	}
+	inputs := asked.guest.plugin.Manifest().Inputs
 	request := r.admissionRequest(view, c, inputs)
 	data, err := r.ruleData(ctx, asked.guest, view)
 	if err != nil {
@@ -149,22 +152,14 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	return strings.Join(reviewed.notes, "; "), nil
 }
 
-// call calls a rule once. If the rule is not loaded, its on_failure decides.
+// call calls a rule once.
 func (r *Room) call(ctx context.Context, asked rule, request *abi.AdmissionRequest) (plugin.Ruling, error) {
-	switch {
-	case asked.guest == nil && asked.onFailure == abi.OnFailureAllow:
-		return plugin.Ruling{Admitted: true, Fault: errNotSeated}, nil
-	case asked.guest == nil:
-		return plugin.Ruling{Message: "the rule failed to start", Fault: errNotSeated}, nil
-	}
 	ruling, err := asked.guest.plugin.Admit(ctx, request)
 	if err != nil {
 		return ruling, core.Errorf(core.Unavailable, "call admission rule %s: %w", asked.activation.Name, err)
 	}
 	return ruling, nil
 }
-
-var errNotSeated = errors.New("it failed to start")
 
 // count keeps the figures of rulings, and logs a failure that is news.
 func (r *Room) count(asked core.PluginRef, ruling plugin.Ruling) {

@@ -1,10 +1,13 @@
 package activation
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -107,26 +110,87 @@ func TestNewLeaderAsksTheRulesOfTheState(t *testing.T) {
 	s := newSite(t)
 	s.apply(core.ActivatePlugin{Plugin: s.gate("gate"), Config: `{"refuse":"eve"}`}) // on another controller
 	s.run()
-	if _, err := s.Admit(t.Context(), "eve", job("a")); core.KindOf(err) != core.Denied {
+	_, err := s.Admit(t.Context(), "eve", job("a"))
+	for errors.Is(err, ErrLoading) { // as a client does
+		_, err = s.Admit(t.Context(), "eve", job("a"))
+	}
+	if core.KindOf(err) != core.Denied {
 		t.Errorf("before the rule was loaded: %v", err)
 	}
 }
 
-func TestRuleThatDoesNotStartDecidesByItsOnFailure(t *testing.T) {
-	for onFailure, admitted := range map[string]bool{abi.OnFailureDeny: false, abi.OnFailureAllow: true} {
-		s := newSite(t)
-		ref := core.PluginRef{Name: "gate", Version: "1.0.0"}
-		s.install(core.Plugin{Name: ref.Name, Version: ref.Version, Kind: core.PluginAdmission, OnFailure: onFailure, SHA256: digest(gateModule(t))}, gateModule(t))
-		s.run()
-		s.apply(core.ActivatePlugin{Plugin: ref, Config: `{"trap":true}`})
-		_, err := s.Admit(t.Context(), "ada", job("a"))
-		if (err == nil) != admitted {
-			t.Errorf("on_failure %s: %v", onFailure, err)
-		}
-		if got := s.Rulings(); got[VerdictFailed] != 1 {
-			t.Errorf("the rulings are %v", got)
+// lenientGate installs the admission rule with on_failure allow.
+func (s *site) lenientGate() core.PluginRef {
+	p := core.Plugin{Name: "gate", Version: "1.0.0", Kind: core.PluginAdmission, OnFailure: abi.OnFailureAllow, SHA256: digest(gateModule(s.t))}
+	s.install(p, gateModule(s.t))
+	return p.Ref()
+}
+
+// wantRetry requires a retryable error with this text for a submission and for an update.
+func (s *site) wantRetry(ctx context.Context, text string) {
+	s.t.Helper()
+	_, submitted := s.Admit(ctx, "ada", job("a"))
+	_, updated := s.AdmitUpdate(ctx, Update{Old: &core.Job{Spec: &job("a").Spec}}, job("b"))
+	for _, err := range []error{submitted, updated} {
+		if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), text) {
+			s.t.Errorf("got %v, want a retryable error with %q", err, text)
 		}
 	}
+}
+
+func TestRuleThatIsLoadingPassesNoJob(t *testing.T) {
+	s := newSite(t)
+	ref := s.lenientGate()
+	short, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	s.apply(core.ActivatePlugin{Plugin: ref}) // on another controller
+	s.wantRetry(short, "gate@1.0.0 is still loading")
+
+	s.activate(core.ActivatePlugin{Plugin: ref, Config: `{"mark":"1"}`})
+	if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil {
+		t.Fatal(err)
+	}
+	s.apply(core.ActivatePlugin{Plugin: ref, Config: `{"refuse":"ada"}`}) // the previous activation must not judge
+	s.wantRetry(short, "gate@1.0.0 is still loading")
+}
+
+func TestRuleThatDoesNotStartPassesNoJob(t *testing.T) {
+	s := newSite(t)
+	s.run()
+	s.apply(core.ActivatePlugin{Plugin: s.lenientGate(), Config: `{"trap":true}`})
+	s.Settle(t.Context())
+	s.wantRetry(t.Context(), "gate@1.0.0 failed to start")
+	s.apply(core.DeactivatePlugin{Name: "gate"})
+	if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil {
+		t.Errorf("after the deactivation: %v", err)
+	}
+}
+
+func TestOnlyPluginsOfAKindAreWaitedFor(t *testing.T) {
+	s := newSite(t)
+	s.apply(core.ActivatePlugin{Plugin: mode, Partition: core.ShadowSlot})
+	if s.Await(t.Context(), core.PluginPolicy) {
+		t.Error("the scheduler waited for a shadow policy")
+	}
+	s.apply(note("a"))
+	if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil || s.Loading(core.PluginPolicy) != "plugin mode@1.0.0" {
+		t.Errorf("while %q loads: %v", s.Loading(core.PluginPolicy), err)
+	}
+	ended := make(chan bool)
+	go func() { ended <- s.Await(t.Context(), core.PluginPolicy) }()
+	s.apply(core.DeactivatePlugin{Name: mode.Name})
+	<-ended
+}
+
+func TestManyPluginsLoadInOneGo(t *testing.T) {
+	s := newSite(t)
+	for i := range maxSpares + 2 {
+		s.apply(core.ActivatePlugin{Plugin: s.gate(fmt.Sprint("gate", i)), Config: fmt.Sprintf(`{"mark":"%d"}`, i)})
+	}
+	s.run()
+	s.until("all have loaded", func() bool { // Standings fills no seat
+		return !slices.ContainsFunc(s.Standings(), func(p Standing) bool { return p.State != StandingActive })
+	})
 }
 
 func TestRulesKnowThePartitions(t *testing.T) {

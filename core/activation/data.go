@@ -45,11 +45,8 @@ func (t *Transaction) End() {
 	*t = Transaction{}
 }
 
-// ruleData returns the state and feeds of an admission rule, which is nil if it is not loaded.
+// ruleData returns the state and feeds of an admission rule.
 func (r *Room) ruleData(ctx context.Context, rule *guest, view *state.View) (*abi.Data, error) {
-	if rule == nil {
-		return nil, nil
-	}
 	m := rule.plugin.Manifest()
 	t, _ := ctx.Value(transactionKey{}).(*Transaction)
 	if t == nil || !slices.Contains(m.Inputs, abi.InputState) {

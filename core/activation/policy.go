@@ -68,3 +68,11 @@ func (r *Room) ReplaceStandby(old, next *plugin.Plugin) {
 		r.tell()
 	}
 }
+
+// PrependStandby makes a policy the first of those outside the state. The room does not close it.
+func (r *Room) PrependStandby(policy *plugin.Plugin) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.config.Standby = slices.Insert(r.config.Standby, 0, policy)
+	r.tell()
+}

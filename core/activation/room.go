@@ -15,13 +15,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
+// A plugin that fails to load is tried again, because a busy machine can be the cause. The delay doubles.
 const (
-	// retryAfter is when a plugin that could not be put to work is tried again: what
-	// was wrong may have been the machine.
-	retryAfter = time.Minute
-
-	// settleLimit bounds how long a new leader waits for its plugins.
-	settleLimit = 15 * time.Second
+	firstRetry = time.Second
+	lastRetry  = time.Minute
 )
 
 // Config is what a room is made of. All fields but Trusted are needed.
@@ -42,7 +39,7 @@ type Config struct {
 
 // Room looks after the plugins of one controller. It is safe for concurrent use.
 type Room struct {
-	config Config // the elements of Standby are guarded by mu
+	config Config // Standby is guarded by mu
 	log    hclog.Logger
 	turn   chan struct{} // holds a token while nobody loads or rehearses, which takes a core
 
@@ -53,6 +50,9 @@ type Room struct {
 	settled bool            // guarded by mu; each of them has what it wants
 	reset   uint64          // guarded by mu; of the standby policies
 	changed chan struct{}   // guarded by mu; closes when a seat changes
+
+	loading  []*core.PluginSlot // guarded by mu; the slots of that edition whose plugin has neither loaded nor failed to
+	expected []*expectation     // guarded by mu
 
 	ruleSlots  []*core.PluginSlot // guarded by mu; the admission slots of that edition, in order
 	rulings    map[Verdict]uint64 // guarded by mu
@@ -76,24 +76,21 @@ func New(config Config) *Room {
 
 // Run seats what the state wants, and follows it, until ctx is done. Then it returns nil.
 func (r *Room) Run(ctx context.Context) error {
-	for {
+	retry := time.NewTicker(firstRetry)
+	defer retry.Stop()
+	for ctx.Err() == nil {
 		view, missing := r.seat()
-		for _, slot := range missing {
-			r.prepare(ctx, view, slot)
-		}
 		if len(missing) > 0 {
-			r.seat()
+			r.prepare(ctx, view, slices.MinFunc(missing, func(a, b *core.PluginSlot) int { return urgency(a) - urgency(b) }))
+			continue
 		}
-		retry := time.NewTimer(retryAfter)
 		select {
 		case <-view.Changed():
-			retry.Stop()
 		case <-retry.C:
 		case <-ctx.Done():
-			retry.Stop()
-			return nil
 		}
 	}
+	return nil
 }
 
 // prepare makes a guest for a slot, or notes in its seat why there is none.
@@ -111,28 +108,6 @@ func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginS
 	if r.fail(slot, err) {
 		r.log.Error("plugin activation failed, the previous version stays active",
 			"plugin", a.Name, "plugin_version", a.Version, "index", a.Index, "error", err)
-	}
-}
-
-// Settle waits until everything that decides about jobs is at work as the newest view wants, or is
-// known not to start, and for 15 s at most. A new leader would otherwise decide by other rules until its
-// plugins are loaded.
-func (r *Room) Settle(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, settleLimit)
-	defer cancel()
-	for {
-		changed := r.Changed()
-		_, missing := r.seat()
-		if !slices.ContainsFunc(missing, func(slot *core.PluginSlot) bool {
-			return slot.Kind != core.PluginCheck && slot.Name != core.ShadowSlot
-		}) {
-			return
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return
-		}
 	}
 }
 

@@ -28,6 +28,7 @@ type seat struct {
 type failure struct {
 	index, reset uint64 // of the activation, and of the slot then
 	at           time.Time
+	delay        time.Duration // until the next attempt
 	err          error
 }
 
@@ -65,6 +66,7 @@ func (r *Room) seat() (view *state.View, missing []*core.PluginSlot) {
 		return view, nil
 	}
 	r.edition, r.settled, r.ruleSlots = view.PluginSlotsEdition(), true, view.PluginSlots(core.PluginAdmission)
+	r.loading = nil
 	var idle []*guest
 	moved := false
 	lost := maps.Clone(r.seats)
@@ -76,7 +78,11 @@ func (r *Room) seat() (view *state.View, missing []*core.PluginSlot) {
 		idle = append(idle, gone...)
 		moved = moved || s.guest != before
 		r.settled = r.settled && done
-		if !done && (!s.failed.holds(slot) || time.Since(s.failed.at) >= retryAfter) {
+		switch {
+		case done:
+		case !s.failed.holds(slot):
+			r.loading, missing = append(r.loading, slot), append(missing, slot)
+		case time.Since(s.failed.at) >= s.failed.delay:
 			missing = append(missing, slot)
 		}
 		r.closeCircuits(s, slot)
@@ -159,7 +165,11 @@ func (r *Room) fail(slot *core.PluginSlot, err error) (news bool) {
 	defer r.mu.Unlock()
 	s := r.seatOf(slot)
 	news = !s.failed.holds(slot) || s.failed.err.Error() != err.Error()
-	s.failed = &failure{index: slot.Active.Index, reset: slot.ResetIndex, at: time.Now(), err: err}
+	delay := firstRetry
+	if s.failed.holds(slot) {
+		delay = min(2*s.failed.delay, lastRetry)
+	}
+	s.failed = &failure{index: slot.Active.Index, reset: slot.ResetIndex, at: time.Now(), delay: delay, err: err}
 	r.tell()
 	return news
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -40,9 +41,17 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 	}
 	outcomes := make([]*wire.SubmitOutcome, len(q.GetRequests()))
 	commands, drafted := make([]core.Command, 0, len(outcomes)), make([]int, 0, len(outcomes))
+	var loading error // one request waits for the admission rules on behalf of all
 	for i, one := range q.GetRequests() {
+		if loading != nil {
+			outcomes[i] = outcomeOf(nil, loading)
+			continue
+		}
 		command, response, err := s.draftSafely(ctx, id, one)
 		outcomes[i] = outcomeOf(response, err)
+		if errors.Is(err, activation.ErrLoading) {
+			loading = err
+		}
 		if err == nil && !one.GetTestOnly() && len(command.State) == 0 {
 			commands, drafted = append(commands, command), append(drafted, i)
 		}

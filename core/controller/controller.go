@@ -75,6 +75,8 @@ type Controller struct {
 	seeder    *seeder
 	mail      *mail.Office
 
+	configured *configuredPolicy // nil: none, or loadPolicies has taken it
+
 	refusal atomic.Pointer[error] // why nothing is served any more
 }
 
@@ -211,6 +213,7 @@ func (c *Controller) openRooms(context.Context) error {
 	}, view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
+		AwaitPolicies: c.awaitPolicies,
 	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, time.Now, c.log.Named("scheduler"))
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
@@ -248,7 +251,10 @@ func (c *Controller) openRooms(context.Context) error {
 	c.mail = mail.New(mail.Config{Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster}, view, c.log.Named("mail"))
 	c.seeder = &seeder{
 		name: c.config.Name, seeds: c.config.Seeds, shipped: c.shipped(),
-		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"),
+		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"), release: func() {},
+	}
+	if len(c.config.Seeds) > 0 {
+		c.seeder.release = c.room.Expect("a plugin of the controller's configuration", core.PluginAdmission, core.PluginPolicy)
 	}
 	return nil
 }
@@ -283,7 +289,8 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("membership", func(ctx context.Context) error { return c.leaveWhenRemoved(ctx, stop) })
 	parts.AddTask("space", c.space.run)
 	parts.AddTask("memory", c.watchMemory)
-	parts.AddTask("default policy", c.buildDefaultPolicy)
+	parts.AddTask("policies", c.loadPolicies)
+	parts.AddTask("seeded", c.seeder.awaitSeeded)
 	parts.AddTask("plugins", c.room.Run)
 	parts.AddTask("standby", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })

@@ -6,13 +6,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 const (
-	cacheLookupTimeout = time.Second // bounds the delay that a hanging go command adds to start-up
-	buildTimeout       = 15 * time.Minute
+	buildTimeout = 15 * time.Minute
+	readyPoll    = 50 * time.Millisecond
 )
 
 // defaultPolicy is the scheduler's fallback. It runs natively until its WebAssembly module is available. Only plans
@@ -20,6 +22,7 @@ const (
 type defaultPolicy struct {
 	current  atomic.Pointer[plugin.Plugin]
 	buildErr atomic.Pointer[error] // why it stays native
+	settled  chan struct{}         // closed when the module is in use, or buildErr is set
 	audience *audience
 }
 
@@ -56,32 +59,44 @@ func (c *Controller) shipped() plugin.Shipped {
 	return plugin.Shipped{FallbackDir: filepath.Join(c.config.DataDir, "modules")}
 }
 
-// openDefaultPolicy loads the module of the default policy if that needs no build, and otherwise the native code.
-func (c *Controller) openDefaultPolicy(ctx context.Context) error {
-	c.fallback.audience = &c.audience
-	lookup, cancel := context.WithTimeout(ctx, cacheLookupTimeout)
-	defer cancel()
-	if module := c.shipped().Cached(lookup, plugin.DefaultPolicy); module != nil {
-		loaded, err := c.load(ctx, "the embedded policy", module)
-		c.fallback.current.Store(loaded.Plugin)
-		return err
-	}
+// openDefaultPolicy starts the default policy as native code, which needs no compilation.
+func (c *Controller) openDefaultPolicy() error {
+	c.fallback.audience, c.fallback.settled = &c.audience, make(chan struct{})
 	native, err := c.plugins.LoadNative(c.limits())
 	c.fallback.current.Store(native)
 	return err
 }
 
-// buildDefaultPolicy replaces the native default policy with its module. Jobs are scheduled meanwhile, and after a
-// failure.
-func (c *Controller) buildDefaultPolicy(ctx context.Context) error {
-	if native := c.fallback.current.Load(); native.Native() {
-		c.log.Info("default policy runs natively until its module is built", "plugin", plugin.DefaultPolicy)
-		if err := c.replaceNative(ctx, native); err != nil && ctx.Err() == nil {
-			c.fallback.buildErr.Store(&err)
-			c.log.Warn("default policy keeps running natively", "plugin", plugin.DefaultPolicy, "error", err)
+// loadDefaultPolicy replaces the native default policy with its module. Jobs are scheduled meanwhile, and after a
+// failure. Modules compile one at a time, so it lets those go first that requests and jobs wait for.
+func (c *Controller) loadDefaultPolicy(ctx context.Context) {
+	for c.probe.Ready() != probe.OK { // until then, the active plugins are not known
+		if !retry.Sleep(ctx, readyPoll) {
+			return
 		}
 	}
-	<-ctx.Done()
+	c.room.Settle(ctx)
+	err := c.replaceNative(ctx, c.fallback.current.Load())
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		c.fallback.buildErr.Store(&err)
+		c.log.Warn("default policy keeps running natively", "plugin", plugin.DefaultPolicy, "error", err)
+	}
+	close(c.fallback.settled)
+}
+
+// AwaitDefaultPolicy waits until the default policy runs as WebAssembly, or returns why it does not.
+func (c *Controller) AwaitDefaultPolicy(ctx context.Context) error {
+	select {
+	case <-c.fallback.settled:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	if err := c.fallback.buildErr.Load(); err != nil {
+		return *err
+	}
 	return nil
 }
 

@@ -20,7 +20,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	}
 	tasks := supervisor.NewLeaderTasks(c.log.Named("leader"))
 	tasks.Add("announce", c.announce)
-	tasks.Add("scheduler", c.schedule)
+	tasks.Add("scheduler", c.scheduler.Run)
 	tasks.Add("shadow", c.audience.shadow.Run)
 	tasks.Add("seeds", c.seeder.run)
 	tasks.Add("mail", c.mail.Run)
@@ -36,13 +36,6 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		tasks.Add("postgres", c.keepInDatabase)
 	}
 	return tasks.Run(ctx, c.leads(ctx))
-}
-
-// schedule runs the scheduler by the policy that the state names: a leader that has just
-// started may not have it loaded yet.
-func (c *Controller) schedule(ctx context.Context) error {
-	c.room.Settle(ctx)
-	return c.scheduler.Run(ctx)
 }
 
 // leads delivers every change of whether this replica leads, until ctx is done.

@@ -80,8 +80,13 @@ func (p policies) Take(partition string) (scheduler.Policy, func()) {
 // Changed implements scheduler.Policies.
 func (p policies) Changed() <-chan struct{} { return p.room.Changed() }
 
-// openPlugins loads the embedded policy, and the one of the configuration if there is
-// one. The embedded one then stands behind it, and both behind those of the state.
+// configuredPolicy is the file of plugins.policy, before it is compiled.
+type configuredPolicy struct {
+	module []byte
+	loaded func() // lets the scheduler run
+}
+
+// openPlugins prepares the plugin host. It compiles nothing, so that readiness depends on no plugin.
 func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	c.plugins, err = plugin.Open(ctx, plugin.Config{
 		CacheDir: filepath.Join(c.config.DataDir, "cache"),
@@ -90,21 +95,10 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := c.openDefaultPolicy(ctx); err != nil {
+	if err := c.openDefaultPolicy(); err != nil {
 		return err
 	}
 	standby := []*plugin.Plugin{c.fallback.current.Load()}
-	if path := c.config.Plugins.Policy; path != "" {
-		wasm, err := os.ReadFile(path)
-		if err != nil {
-			return core.Errorf(core.Invalid, "plugins.policy: %w", err)
-		}
-		configured, err := c.load(ctx, path, wasm)
-		if err != nil {
-			return err
-		}
-		standby = []*plugin.Plugin{configured.Plugin, c.fallback.current.Load()}
-	}
 	trusted, err := c.config.Plugins.Keys()
 	if err != nil {
 		return core.Errorf(core.Invalid, "plugins.trusted_keys: %w", err)
@@ -115,7 +109,45 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 		Logger:   c.log.Named("activation"),
 	})
 	c.audience.shadow = shadow.New(c.room)
+	return c.readConfiguredPolicy()
+}
+
+// readConfiguredPolicy reads plugins.policy, and refuses a file that is not a WebAssembly module.
+func (c *Controller) readConfiguredPolicy() error {
+	path := c.config.Plugins.Policy
+	if path == "" {
+		return nil
+	}
+	module, err := os.ReadFile(path)
+	if err == nil {
+		err = plugin.CheckFormat(path, module)
+	}
+	if err != nil {
+		return core.Errorf(core.Invalid, "plugins.policy: %w", err)
+	}
+	c.configured = &configuredPolicy{module, c.room.Expect("the policy "+path, core.PluginPolicy)}
 	return nil
+}
+
+// loadPolicies compiles the policies that are not in the state. An invalid plugins.policy ends the controller.
+func (c *Controller) loadPolicies(ctx context.Context) error {
+	if configured := c.configured; configured != nil {
+		c.configured = nil
+		loaded, err := c.load(ctx, c.config.Plugins.Policy, configured.module)
+		if err != nil {
+			return err
+		}
+		c.room.PrependStandby(loaded.Plugin)
+		configured.loaded()
+	}
+	c.loadDefaultPolicy(ctx)
+	<-ctx.Done()
+	return nil
+}
+
+// awaitPolicies holds the scheduler back while a policy is loading: a start by another policy could not be undone.
+func (c *Controller) awaitPolicies(ctx context.Context) bool {
+	return c.room.Await(ctx, core.PluginPolicy)
 }
 
 // limits are what every guest gets.

@@ -32,6 +32,7 @@ type seeder struct {
 	api      *api.Server
 	proposer proposer
 	log      hclog.Logger
+	release  func()                 // lets submissions and the scheduler go on, which wait for the seeds
 	trouble  atomic.Pointer[string] // why it is not done; nil: nothing is known
 }
 
@@ -41,6 +42,9 @@ func (s *seeder) run(ctx context.Context) error {
 		err := s.sow(ctx)
 		if ctx.Err() != nil || err == nil {
 			break
+		}
+		if kind := core.KindOf(err); kind != core.NotLeader && kind != core.Unknown { // the plugin itself is the cause
+			s.release()
 		}
 		text := "cannot install all configured plugins, retrying: " + err.Error()
 		if said := s.trouble.Swap(&text); said == nil || *said != text {
@@ -52,6 +56,20 @@ func (s *seeder) run(ctx context.Context) error {
 		}
 	}
 	s.trouble.Store(nil)
+	return nil
+}
+
+// awaitSeeded calls release when the cluster has its seeds. It runs on every controller, until ctx is done.
+func (s *seeder) awaitSeeded(ctx context.Context) error {
+	for view := s.view(); !view.PluginsSeeded(); view = s.view() {
+		select {
+		case <-view.Changed():
+		case <-ctx.Done():
+			return nil
+		}
+	}
+	s.release()
+	<-ctx.Done()
 	return nil
 }
 

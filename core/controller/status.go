@@ -86,12 +86,18 @@ func (c *Controller) status() *wire.StatusResponse {
 // leader asks policies and rules, and so only there a circuit matters.
 func (c *Controller) pluginWarnings(leading bool) []string {
 	warnings := append(c.fallback.warnings(), c.strandedWarnings()...)
+	if name := c.room.Loading(core.PluginAdmission); name != "" && leading {
+		warnings = append(warnings, name+" is still loading: submissions and job updates wait for it")
+	}
+	if name := c.room.Loading(core.PluginPolicy); name != "" && leading {
+		warnings = append(warnings, name+" is still loading: pending jobs wait for it")
+	}
 	decides := policy{c.room.Deciding()}.Name()
 	for _, s := range c.room.Standings() {
 		rule := s.Kind == core.PluginAdmission
 		switch {
 		case s.State == activation.StandingFailed && rule:
-			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so its previous version or its on_failure applies: %s; roll it back or activate another version", s.PluginRef, s.Fault))
+			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so submissions are refused unless its previous version is loaded: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:
 			warnings = append(warnings, fmt.Sprintf("plugin %s failed to start, so %s decides instead: %s; roll it back or activate another version", s.PluginRef, decides, s.Fault))
 		case s.State != activation.StandingOpen || !leading:

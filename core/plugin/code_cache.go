@@ -72,6 +72,10 @@ func removeAbandonedBuilds(root string) {
 
 // compile seals any machine code that wazero adds. It empties the cache if it fails.
 func (c codeCache) compile(ctx context.Context, metered []byte) (*engine, error) {
+	if ctx.Err() != nil { // wazero would create the directory again after its owner has removed it
+		return nil, context.Cause(ctx)
+	}
+	ctx = context.WithoutCancel(ctx) // only a real failure may empty the cache
 	cache, err := wazero.NewCompilationCacheWithDir(filepath.Join(c.dir, "code"))
 	if err != nil {
 		return nil, fmt.Errorf("open the code cache: %w", err)

@@ -100,7 +100,7 @@ func Open(_ context.Context, cfg Config) (*Host, error) {
 // is only for messages about a module that has not said its own yet, such as a file's
 // path. An error says in a sentence what is wrong with the module; a *Fault in it says
 // that the module was run and failed. Compiling takes up to a second for each 2 MiB when the
-// cache does not know the module, and ctx does not end it.
+// cache does not know the module. If ctx ends first, Load returns and abandons the compilation.
 func (h *Host) Load(ctx context.Context, name string, module []byte, limits Limits) (*Plugin, error) {
 	p, err := h.load(ctx, module, limits)
 	if err != nil {
@@ -114,12 +114,13 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	if err != nil {
 		return nil, err
 	}
-	if len(module) > MaxModuleSize {
-		return nil, fmt.Errorf("module too large: %d bytes, the limit is %d", len(module), MaxModuleSize)
+	code, err := checkFormat(module)
+	if err != nil {
+		return nil, err
 	}
 	sum := sha256.Sum256(module)
 	p := newPlugin(hex.EncodeToString(sum[:]), limits, h.log)
-	if p.engine, err = h.build(ctx, module, p.sha256); err != nil {
+	if p.engine, err = h.awaitBuild(ctx, code, p.sha256); err != nil {
 		return nil, err
 	}
 	p.symbols = readSymbols(module)
@@ -131,20 +132,61 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	return p, nil
 }
 
+// CheckFormat returns those errors of Load that show without compiling the module.
+func CheckFormat(name string, module []byte) error {
+	if _, err := checkFormat(module); err != nil {
+		return fmt.Errorf("load plugin %q: %w", name, err)
+	}
+	return nil
+}
+
+// checkFormat is preflight for a module of any size.
+func checkFormat(module []byte) ([]byte, error) {
+	if len(module) > MaxModuleSize {
+		return nil, fmt.Errorf("module too large: %d bytes, the limit is %d", len(module), MaxModuleSize)
+	}
+	return preflight(module)
+}
+
+// awaitBuild runs build in a goroutine that it can abandon, because wazero's compiler cannot be interrupted and a
+// process must not wait for it to stop.
+func (h *Host) awaitBuild(ctx context.Context, module []byte, sha string) (*engine, error) {
+	type result struct {
+		engine *engine
+		err    error
+	}
+	built := make(chan result)
+	go func() {
+		e, err := h.build(ctx, module, sha)
+		select {
+		case built <- result{e, err}:
+		case <-ctx.Done():
+			if err == nil {
+				e.close(ctx)
+			}
+		}
+	}()
+	select {
+	case r := <-built:
+		return r.engine, r.err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
 // build compiles the module with a fuel counter in it, from the cache where that works. A
 // cache that cannot be read or written costs time, never a plugin.
 func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, error) {
 	h.compile.Lock()
 	defer h.compile.Unlock()
-	module, err := preflight(module)
-	if err != nil {
-		return nil, err
-	}
 	cache := openCodeCache(h.cacheDir, sha)
 	if h.cacheDir != "" {
 		if e, err := cache.load(ctx); err == nil {
 			return e, nil
 		}
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
 	}
 	if err := validate(ctx, module); err != nil {
 		return nil, err
@@ -155,8 +197,8 @@ func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, e
 	}
 	if h.cacheDir != "" {
 		e, err := cache.store(ctx, metered)
-		if err == nil {
-			return e, nil
+		if err == nil || ctx.Err() != nil {
+			return e, err
 		}
 		h.log.Debug("compiling without the plugin cache", "sha256", sha, "error", err)
 	}

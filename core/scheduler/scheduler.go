@@ -86,6 +86,10 @@ type Config struct {
 	// Loads supplies abi.InputLoad. Nil: no node is measured.
 	Loads Loads
 
+	// AwaitPolicies blocks while a policy is loading, and reports whether it did. Run calls it before each cycle, so that
+	// no other policy decides in that one's place. Nil: none ever is.
+	AwaitPolicies func(context.Context) (waited bool)
+
 	// WatchStranded enables the check behind Scheduler.Strandings.
 	WatchStranded bool
 

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 		program, machineCode = filepath.Join(dir, "rowel"), filepath.Join(dir, "first", "cache")
 		for _, step := range [][]string{
 			{"go", "-C", "../..", "build", "-o", program, "./cmd/rowel"},
-			{program, "dev", "--port", "0", "--data", filepath.Join(dir, "first"), "--", "true"},
+			{program, "dev", "--port", "0", "--data", filepath.Join(dir, "first"), "--wasm", "--", "true"},
 		} {
 			if out, err := exec.Command(step[0], step[1:]...).CombinedOutput(); err != nil {
 				fmt.Fprintf(os.Stderr, "%s: %v\n%s", strings.Join(step, " "), err, out)

@@ -44,7 +44,7 @@ func withGo(t *testing.T, m machine) {
 	must(t, os.Remove(wrapper))
 	m.want(0, "Already installed", "plugin", "install", "limits")
 	stop()
-	m.want(0, "policy runtime: WebAssembly", "dev", "--port", "0", "--data", "data", "--", "/bin/true")
+	m.want(0, "policy runtime: WebAssembly", "dev", "--port", "0", "--data", "data", "--wasm", "--", "/bin/true")
 }
 
 func withoutGo(t *testing.T, m machine) {
@@ -77,6 +77,7 @@ func TestDebianPackage(t *testing.T) {
 	m := newMachine(t, unpackDeb(t))
 	m.want(0, "rowel "+tag+" (", "version")
 	m.startCluster()
+	m.until("the module is in use", func() bool { return m.status().Policy.Runtime == "wasm" })
 	m.runJob("backfill", "wasm")
 	installLimits(t, m)
 	m.want(0, "priority@", "simulate", "--policy", "priority", "--jobs", "20")

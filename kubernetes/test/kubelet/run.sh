@@ -70,7 +70,7 @@ export_images() {
 # Each volume starts with the compiled embedded policy, because compiling it takes minutes under emulation.
 create_volumes() {
 	local n
-	bin/static/rowel dev --port 0 --data "$work/dev" -- true
+	bin/static/rowel dev --port 0 --data "$work/dev" --wasm -- true
 	for n in 0 1 2 3; do
 		mkdir -p "$1/data-$n"
 		cp -r "$work/dev/cache" "$1/data-$n/"

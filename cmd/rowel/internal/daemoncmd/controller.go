@@ -61,7 +61,7 @@ func runController(c *cli.Context) error {
 	}
 	defer replica.Close()
 	replica.Exit, replica.Reports = guarded.Exit, guarded.Reports
-	return replica.Run(ctx)
+	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
 }
 
 // serveProbes serves the health that the controller reports on the probe port, if probes are enabled, until the

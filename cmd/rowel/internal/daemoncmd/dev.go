@@ -26,6 +26,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // defaultDevPort is the API port. Raft, metrics and probes use their usual offsets from it.
@@ -45,7 +46,7 @@ interrupted.`,
 			rowel dev --port 0 -- examples/hello.sh`,
 			"N the command's exit code; 128+signal if a signal killed it",
 			"0 interrupted, without a command", command.ExitUsage,
-			"69 a port is in use", "70 the Raft core failed", "73 the data directory cannot be created or is locked",
+			"69 a port is in use, or --wasm cannot build the policy", "70 the Raft core failed", "73 the data directory cannot be created or is locked",
 			"78 invalid configuration"),
 		Flags: []cli.Flag{
 			configFlag(),
@@ -54,6 +55,7 @@ interrupted.`,
 				Name: "port", Value: defaultDevPort,
 				Usage: "`N` API port; Raft uses N+4, metrics N+5, probes N+6; 0 picks free ports (default: 6817)",
 			},
+			&cli.BoolFlag{Name: "wasm", Usage: "wait until the default policy runs as WebAssembly; it starts as native code"},
 		},
 		Action: runDev,
 	}
@@ -91,9 +93,8 @@ func runDev(c *cli.Context) error {
 	if len(argv) > 0 && !c.IsSet("config") {
 		loaded.Log.Level = "error" // keep logs out of the job's output
 	}
-	if len(argv) > 0 {
-		// A single job would end before the controller's background build. Without Go the policy runs natively.
-		if _, err := shipped.Module(c, plugin.DefaultPolicy); err != nil && core.KindOf(err) != core.Unavailable {
+	if c.Bool("wasm") {
+		if _, err := shipped.Module(c, plugin.DefaultPolicy); err != nil {
 			return err
 		}
 	}
@@ -165,16 +166,23 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 	var group errgroup.Group
 	group.Go(func() error {
 		defer stop()
-		return replica.Run(serve)
+		return startError(replica.Run(serve))
 	})
 	group.Go(func() error {
 		defer stopServing()
 		defer stop()
 		return node.Run(ctx)
 	})
-	err = devSession(ctx, c, client, loaded, argv)
+	if c.Bool("wasm") {
+		err = replica.AwaitDefaultPolicy(ctx)
+	}
+	if err == nil {
+		err = devSession(ctx, c, client, loaded, argv)
+	} else if ctx.Err() != nil {
+		err = nil // the failed component reports the error
+	}
 	stop()
-	return errors.Join(err, group.Wait())
+	return errors.Join(group.Wait(), err)
 }
 
 // devSession runs argv as a job. Without argv it prints instructions and waits for ctx.
@@ -203,10 +211,11 @@ func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded 
 	interrupts := make(chan os.Signal, 2)
 	signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
 	defer signal.Stop(interrupts)
+	before, _ := client.Status(ctx) // the summary can do without it
 	err = runcmd.Follow(ctx, client, job, &runcmd.Attachment{
 		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
 	})
-	printRunSummary(ctx, client, c.App.ErrWriter)
+	printRunSummary(ctx, client, before.GetPolicy(), c.App.ErrWriter)
 	return err
 }
 
@@ -240,8 +249,8 @@ Press Ctrl-C to stop it.
 `, loaded.Name, loaded.DataDir, filepath.Join(loaded.DataDir, controller.SocketName))
 }
 
-// printRunSummary prints the last job's result and the policy that placed it.
-func printRunSummary(ctx context.Context, client *api.Client, to io.Writer) {
+// printRunSummary prints the last job's result and the policy that placed it. policy is the status at its submission.
+func printRunSummary(ctx context.Context, client *api.Client, policy *wire.PolicyStatus, to io.Writer) {
 	jobs, _, err := client.History(ctx, api.HistoryFilter{Limit: 1})
 	if err != nil || len(jobs) == 0 || len(jobs[0].Placements) == 0 {
 		return // the job's error is reported separately
@@ -259,10 +268,13 @@ func printRunSummary(ctx context.Context, client *api.Client, to io.Writer) {
 		job.EndedAt.Sub(job.StartedAt).Round(time.Millisecond), strings.Join(nodes, ", "))
 	fmt.Fprintf(to, "placed by policy %s in cycle %d, %s after it was submitted\n", job.PlacedBy().Policy, job.PlacedBy().Cycle,
 		job.StartedAt.Sub(job.SubmittedAt).Round(10*time.Microsecond))
-	if policy := status.GetPolicy(); policy.GetName()+"@"+policy.GetVersion() == job.PlacedBy().Policy {
+	if policy.GetName()+"@"+policy.GetVersion() != job.PlacedBy().Policy { // the job waited for its policy to load
+		policy = status.GetPolicy()
+	}
+	if policy.GetName()+"@"+policy.GetVersion() == job.PlacedBy().Policy {
 		runtime := fmt.Sprintf("WebAssembly, sha256 %.16s…", policy.GetSha256())
 		if policy.GetSha256() == "" {
-			runtime = "native code (building the WebAssembly module requires Go on PATH)"
+			runtime = "native code (--wasm waits for the WebAssembly module)"
 		}
 		fmt.Fprintf(to, "policy runtime: %s; Raft log at index %d, term %d\n", runtime, status.GetAppliedIndex(), status.GetTerm())
 	}

@@ -1,0 +1,94 @@
+package activation
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// ruleWait is how long a request waits for admission rules to load. Clients retry after that.
+const ruleWait = 5 * time.Second
+
+// ErrLoading is the cause of an Unavailable error for a job that arrives before the admission rules have loaded.
+var ErrLoading = errors.New("still loading")
+
+// expectation stands for plugins that are not in the state, and are about to decide.
+type expectation struct {
+	name  string
+	kinds []core.PluginKind
+}
+
+// Expect counts plugins of these kinds as loading until done is called, which may be repeated. name is the subject of
+// "is still loading" in messages.
+func (r *Room) Expect(name string, kinds ...core.PluginKind) (done func()) {
+	e := &expectation{name, kinds}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.expected = append(r.expected, e)
+	return func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.expected = slices.DeleteFunc(r.expected, func(other *expectation) bool { return other == e })
+		r.tell()
+	}
+}
+
+// Loading names an active plugin of this kind that has neither loaded nor failed to, or returns "". A shadow policy
+// does not count.
+func (r *Room) Loading(kind core.PluginKind) string {
+	r.seat()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.loadingOf(kind)
+}
+
+// loadingOf is Loading as of the last call of seat. r.mu is held.
+func (r *Room) loadingOf(kind core.PluginKind) string {
+	for _, e := range r.expected {
+		if slices.Contains(e.kinds, kind) {
+			return e.name
+		}
+	}
+	for _, slot := range r.loading {
+		if slot.Kind == kind && slot.Name != core.ShadowSlot {
+			return "plugin " + slot.Active.PluginRef.String()
+		}
+	}
+	return ""
+}
+
+// Await returns when no plugin of this kind is loading, or ctx is done. It reports whether one was.
+func (r *Room) Await(ctx context.Context, kind core.PluginKind) (waited bool) {
+	for ; ctx.Err() == nil; waited = true {
+		view, changed := r.config.View(), r.Changed()
+		if r.Loading(kind) == "" {
+			break
+		}
+		select {
+		case <-changed:
+		case <-view.Changed(): // the plugin may have been deactivated
+		case <-ctx.Done():
+		}
+	}
+	return waited
+}
+
+// Settle waits until the active policies and admission rules have loaded or failed to, or ctx is done.
+func (r *Room) Settle(ctx context.Context) {
+	r.Await(ctx, core.PluginAdmission)
+	r.Await(ctx, core.PluginPolicy)
+}
+
+// urgency ranks the slots to load, lowest first. Clients wait for admission rules, and pending jobs for policies.
+func urgency(slot *core.PluginSlot) int {
+	switch {
+	case slot.Kind == core.PluginAdmission:
+		return 0
+	case slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot:
+		return 1
+	}
+	return 2
+}
