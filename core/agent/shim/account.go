@@ -90,9 +90,9 @@ func groupsOf(u *user.User) ([]uint32, error) {
 	return groups, nil
 }
 
-// do runs f with the account's rights on files, so that a path named by a user reaches
-// nothing that the user could not reach, whatever links lie on the way. f must not
-// start goroutines or processes.
+// do runs f on a thread with the account's effective IDs and without capabilities, so that a path named by a user
+// reaches nothing that the user could not reach, except for this process's own directory in /proc: see openPath.
+// f must not start goroutines or processes.
 func (a account) do(f func() error) error {
 	if a.credential == nil {
 		return f()
@@ -128,23 +128,27 @@ func ownRights() (*syscall.Credential, error) {
 	return own, err
 }
 
-// takeFileRights changes what the calling thread, and no other, may do with files. The
-// groups go by the bare system call because syscall.Setgroups changes every thread.
+// takeFileRights changes the effective IDs and the groups of the calling thread, and no other. It uses bare system
+// calls because those of package syscall change every thread. The kernel clears the effective capabilities when the
+// effective UID leaves 0, and restores them when it returns.
 func takeFileRights(c *syscall.Credential) error {
+	const unchanged = ^uintptr(0)
 	var groups unsafe.Pointer
 	if len(c.Groups) > 0 {
 		groups = unsafe.Pointer(&c.Groups[0])
 	}
-	if _, _, errno := unix.RawSyscall(unix.SYS_SETGROUPS, uintptr(len(c.Groups)), uintptr(groups), 0); errno != 0 {
-		return fmt.Errorf("setgroups: %w", errno)
+	_, _, errno := unix.RawSyscall(unix.SYS_SETRESUID, unchanged, 0, unchanged) // the other calls need root
+	if errno == 0 {
+		_, _, errno = unix.RawSyscall(unix.SYS_SETGROUPS, uintptr(len(c.Groups)), uintptr(groups), 0)
 	}
-	// These two report no failure; asking again with an impossible ID tells what holds.
-	_ = unix.Setfsgid(int(c.Gid))
-	_ = unix.Setfsuid(int(c.Uid))
-	gid, _ := unix.SetfsgidRetGid(-1)
-	uid, _ := unix.SetfsuidRetUid(-1)
-	if uint32(gid) != c.Gid || uint32(uid) != c.Uid {
-		return errors.New("permission denied: the agent lacks CAP_SETUID or CAP_SETGID")
+	if errno == 0 {
+		_, _, errno = unix.RawSyscall(unix.SYS_SETRESGID, unchanged, uintptr(c.Gid), unchanged)
+	}
+	if errno == 0 {
+		_, _, errno = unix.RawSyscall(unix.SYS_SETRESUID, unchanged, uintptr(c.Uid), unchanged)
+	}
+	if errno != 0 {
+		return fmt.Errorf("%w: the agent needs CAP_SETUID and CAP_SETGID", errno)
 	}
 	return nil
 }

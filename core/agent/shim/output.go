@@ -88,12 +88,12 @@ func (f outputFile) create(acc account, keep bool, environment []string) (*os.Fi
 	if !f.spool {
 		mask, submitted := umaskOf(environment)
 		if !submitted {
-			return openAs(acc, f.path, flags, 0o644)
+			return openOutputAs(acc, f.path, flags, 0o644)
 		}
 		defer unix.Umask(unix.Umask(mask))
-		return openAs(acc, f.path, flags, 0o666)
+		return openOutputAs(acc, f.path, flags, 0o666)
 	}
-	file, err := openAs(account{}, f.path, flags|unix.O_NOFOLLOW, 0o600)
+	file, err := os.OpenFile(f.path, flags|unix.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return nil, nodeError{err}
 	}
@@ -111,7 +111,7 @@ func (f outputFile) open(acc account) (*os.File, error) {
 	if f.spool {
 		acc = account{}
 	}
-	file, err := openAs(acc, f.path, unix.O_RDONLY, 0)
+	file, err := openOutputAs(acc, f.path, unix.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -124,28 +124,6 @@ func (f outputFile) open(acc account) (*os.File, error) {
 		return nil, fmt.Errorf("%s is not a regular file: the job's output was not stored", f.path)
 	}
 	return file, nil
-}
-
-// openAs opens a path with an account's rights. It does not wait for the other end of a
-// pipe: a job whose output is a pipe that nobody reads is refused rather than stuck.
-func openAs(acc account, path string, flags int, mode uint32) (*os.File, error) {
-	fd := -1
-	err := acc.do(func() (err error) {
-		for {
-			fd, err = unix.Open(path, flags|unix.O_CLOEXEC|unix.O_NONBLOCK|unix.O_NOCTTY, mode)
-			if !errors.Is(err, unix.EINTR) {
-				return err
-			}
-		}
-	})
-	if err != nil {
-		return nil, &os.PathError{Op: "open", Path: path, Err: err}
-	}
-	if err := unix.SetNonblock(fd, false); err != nil {
-		_ = unix.Close(fd)
-		return nil, &os.PathError{Op: "open", Path: path, Err: err}
-	}
-	return os.NewFile(uintptr(fd), path), nil
 }
 
 // fullDisk returns a sentence about the first file whose disk has no room for its user,

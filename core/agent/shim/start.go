@@ -36,7 +36,7 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		if err := checkWay(j.spool.Dir(), filepath.Dir(tmp)); err != nil {
 			return nodeError{fmt.Errorf("non-root users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
 		}
-		return checkDirectory(c.directory)
+		return acc.checkDirectory(c.directory)
 	})
 	if err != nil {
 		return c, err
@@ -84,19 +84,16 @@ func (j *job) start(c command) (*process, error) {
 	return p, nil
 }
 
-func checkDirectory(path string) error {
-	info, err := os.Stat(path)
-	if err != nil {
-		return fmt.Errorf("working directory %q: %w", path, bareError(err))
-	}
-	if !info.IsDir() {
+// checkDirectory returns why the account cannot work in a directory. The caller is within do.
+func (a account) checkDirectory(path string) error {
+	fd, err := a.openPath(path+"/.", unix.O_PATH, 0) // the dot needs search permission
+	switch {
+	case errors.Is(err, unix.ENOTDIR):
 		return fmt.Errorf("working directory %q is not a directory", path)
-	}
-	// With AT_EACCESS the kernel judges by the thread's rights, which are the account's.
-	if err := unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS); err != nil {
+	case err != nil:
 		return fmt.Errorf("working directory %q: %w", path, err)
 	}
-	return nil
+	return unix.Close(fd)
 }
 
 // setProgram says what is run: the script by its own first line, or the command. In a container that
