@@ -1356,6 +1356,7 @@ type LogsRequest struct {
 	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"` // unspecified: both streams, interleaved
 	StdoutOffset  uint64                 `protobuf:"varint,4,opt,name=stdout_offset,json=stdoutOffset,proto3" json:"stdout_offset,omitempty"`
 	StderrOffset  uint64                 `protobuf:"varint,5,opt,name=stderr_offset,json=stderrOffset,proto3" json:"stderr_offset,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"` // that the offsets belong to; any other attempt is sent from its beginning. 0: the current one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1425,11 +1426,19 @@ func (x *LogsRequest) GetStderrOffset() uint64 {
 	return 0
 }
 
+func (x *LogsRequest) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
 type LogsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stream        OutputStream           `protobuf:"varint,1,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"`
 	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
-	Offset        uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // of data's first byte within its stream
+	Offset        uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`   // of data's first byte within its stream
+	Attempt       uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"` // that wrote it; a job that is followed continues with its next attempt after a requeue
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1481,6 +1490,13 @@ func (x *LogsResponse) GetData() []byte {
 func (x *LogsResponse) GetOffset() uint64 {
 	if x != nil {
 		return x.Offset
+	}
+	return 0
+}
+
+func (x *LogsResponse) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
 	}
 	return 0
 }
@@ -4321,17 +4337,19 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x0ftimeout_seconds\x18\x02 \x01(\rR\x0etimeoutSeconds\"E\n" +
 	"\fWaitResponse\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12!\n" +
-	"\x04jobs\x18\x02 \x03(\v2\r.rowel.v1.JobR\x04jobs\"\xc3\x01\n" +
+	"\x04jobs\x18\x02 \x03(\v2\r.rowel.v1.JobR\x04jobs\"\xdd\x01\n" +
 	"\vLogsRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12.\n" +
 	"\x06stream\x18\x03 \x01(\x0e2\x16.rowel.v1.OutputStreamR\x06stream\x12#\n" +
 	"\rstdout_offset\x18\x04 \x01(\x04R\fstdoutOffset\x12#\n" +
-	"\rstderr_offset\x18\x05 \x01(\x04R\fstderrOffset\"j\n" +
+	"\rstderr_offset\x18\x05 \x01(\x04R\fstderrOffset\x12\x18\n" +
+	"\aattempt\x18\x06 \x01(\rR\aattempt\"\x84\x01\n" +
 	"\fLogsResponse\x12.\n" +
 	"\x06stream\x18\x01 \x01(\x0e2\x16.rowel.v1.OutputStreamR\x06stream\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\x04R\x06offset\"E\n" +
+	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x18\n" +
+	"\aattempt\x18\x04 \x01(\rR\aattempt\"E\n" +
 	"\x10PostStepsRequest\x121\n" +
 	"\bmessages\x18\x01 \x03(\v2\x15.rowel.v1.StepMessageR\bmessages\"\x13\n" +
 	"\x11PostStepsResponse\",\n" +

@@ -802,6 +802,7 @@ type ShimNews struct {
 	//	*ShimNews_Ended
 	//	*ShimNews_Step
 	//	*ShimNews_StepAnswer
+	//	*ShimNews_SpoolFailure
 	Kind          isShimNews_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -880,6 +881,15 @@ func (x *ShimNews) GetStepAnswer() *StepAnswer {
 	return nil
 }
 
+func (x *ShimNews) GetSpoolFailure() *SpoolFailure {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimNews_SpoolFailure); ok {
+			return x.SpoolFailure
+		}
+	}
+	return nil
+}
+
 type isShimNews_Kind interface {
 	isShimNews_Kind()
 }
@@ -900,6 +910,10 @@ type ShimNews_StepAnswer struct {
 	StepAnswer *StepAnswer `protobuf:"bytes,4,opt,name=step_answer,json=stepAnswer,proto3,oneof"`
 }
 
+type ShimNews_SpoolFailure struct {
+	SpoolFailure *SpoolFailure `protobuf:"bytes,20,opt,name=spool_failure,json=spoolFailure,proto3,oneof"`
+}
+
 func (*ShimNews_Hello) isShimNews_Kind() {}
 
 func (*ShimNews_Ended) isShimNews_Kind() {}
@@ -907,6 +921,61 @@ func (*ShimNews_Ended) isShimNews_Kind() {}
 func (*ShimNews_Step) isShimNews_Kind() {}
 
 func (*ShimNews_StepAnswer) isShimNews_Kind() {}
+
+func (*ShimNews_SpoolFailure) isShimNews_Kind() {}
+
+// A write to the spool has failed. The agent logs it, because the shim's own log is in the spool too.
+type SpoolFailure struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Error         string                 `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
+	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"` // finished steps that are not in the spool; the agent reports them from memory
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpoolFailure) Reset() {
+	*x = SpoolFailure{}
+	mi := &file_core_wire_shim_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpoolFailure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpoolFailure) ProtoMessage() {}
+
+func (x *SpoolFailure) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_shim_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpoolFailure.ProtoReflect.Descriptor instead.
+func (*SpoolFailure) Descriptor() ([]byte, []int) {
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SpoolFailure) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *SpoolFailure) GetSteps() []*StepRecord {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
 
 type ShimHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -921,7 +990,7 @@ type ShimHello struct {
 
 func (x *ShimHello) Reset() {
 	*x = ShimHello{}
-	mi := &file_core_wire_shim_proto_msgTypes[8]
+	mi := &file_core_wire_shim_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1002,7 @@ func (x *ShimHello) String() string {
 func (*ShimHello) ProtoMessage() {}
 
 func (x *ShimHello) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[8]
+	mi := &file_core_wire_shim_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1015,7 @@ func (x *ShimHello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShimHello.ProtoReflect.Descriptor instead.
 func (*ShimHello) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ShimHello) GetRunning() *RunningJob {
@@ -1062,14 +1131,18 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"`\n" +
 	"\x06EndJob\x12+\n" +
 	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x12)\n" +
-	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"\xd2\x01\n" +
+	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"\x91\x02\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
 	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
 	"\x04step\x18\x03 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
-	"stepAnswerB\x06\n" +
-	"\x04kind\"\xc1\x01\n" +
+	"stepAnswer\x12=\n" +
+	"\rspool_failure\x18\x14 \x01(\v2\x16.rowel.v1.SpoolFailureH\x00R\fspoolFailureB\x06\n" +
+	"\x04kind\"P\n" +
+	"\fSpoolFailure\x12\x14\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\x12*\n" +
+	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\"\xc1\x01\n" +
 	"\tShimHello\x12.\n" +
 	"\arunning\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\arunning\x12%\n" +
 	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\x12&\n" +
@@ -1090,7 +1163,7 @@ func file_core_wire_shim_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 	file_core_wire_shim_proto_goTypes  = []any{
 		(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
 		(*RunJob)(nil),              // 1: rowel.v1.RunJob
@@ -1100,55 +1173,59 @@ var (
 		(*Device)(nil),              // 5: rowel.v1.Device
 		(*EndJob)(nil),              // 6: rowel.v1.EndJob
 		(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
-		(*ShimHello)(nil),           // 8: rowel.v1.ShimHello
-		(*SuspendJob)(nil),          // 9: rowel.v1.SuspendJob
-		(*SignalJob)(nil),           // 10: rowel.v1.SignalJob
-		(*SetTimeLimit)(nil),        // 11: rowel.v1.SetTimeLimit
-		(*StepMessage)(nil),         // 12: rowel.v1.StepMessage
-		(*StepQuery)(nil),           // 13: rowel.v1.StepQuery
-		(*RunningJob)(nil),          // 14: rowel.v1.RunningJob
-		(*StepJob)(nil),             // 15: rowel.v1.StepJob
-		(*Launch)(nil),              // 16: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
-		(*JobReport)(nil),           // 18: rowel.v1.JobReport
-		KillCause(0),                // 19: rowel.v1.KillCause
-		(*StepAnswer)(nil),          // 20: rowel.v1.StepAnswer
+		(*SpoolFailure)(nil),        // 8: rowel.v1.SpoolFailure
+		(*ShimHello)(nil),           // 9: rowel.v1.ShimHello
+		(*SuspendJob)(nil),          // 10: rowel.v1.SuspendJob
+		(*SignalJob)(nil),           // 11: rowel.v1.SignalJob
+		(*SetTimeLimit)(nil),        // 12: rowel.v1.SetTimeLimit
+		(*StepMessage)(nil),         // 13: rowel.v1.StepMessage
+		(*StepQuery)(nil),           // 14: rowel.v1.StepQuery
+		(*RunningJob)(nil),          // 15: rowel.v1.RunningJob
+		(*StepJob)(nil),             // 16: rowel.v1.StepJob
+		(*Launch)(nil),              // 17: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
+		(*JobReport)(nil),           // 19: rowel.v1.JobReport
+		KillCause(0),                // 20: rowel.v1.KillCause
+		(*StepAnswer)(nil),          // 21: rowel.v1.StepAnswer
+		(*StepRecord)(nil),          // 22: rowel.v1.StepRecord
 	}
 )
 
 var file_core_wire_shim_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.ShimRequest.run:type_name -> rowel.v1.RunJob
 	6,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
-	9,  // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
-	10, // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
-	11, // 4: rowel.v1.ShimRequest.time_limit:type_name -> rowel.v1.SetTimeLimit
-	12, // 5: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
-	13, // 6: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
-	14, // 7: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
+	10, // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
+	11, // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
+	12, // 4: rowel.v1.ShimRequest.time_limit:type_name -> rowel.v1.SetTimeLimit
+	13, // 5: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
+	14, // 6: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
+	15, // 7: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
 	4,  // 8: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
-	15, // 9: rowel.v1.ShimRequest.lost_nodes:type_name -> rowel.v1.StepJob
-	16, // 10: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
-	17, // 11: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
+	16, // 9: rowel.v1.ShimRequest.lost_nodes:type_name -> rowel.v1.StepJob
+	17, // 10: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
+	18, // 11: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
 	3,  // 12: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
 	2,  // 13: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	17, // 14: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	17, // 15: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	18, // 14: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	18, // 15: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
 	5,  // 16: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	14, // 17: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
+	15, // 17: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
 	3,  // 18: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
-	18, // 19: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	19, // 20: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
-	8,  // 21: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	18, // 22: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	12, // 23: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
-	20, // 24: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	14, // 25: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 26: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	19, // 19: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	20, // 20: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
+	9,  // 21: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	19, // 22: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	13, // 23: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	21, // 24: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	8,  // 25: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
+	22, // 26: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
+	15, // 27: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 28: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1178,6 +1255,7 @@ func file_core_wire_shim_proto_init() {
 		(*ShimNews_Ended)(nil),
 		(*ShimNews_Step)(nil),
 		(*ShimNews_StepAnswer)(nil),
+		(*ShimNews_SpoolFailure)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1185,7 +1263,7 @@ func file_core_wire_shim_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_shim_proto_rawDesc), len(file_core_wire_shim_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,32 @@
+package wire
+
+import "strings"
+
+// OutputNotStored ends the error about a stream that a job sends to a device or a pipe. No output is lost then.
+const OutputNotStored = "is not a regular file: the job's output was not stored"
+
+// IsNotStored reports whether an error in reading output ends with OutputNotStored.
+func IsNotStored(err error) bool {
+	return err != nil && strings.HasSuffix(err.Error(), OutputNotStored)
+}
+
+// Advance moves the request past a chunk of its response, so that repeating it resumes there.
+func (q *LogsRequest) Advance(chunk *LogsResponse) {
+	if attempt := chunk.GetAttempt(); attempt != 0 { // older controllers name none
+		q.SetAttempt(attempt)
+	}
+	next := chunk.GetOffset() + uint64(len(chunk.GetData()))
+	if chunk.GetStream() == OutputStream_OUTPUT_STREAM_STDERR {
+		q.StderrOffset = next
+	} else {
+		q.StdoutOffset = next
+	}
+}
+
+// SetAttempt makes the request one for an attempt: from its beginning, if the offsets are another's.
+func (q *LogsRequest) SetAttempt(attempt uint32) {
+	if q.GetAttempt() != 0 && q.GetAttempt() != attempt {
+		q.StdoutOffset, q.StderrOffset = 0, 0
+	}
+	q.Attempt = attempt
+}
