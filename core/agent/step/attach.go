@@ -61,10 +61,11 @@ func (c *Call) Attach(ctx context.Context, view View) (exitCode int, err error) 
 // viewing is the state of Attach.
 type viewing struct {
 	View
-	call   *Call
-	link   *steplink.Link
-	output *output       // nil until the manager has answered
-	taken  chan struct{} // a token when the tasks have the last piece of input
+	call    *Call
+	link    *steplink.Link
+	output  *output       // nil until the manager has answered
+	taken   chan struct{} // a token when the tasks have the last piece of input
+	skipped bool          // output was dropped on its way here
 }
 
 func (v *viewing) take(ctx context.Context, body *wire.StepBody) (exitCode int, over bool, err error) {
@@ -87,6 +88,7 @@ func (v *viewing) take(ctx context.Context, body *wire.StepBody) (exitCode int, 
 		go v.passInput(ctx)
 	case *wire.StepBody_Output:
 		if kind.Output.GetGap() {
+			v.skipped = true
 			v.output.print("sattach: warning: output was skipped, because it came faster than it was read")
 		}
 		if err := v.output.write(kind.Output); err != nil {
@@ -97,6 +99,9 @@ func (v *viewing) take(ctx context.Context, body *wire.StepBody) (exitCode int, 
 	case *wire.StepBody_Result:
 		if signal := kind.Result.GetSignal(); signal != 0 {
 			return 128 + int(signal), true, nil
+		}
+		if kind.Result.GetExitCode() == core.ExitOK && v.output != nil && (!v.output.close() || v.skipped) {
+			return core.ExitFailure, true, core.Errorf(core.Conflict, "the output shown is incomplete; srun has received all of it")
 		}
 		return int(kind.Result.GetExitCode()), true, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -27,6 +28,8 @@ type crew struct {
 	files *taskFiles
 	input *inputFeed
 	peers *peers
+
+	lostOutput atomic.Pointer[error]
 
 	directory   string // of the tasks
 	oomKills    uint64 // in the job's cgroup before the tasks started
@@ -236,6 +239,7 @@ func (c *crew) await(t *task) {
 			t.closeStreams()
 		}
 		c.release()
+		t.reportLostOutput(end)
 	}
 	c.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: end}})
 }
@@ -245,7 +249,7 @@ func (c *crew) release() {
 	if c.mpi != nil {
 		c.mpi.Close()
 	}
-	c.files.close()
+	c.noteLostOutput(c.files.close())
 	close(c.over)
 }
 

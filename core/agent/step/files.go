@@ -2,6 +2,7 @@ package step
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -75,10 +76,12 @@ func (f *taskFiles) create(name string, rank uint32) (*os.File, error) {
 	return file, err
 }
 
-func (f *taskFiles) close() {
+// close returns the first error. A network file system may report a failed write only now.
+func (f *taskFiles) close() (err error) {
 	for _, file := range f.open {
-		_ = file.Close()
+		err = cmp.Or(err, file.Close())
 	}
+	return err
 }
 
 // labelWidth is the width to which ranks are padded. Only strict mode pads them.
@@ -119,8 +122,9 @@ func (l *labeler) write(data []byte) error {
 }
 
 // flush ends an unfinished line.
-func (l *labeler) flush() {
-	if len(l.partial) > 0 {
-		_ = l.write([]byte("\n"))
+func (l *labeler) flush() error {
+	if len(l.partial) == 0 {
+		return nil
 	}
+	return l.write([]byte("\n"))
 }

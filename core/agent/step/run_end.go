@@ -242,9 +242,11 @@ func (r *run) finish(err error) (result *wire.StepResult, exitCode int, _ error)
 		result.ExitCode = int32(exitCode)
 	}
 	r.mu.Unlock()
-	result.State = cmp.Or(result.State, stateOf(result))
 	r.inbox.wait()
-	r.output.close()
+	if complete := r.output.close(); !complete && exitCode == core.ExitOK && err == nil {
+		exitCode, result.ExitCode, result.Message = core.ExitFailure, core.ExitFailure, "its output could not be written"
+	}
+	result.State = cmp.Or(result.State, stateOf(result))
 	return result, exitCode, err
 }
 

@@ -29,6 +29,7 @@ type output struct {
 	labelers map[[2]uint32]*labeler
 	files    *taskFiles // nil: none were opened
 	closed   bool
+	lost     error // the first error in writing
 }
 
 type stream struct {
@@ -94,7 +95,7 @@ func (o *output) write(chunk *wire.TaskOutput) (err error) {
 		err = o.labelers[key].write(chunk.GetData())
 	}
 	if err != nil {
-		s.to = io.Discard
+		s.to, o.lost = io.Discard, cmp.Or(o.lost, err)
 	}
 	return err
 }
@@ -112,15 +113,22 @@ func (o *output) print(format string, values ...any) {
 	}
 }
 
-func (o *output) close() {
+// close writes what was held back, and reports whether all output was written.
+func (o *output) close() (complete bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	var err error
 	for _, l := range o.labelers {
-		l.flush()
+		err = cmp.Or(err, l.flush())
 	}
 	if o.closed = true; o.files != nil {
-		o.files.close()
+		err = cmp.Or(err, o.files.close())
 	}
+	if err != nil && o.lost == nil {
+		o.lost = err
+		_, _ = fmt.Fprintf(o.call.Stderr, "srun: error: task output is lost: %v\n", err)
+	}
+	return o.lost == nil
 }
 
 // passInput reads standard input to its end for the tasks that are to have it. The slowest sets the pace.

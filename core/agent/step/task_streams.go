@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -90,10 +91,16 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 		if err != nil {
 			return nil, err
 		}
-		to = &sink{emit: func(data []byte) { _, _ = file.Write(data) }} // a full disk is the task's to notice
+		to = &sink{emit: func(data []byte) {
+			_, err := file.Write(data)
+			c.noteLostOutput(err)
+		}}
 		if options.GetLabel() {
 			labeler := newLabeler(file, t.rank, labelWidth(c.order.GetTotal(), c.strict()))
-			to = &sink{emit: func(data []byte) { _ = labeler.write(data) }, end: labeler.flush}
+			to = &sink{
+				emit: func(data []byte) { c.noteLostOutput(labeler.write(data)) },
+				end:  func() { c.noteLostOutput(labeler.flush()) },
+			}
 		} else if !terminal {
 			t.descriptors = append(t.descriptors, file)
 			return to, nil
@@ -111,6 +118,21 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 	wholeLines := c.order.GetStep() != nil && c.order.GetTotal() > 1 && !options.GetUnbuffered()
 	t.pumps = append(t.pumps, newPump(ours, to, wholeLines))
 	return to, nil
+}
+
+// noteLostOutput keeps the first error in writing to a file on behalf of a task, which cannot notice it.
+func (c *crew) noteLostOutput(err error) {
+	if err != nil {
+		c.lostOutput.CompareAndSwap(nil, new(err))
+	}
+}
+
+// reportLostOutput tells the caller of such an error, and makes the last task fail.
+func (t *task) reportLostOutput(end *wire.TaskEnd) {
+	if lost := t.crew.lostOutput.Load(); lost != nil {
+		t.callerSink(true).write(fmt.Appendf(nil, "srun: error: %s: task output is lost: %v\n", t.crew.node(), *lost))
+		end.ExitCode = max(end.GetExitCode(), core.ExitFailure)
+	}
 }
 
 // The ends of a pipe.
