@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"time"
@@ -11,14 +12,15 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
-	"github.com/rowelhq/rowel/core/lobby"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Limits on the processes that connect to the agent's socket, which every user of the node can.
 const (
-	maxStrangers  = 256  // connections that have not sent their hello
+	maxStrangers  = 256  // connections of one user that have not sent their hello
 	maxEnds       = 1024 // of one user
-	maxCallerName = 128  // bytes
+	helloTimeout  = 10 * time.Second
+	maxCallerName = 128 // bytes
 )
 
 // endName names a caller, or without one the host of a job.
@@ -42,11 +44,11 @@ func newEnd(uid uint32) *end {
 // serve takes in callers and hosts until ctx is done.
 func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	listener := lobby.New(socket, maxStrangers)
+	var strangers strangers
 	var connections sync.WaitGroup
 	defer connections.Wait()
 	for {
-		conn, err := listener.Accept()
+		conn, err := socket.AcceptUnix()
 		if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 			return
 		}
@@ -58,29 +60,59 @@ func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
 		connections.Go(func() {
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			defer conn.Close()
-			r.converse(conn.(*lobby.Guest))
+			r.converse(conn, &strangers)
 		})
 	}
 }
 
+// strangers counts each user's connections that have not sent their hello.
+type strangers struct {
+	mu    sync.Mutex
+	count map[uint32]int // guarded by mu
+}
+
+func (s *strangers) add(uid uint32, n int) (count int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.count == nil {
+		s.count = map[uint32]int{}
+	}
+	s.count[uid] += n
+	return s.count[uid]
+}
+
+// readHello returns nil if a connection sends no valid hello in time, or its user has too many that have sent none.
+func (s *strangers) readHello(conn net.Conn, in *bufio.Reader, uid uint32) *wire.StepMessage {
+	defer s.add(uid, -1)
+	if s.add(uid, 1) > maxStrangers {
+		return nil
+	}
+	_ = conn.SetReadDeadline(time.Now().Add(helloTimeout)) // a closed connection fails below
+	hello, err := frame.ReadHeader(in)
+	if err != nil || len(hello.GetCaller()) > maxCallerName || conn.SetReadDeadline(time.Time{}) != nil {
+		return nil
+	}
+	return hello
+}
+
 // converse passes on the messages from and to one process, until it disconnects.
-func (r *relay) converse(conn *lobby.Guest) {
+func (r *relay) converse(conn *net.UnixConn, strangers *strangers) {
 	in := bufio.NewReaderSize(conn, 16<<10)
-	uid, err := step.UserOf(conn.Conn.(*net.UnixConn))
+	uid, err := step.UserOf(conn)
 	if err != nil {
 		return
 	}
-	hello, err := frame.ReadHeader(in)
-	if err != nil || len(hello.GetCaller()) > maxCallerName {
+	hello := strangers.readHello(conn, in, uid)
+	if hello == nil {
 		return
 	}
 	name := endName{attemptOf(hello), hello.GetCaller()}
 	this := r.enter(name, uid)
 	if this == nil {
+		r.tellOfLimit(conn, name, uid)
 		return
 	}
-	conn.LetIn(nil)
-	_ = conn.Conn.(*net.UnixConn).SetWriteBuffer(frame.SocketBuffer) // only for speed
+	_ = conn.SetWriteBuffer(frame.SocketBuffer) // only for speed
 	gone := make(chan struct{})
 	defer func() {
 		close(gone)
@@ -133,7 +165,7 @@ func (r *relay) enter(name endName, uid uint32) *end {
 		}
 	}
 	before := r.ends[name]
-	if before != nil && before.uid != uid || theirs >= maxEnds {
+	if before != nil && before.uid != uid || before == nil && theirs >= maxEnds {
 		return nil
 	}
 	this := newEnd(uid)
@@ -143,6 +175,14 @@ func (r *relay) enter(name endName, uid uint32) *end {
 	}
 	r.ends[name] = this
 	return this
+}
+
+// tellOfLimit tells a caller that enter has refused why, in a message without a job. A host keeps trying.
+func (r *relay) tellOfLimit(conn net.Conn, name endName, uid uint32) {
+	if name.caller != "" {
+		_ = frame.Write(conn, &wire.StepMessage{Undelivered: fmt.Sprintf( // it is closed either way
+			"step connection limit exceeded for uid %d on node %s (%d): run fewer steps at once", uid, r.node, maxEnds)})
+	}
 }
 
 // leave gives up a place, and returns false if another process has taken it.

@@ -3,7 +3,9 @@ package agent
 import (
 	"context"
 	"net"
+	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -13,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // hostingRelay returns the relay of a node that runs nothing yet. Its hosts report their start and never connect.
@@ -118,5 +121,27 @@ func TestNextHostWaitsForTheAcknowledgementOfTheLast(t *testing.T) {
 	r.take(begin)
 	if got := <-started; got != 7 {
 		t.Errorf("the host of job %d is started", got)
+	}
+}
+
+func TestCallerBeyondItsUsersLimitGetsAnError(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	r, spoolDir := newRelay("n1", localJobs{}, hclog.NewNullLogger()), t.TempDir()
+	socket, err := step.Listen(spoolDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range maxEnds {
+		r.enter(endName{caller: string(rune('a' + i))}, uint32(os.Getuid()))
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	defer cancel()
+	serving.Go(func() { r.serve(ctx, socket) })
+	err = step.NewAgentWay(spoolDir, 7, 1, "me").Follow(ctx, func() {}, func(*wire.StepMessage) {})
+	if core.KindOf(err) != core.Exhausted {
+		t.Errorf("error %v, want the limit", err)
 	}
 }

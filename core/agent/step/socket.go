@@ -24,6 +24,9 @@ const socketName = "steps"
 // postTimeout ends a connection to an agent that hangs. Back pressure alone holds a write for about a second.
 const postTimeout = 3 * time.Second
 
+// limitWait is how long a new caller retries while its user has too many connections to the agent.
+const limitWait = 5 * time.Second
+
 // Listen makes the socket, in place of an earlier agent's. Every user of the node may connect:
 // the agent knows them by their kernel's word.
 func Listen(spool string) (listener *net.UnixListener, err error) {
@@ -71,8 +74,10 @@ func (w *AgentWay) Post(m *wire.StepMessage) {
 }
 
 // Follow gives each what comes, from one goroutine, until ctx is done. It connects again to an agent that was
-// restarted, and calls connected whenever it is. An error says that this process may not connect at all.
+// restarted, and calls connected whenever it is. An error says that this process may not connect at all, or
+// that its user has too many connections.
 func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire.StepMessage)) error {
+	began, admitted, refusal := time.Now(), false, ""
 	for known := false; ctx.Err() == nil; {
 		conn, err := w.connect()
 		if errors.Is(err, fs.ErrPermission) && !known {
@@ -87,13 +92,20 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 				if err != nil {
 					break
 				}
-				if m, err := p.Decode(); err == nil {
+				if m, err := p.Decode(); err == nil && m.GetJob() == 0 && m.GetUndelivered() != "" {
+					refusal = m.GetUndelivered()
+				} else if err == nil {
+					admitted = true
 					each(m)
 				}
 			}
 			stop()
 			_ = conn.Close()
 		}
+		if refusal != "" && !admitted && time.Since(began) > limitWait {
+			return core.Errorf(core.Exhausted, "%s", refusal)
+		}
+		refusal = ""
 		select {
 		case <-ctx.Done():
 		case <-time.After(steplink.Beat):
