@@ -204,25 +204,29 @@ func (a *Agent) Run(ctx context.Context) error {
 	tasks.Go(func() { a.keepMeasured(ctx) })
 	tasks.Go(func() { a.vitals.checkup.Run(ctx) })
 	<-ctx.Done()
-	a.partFromJobs()
+	adoptable := a.partFromJobs()
 	if connected.Load() {
 		a.awaitAcknowledgements()
 	}
 	unlink()
 	tasks.Wait()
+	if left := a.records.spoolUnspooled(func(key spool.Attempt) bool { return adoptable[key] }); left > 0 {
+		a.logger.Error("steps are missing from accounting: neither the spool nor the leader has taken them", "steps", left)
+	}
 	return nil
 }
 
 // partFromJobs leaves what runs here to the next agent, or ends it and waits until it is
-// over.
-func (a *Agent) partFromJobs() {
-	running := a.registry.close()
+// over. It returns the attempts that it has left.
+func (a *Agent) partFromJobs() (left map[spool.Attempt]bool) {
+	running, left := a.registry.close(), map[spool.Attempt]bool{}
 	if len(running) > 0 {
 		a.logger.Info("agent stopping", "jobs", len(running), "jobs_end", a.cfg.EndJobs)
 	}
 	for _, j := range running {
 		if !a.cfg.EndJobs {
 			j.leave()
+			left[j.attempt] = true
 			continue
 		}
 		j.stop(core.JobReport{
@@ -231,6 +235,7 @@ func (a *Agent) partFromJobs() {
 		})
 	}
 	a.registry.running.Wait()
+	return left
 }
 
 func (a *Agent) awaitAcknowledgements() {

@@ -117,6 +117,9 @@ func (a *Agent) stepNews(j *job) func(*wire.ShimNews) {
 		if m := news.GetStep(); m != nil && m.GetJob() == uint64(j.attempt.Job) {
 			a.fromManager(m, uid)
 		}
+		if failure := news.GetSpoolFailure(); failure != nil {
+			a.takeSpoolFailure(j.attempt, failure)
+		}
 		if answer := news.GetStepAnswer(); answer != nil {
 			j.mu.Lock()
 			defer j.mu.Unlock()

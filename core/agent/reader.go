@@ -19,12 +19,18 @@ import (
 )
 
 const (
-	maxReaders = 64      // at a time, on one stream
-	maxChunk   = 1 << 16 // bytes of output in one message
+	maxChunk = 1 << 16 // bytes of output in one message
+
+	// readersPerPoll is how many readers poll at the full rate. More of them poll less often.
+	readersPerPoll = 256
 )
+
+// chunkBuffers spares each waiting reader a buffer of its own.
+var chunkBuffers = sync.Pool{New: func() any { return new([maxChunk]byte) }}
 
 // readers answers the leader's requests for output on one stream. Each request has a
 // goroutine that waits for room on the stream, so a slow stream slows the reading.
+// The leader limits their number for each user.
 type readers struct {
 	agent  *Agent
 	chunks chan<- *wire.OutputChunk
@@ -50,8 +56,7 @@ func (r *readers) start(ctx context.Context, request *wire.ReadOutput) {
 	r.mu.Lock()
 	this := &reader{cancel: cancel}
 	_, served := r.serving[number]
-	full := len(r.serving) >= maxReaders
-	if !served && !full {
+	if !served {
 		r.serving[number] = this
 	}
 	r.mu.Unlock()
@@ -62,16 +67,11 @@ func (r *readers) start(ctx context.Context, request *wire.ReadOutput) {
 
 	r.running.Go(func() {
 		defer cancel()
-		last := &wire.OutputChunk{Request: number, Done: true}
-		if full {
-			last.Error = "too many output readers on this node: try again later"
-		} else {
-			defer r.release(number, this)
-			offset, err := r.serve(ctx, request)
-			last.Offset = offset
-			if err != nil {
-				last.Error = err.Error()
-			}
+		defer r.release(number, this)
+		offset, err := r.serve(ctx, request)
+		last := &wire.OutputChunk{Request: number, Offset: offset, Done: true}
+		if err != nil {
+			last.Error = wire.ValidText(err.Error())
 		}
 		if ctx.Err() == nil {
 			r.send(ctx, last)
@@ -110,74 +110,97 @@ func (r *readers) send(ctx context.Context, chunk *wire.OutputChunk) bool {
 // serve sends the file from the request's offset on and returns where it stopped.
 func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, error) {
 	offset := request.GetOffset()
+	if offset > math.MaxInt64 {
+		return offset, fmt.Errorf("offset %d is out of range", offset)
+	}
 	job, err := wire.ToJob(request.GetJob())
 	if err != nil {
 		return offset, err
 	}
+	output, err := shim.FindOutput(r.agent.spool, job, r.agent.cfg.NodeName, request.GetStream())
+	if err != nil {
+		return offset, err
+	}
 	key := spool.Attempt{Job: job.ID, Number: job.Attempt}
-	file, err := r.open(ctx, key, job, request)
+	file, err := r.open(ctx, key, job, output, request.GetFollow())
 	if err != nil {
 		return offset, err
 	}
 	defer file.Close()
-	data := make([]byte, maxChunk)
 	for {
 		// Asked before the read: what a job that is over wrote is all there.
-		over := r.agent.registry.find(key) == nil
-		n, err := file.ReadAt(data, int64(offset))
-		if err != nil && !errors.Is(err, io.EOF) {
+		last := r.agent.registry.find(key) == nil || !request.GetFollow()
+		info, err := file.Stat()
+		if err != nil {
 			return offset, err
 		}
+		data, err := readChunk(file, offset)
 		switch {
-		case n > 0:
-			chunk := &wire.OutputChunk{Request: request.GetRequest(), Data: bytes.Clone(data[:n]), Offset: offset}
-			if !r.send(ctx, chunk) {
+		case err != nil:
+			return offset, err
+		case len(data) > 0:
+			if !r.send(ctx, &wire.OutputChunk{Request: request.GetRequest(), Data: data, Offset: offset}) {
 				return offset, ctx.Err()
 			}
-			offset += uint64(n)
-		case over || !request.GetFollow():
+			offset += uint64(len(data))
+		case offset > request.GetOffset() && uint64(info.Size()) < offset:
+			return offset, fmt.Errorf("output of job %s is incomplete: %s was truncated while it was read", job.DisplayID(), output.Path)
+		case last && output.Spooled() && info.Mode()&spool.Incomplete != 0:
+			return offset, fmt.Errorf("output of job %s is incomplete after %d bytes: it exceeded max_output, or the spool was full "+
+				"or failed; write large output to a file with --output", job.DisplayID(), info.Size())
+		case last:
 			return offset, nil
 		default:
-			if err := r.agent.awaitOutput(ctx, key); err != nil {
+			if err := r.await(ctx, key); err != nil {
 				return offset, err
 			}
 		}
 	}
 }
 
+// readChunk returns nothing at the end of the file.
+func readChunk(file *os.File, offset uint64) ([]byte, error) {
+	buffer := chunkBuffers.Get().(*[maxChunk]byte)
+	defer chunkBuffers.Put(buffer)
+	n, err := file.ReadAt(buffer[:], int64(offset))
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return bytes.Clone(buffer[:n]), err
+}
+
 // open finds the file; whoever follows a job may be here before the job has made it.
-func (r *readers) open(ctx context.Context, key spool.Attempt, job *core.Job, request *wire.ReadOutput) (*os.File, error) {
-	if request.GetOffset() > math.MaxInt64 {
-		return nil, fmt.Errorf("offset %d is out of range", request.GetOffset())
-	}
-	output, err := shim.FindOutput(r.agent.spool, job, r.agent.cfg.NodeName, request.GetStream())
-	if err != nil {
-		return nil, err
-	}
+func (r *readers) open(ctx context.Context, key spool.Attempt, job *core.Job, output shim.Output, follow bool) (*os.File, error) {
 	for {
-		over := r.agent.registry.find(key) == nil
+		last := r.agent.registry.find(key) == nil || !follow
 		file, err := output.Open()
 		switch {
 		case err == nil:
 			return file, nil
 		case !errors.Is(err, fs.ErrNotExist):
 			return nil, fmt.Errorf("output of job %s: %w", job.DisplayID(), err)
-		case over || !request.GetFollow():
+		case last && output.Spooled():
+			return nil, fmt.Errorf("output of job %s not found at %s: the job did not run here, or its output was dropped, "+
+				"after a week or to free space in the spool; keep output in a file with --output", job.DisplayID(), output.Path)
+		case last:
 			return nil, fmt.Errorf("output of job %s not found at %s: the job did not run here, or the file was removed", job.DisplayID(), output.Path)
 		}
-		if err := r.agent.awaitOutput(ctx, key); err != nil {
+		if err := r.await(ctx, key); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// awaitOutput waits until it is worth looking at a running job's output again.
-func (a *Agent) awaitOutput(ctx context.Context, key spool.Attempt) error {
-	j := a.registry.find(key)
+// await waits until it is worth looking at a running job's output again.
+func (r *readers) await(ctx context.Context, key spool.Attempt) error {
+	j := r.agent.registry.find(key)
 	if j == nil {
 		return nil
 	}
-	timer := time.NewTimer(a.pace.outputPoll)
+	r.mu.Lock()
+	rounds := 1 + len(r.serving)/readersPerPoll
+	r.mu.Unlock()
+	timer := time.NewTimer(time.Duration(rounds) * r.agent.pace.outputPoll)
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -160,17 +160,59 @@ func TestReadOutputSaysWhyThereIsNone(t *testing.T) {
 	}
 }
 
-func TestReadersAreBounded(t *testing.T) {
+func TestIdleReadersDoNotKeepOthersOut(t *testing.T) {
+	t.Parallel()
+	_, s := connected(t, func(a *Agent) { a.pace.outputPoll = defaultPace().outputPoll })
+	quiet, job := testJob(t, 1), testJob(t, 2)
+	s.launch(quiet, script("exec sleep 300"))
+	const idle = 300
+	for number := range uint64(idle) {
+		s.read(&wire.ReadOutput{Request: number + 1, Follow: true}, quiet)
+	}
+	s.launch(job, script("echo hello"))
+	s.read(&wire.ReadOutput{Request: idle + 1, Follow: true}, job)
+	if got, problem := s.rest(idle+1, 0); got != "hello\n" || problem != "" {
+		t.Errorf("got %q, error %q, want hello", got, problem)
+	}
+}
+
+func TestReopeningAStreamKeepsSpooledOutput(t *testing.T) {
 	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
-	s.launch(job, script("exec sleep 300"))
-	for number := range uint64(maxReaders) {
-		s.read(&wire.ReadOutput{Request: number + 1, Follow: true}, job)
+	s.launch(job, script("echo one; echo two > /dev/stdout"))
+	s.report()
+	s.read(&wire.ReadOutput{Request: 1}, job)
+	if got, problem := s.rest(1, 0); got != "one\ntwo\n" || problem != "" {
+		t.Errorf("got %q, error %q, want both lines", got, problem)
 	}
-	s.read(&wire.ReadOutput{Request: maxReaders + 1}, job)
-	if _, problem := s.rest(maxReaders+1, 0); !strings.Contains(problem, "too many output readers") {
-		t.Errorf("error %q, want one about too many output readers", problem)
+}
+
+func TestOutputBeyondTheLimitIsAnError(t *testing.T) {
+	t.Parallel()
+	_, s := connected(t, func(a *Agent) { a.cfg.MaxOutput = 1 << 20 })
+	job := testJob(t, 1)
+	s.launch(job, script("head -c 1100000 /dev/zero"))
+	if report := s.report(); report.State != core.JobFailed || !strings.Contains(report.Message, "exceeded the 1 MiB") {
+		t.Errorf("report %+v, want FAILED for its output", report)
+	}
+	s.read(&wire.ReadOutput{Request: 1}, job)
+	if got, problem := s.rest(1, 0); len(got) != 1<<20 || !strings.Contains(problem, "incomplete") {
+		t.Errorf("got %d bytes, error %q, want 1 MiB and that it is incomplete", len(got), problem)
+	}
+}
+
+func TestFollowerIsToldOfATruncatedFile(t *testing.T) {
+	t.Parallel()
+	_, s := connected(t)
+	job := testJob(t, 1)
+	job.Spec.Output = "out"
+	s.launch(job, script("echo first; while ! test -e go; do sleep 0.01; done; echo 2 > out"))
+	s.read(&wire.ReadOutput{Request: 1, Follow: true}, job)
+	s.chunk()
+	makePipe(t, job.Spec.WorkDir+"/go")
+	if _, problem := s.rest(1, 6); !strings.Contains(problem, "truncated") {
+		t.Errorf("error %q, want that the file was truncated", problem)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,6 +33,9 @@ type stepOutbox struct {
 
 	mu    sync.Mutex
 	files map[spool.Attempt]*stepFile // guarded by mu
+
+	unspooled  []*unspooled // guarded by mu
+	lastOffset int64        // guarded by mu; of those
 }
 
 type stepFile struct {
@@ -59,6 +63,7 @@ func (o *stepOutbox) run(ctx context.Context, running func(spool.Attempt) bool) 
 
 // poll finds new files, and removes those of finished jobs that are fully acknowledged or older than the retention.
 func (o *stepOutbox) poll(running func(spool.Attempt) bool) {
+	o.spoolUnspooled(running)
 	attempts, _ := o.spool.AttemptsWithSteps() // without a spool, the shims end their jobs
 	for _, attempt := range attempts {
 		over := !running(attempt) // first: the shim may append until then
@@ -98,7 +103,11 @@ func (o *stepOutbox) finished(attempt spool.Attempt, file *stepFile) bool {
 func (o *stepOutbox) takeDue() []*wire.StepReport {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var reports []*wire.StepReport
+	reports := o.takeUnspooled()
+	if len(reports) > 0 {
+		raise(o.wake)
+		return reports
+	}
 	size := int64(0)
 	for attempt, file := range o.files {
 		if size > maxStepReports {
@@ -119,6 +128,9 @@ func (o *stepOutbox) takeDue() []*wire.StepReport {
 func (o *stepOutbox) takeFinal(ends []core.JobReport) (reports []*wire.StepReport, more bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if reports = o.takeUnspooled(); len(reports) > 0 {
+		return reports, true
+	}
 	size := int64(0)
 	for _, end := range ends {
 		for report := o.read(spool.Reported(end)); report != nil; report = o.read(spool.Reported(end)) {
@@ -162,6 +174,12 @@ func (o *stepOutbox) resend(before time.Time) {
 			raise(o.wake)
 		}
 	}
+	for _, u := range o.unspooled {
+		if u.sentAt.Before(before) {
+			u.sentAt = time.Time{}
+			raise(o.wake)
+		}
+	}
 }
 
 // acknowledge notes the ranges that are durable. A range after a gap is ignored, and sent again with the gap.
@@ -169,6 +187,10 @@ func (o *stepOutbox) acknowledge(ranges []*wire.StepRange) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, r := range ranges {
+		if r.GetStart() < 0 {
+			o.unspooled = slices.DeleteFunc(o.unspooled, func(u *unspooled) bool { return u.offset == r.GetStart() })
+			continue
+		}
 		file := o.files[spool.Attempt{Job: core.JobID(r.GetJob()), Number: r.GetAttempt()}]
 		if file != nil && r.GetStart() <= file.acknowledged {
 			file.acknowledged = max(file.acknowledged, r.GetEnd())
@@ -184,7 +206,8 @@ func (o *stepOutbox) unacknowledged(attempt spool.Attempt) []*wire.StepRecord {
 	if file := o.files[attempt]; file != nil {
 		start = file.acknowledged
 	}
+	inMemory := o.unspooledSteps(attempt)
 	o.mu.Unlock()
 	records, _, _ := o.spool.ReadSteps(attempt, start) // read logs the errors
-	return records
+	return append(records, inMemory[:min(len(inMemory), maxListedUnspooled)]...)
 }

@@ -46,7 +46,11 @@ type Client struct {
 // Start starts a shim as the given program with its first arguments, which must call
 // Serve with those that follow.
 func Start(command []string, s *spool.Spool, name string) (*Client, error) {
-	listener, err := localsock.Listen(filepath.Join(s.ShimDir(), name))
+	var listener *net.UnixListener
+	err := s.WithRoom(func() (err error) {
+		listener, err = localsock.Listen(filepath.Join(s.ShimDir(), name))
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("create shim socket: %w", err)
 	}

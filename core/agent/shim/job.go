@@ -19,7 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// spoolCheck is how often a running job's files in the spool are looked at.
+// spoolCheck is how often a running job's record in the spool is looked for.
 const spoolCheck = 5 * time.Second
 
 // job is one attempt, from its record in the spool to its end there.
@@ -32,6 +32,8 @@ type job struct {
 	order    *wire.RunJob
 	spool    *spool.Spool
 	record   *spool.Writing
+	backlog  *backlog
+	spoolers []*spooler // only run's goroutine uses it
 	family   *family
 	group    func(cgroup.Limits) (*cgroup.Group, error)
 	logger   hclog.Logger
@@ -69,6 +71,7 @@ func newJob(order *wire.RunJob) (*job, error) {
 // run carries the attempt to its end and leaves that in the spool.
 func (j *job) run() core.JobReport {
 	began := time.Now()
+	j.spool.Reserve(spool.SmallOutput) // the job may fit even if the reserve does not
 	record, err := j.spool.Begin(j.attempt)
 	if errors.Is(err, fs.ErrExist) { // it may have run, so it must not be requeued
 		return j.name(j.launchFailure(err))
@@ -82,7 +85,7 @@ func (j *job) run() core.JobReport {
 	j.steps.close()
 	report.EndedAt, report.Ran = time.Now(), time.Since(began)
 	if err := record.Ended(report); err != nil {
-		j.logger.Error("cannot write the job's result to the spool", "job", j.attempt, "error", err)
+		j.backlog.keepResult(report, err)
 	}
 	return report
 }
@@ -111,7 +114,15 @@ func (j *job) live() core.JobReport {
 
 // work runs the job in a place of its own, which it clears afterwards.
 func (j *job) work(acc account) core.JobReport {
-	tmp, err := makeTmpDir(j.order.GetTmpDir(), j.attempt, acc.credential)
+	var tmp string
+	create := func() (err error) {
+		tmp, err = makeTmpDir(j.order.GetTmpDir(), j.attempt, acc.credential)
+		return err
+	}
+	err := create()
+	if spool.IsFull(err) && j.spool.Holds(j.order.GetTmpDir()) {
+		err = j.spool.WithRoom(create)
+	}
 	if err != nil {
 		return NodeFault(j.node, err)
 	}
@@ -123,6 +134,7 @@ func (j *job) work(acc account) core.JobReport {
 		}
 		defer j.clear("cgroup", j.removeGroup)
 	}
+	defer j.closeSpoolers() // of a job that did not start
 	c, err := j.prepare(acc, tmp, group)
 	if err != nil {
 		return j.launchFailure(err)
@@ -143,7 +155,11 @@ func (j *job) work(acc account) core.JobReport {
 	j.steps.close() // before the epilog, which a step must not be able to touch
 	outOfMemory := group != nil && group.OutOfMemory()
 	j.noteEnd(outOfMemory)
+	lostOutput := j.closeSpoolers() // first: it may find that the job has exceeded max_output
 	report := j.ending(status, outOfMemory)
+	if lostOutput != nil && report.Message == "" {
+		report.Message = fmt.Sprintf("output is incomplete on %s: %v", j.node, lostOutput)
+	}
 	report.Usage, report.SystemTime = j.family.takeUsage()
 	report.Usage.MaxRSS = max(report.Usage.MaxRSS, <-held)
 	if report.State == core.JobFailed && report.Message == "" {
@@ -192,7 +208,7 @@ func (j *job) clear(what string, remove func() error) {
 func (j *job) await(p *process) (status unix.WaitStatus, stuck int) {
 	mark := spool.Process{PID: p.pid, Start: p.start, Boot: BootID()}
 	if err := j.record.Started(mark); err != nil {
-		j.logger.Warn("spool record not updated", "job", j.attempt, "error", err)
+		j.backlog.fail(err)
 	}
 	j.clock.setRunning(true)
 	defer j.clock.setRunning(false)
@@ -202,14 +218,13 @@ func (j *job) await(p *process) (status unix.WaitStatus, stuck int) {
 	return p.await(cmp.Or(j.order.GetUnkillableTimeout().AsDuration(), defaultUnkillableTimeout))
 }
 
-// watchSpool ends a job that fills the spool, and one whose record is gone: that was
+// watchSpool ends a job whose record is gone: that was
 // removed with the spool, and with it everybody who could ask for the job.
 func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
 	// A check allocates next to nothing, so that a long job causes no garbage collection.
 	record := j.spool.RecordPath(j.attempt)
-	outputs := []string{j.spool.OutputPath(j.attempt, spool.Stdout), j.spool.OutputPath(j.attempt, spool.Stderr)}
 	var info unix.Stat_t
 	for {
 		select {
@@ -219,13 +234,6 @@ func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 		}
 		if unix.Stat(record, &info) == unix.ENOENT {
 			j.stop(core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "its node's spool was removed"})
-		}
-		most := j.order.GetMaxOutput()
-		for _, path := range outputs {
-			if most > 0 && unix.Stat(path, &info) == nil && uint64(info.Size) > most {
-				j.stop(core.JobReport{State: core.JobFailed, Message: fmt.Sprintf(
-					"output exceeded the %d MiB that %s keeps for a job: submit it with --output FILE", most>>20, j.node)})
-			}
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package shim
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -19,9 +18,6 @@ func TestJobEndsForWhatBecomesOfItsSpool(t *testing.T) {
 		want   string
 	}{
 		{"its record is gone", (*spool.Spool).Forget, core.JobNodeFail, "spool was removed"},
-		{"it writes too much", func(s *spool.Spool, a spool.Attempt) error {
-			return os.WriteFile(s.OutputPath(a, spool.Stderr), make([]byte, 2<<20), 0o600)
-		}, core.JobFailed, "exceeded the 1 MiB"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -51,9 +51,4 @@ func heapBytes() (allocated, live uint64) {
 }
 
 // noteBusy postpones trimMemory.
-func (s *server) noteBusy() {
-	select {
-	case s.busy <- struct{}{}:
-	default:
-	}
-}
+func (s *server) noteBusy() { raise(s.busy) }

@@ -68,6 +68,9 @@ func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputSt
 // Open opens it for reading, with the rights of the job's user.
 func (o Output) Open() (*os.File, error) { return o.file.open(o.acc) }
 
+// Spooled reports whether the output is in the spool, because the job names no file for it.
+func (o Output) Spooled() bool { return o.file.spool }
+
 // directoryOf returns where a job runs.
 func directoryOf(spec *core.JobSpec) string {
 	if spec.WorkDir == "" {
@@ -76,34 +79,28 @@ func directoryOf(spec *core.JobSpec) string {
 	return spec.WorkDir
 }
 
-// create makes the file for a job to write, and empties it unless what is there is to be
+// createOutput makes the file for a job to write, and empties it unless what is there is to be
 // kept. Writes append, so that the elements of an array that share a file do not overwrite
 // each other. A file that the
 // job names is opened with its account's rights and the umask in the submitted environment.
-func (f outputFile) create(acc account, keep bool, environment []string) (*os.File, error) {
+func (j *job) createOutput(f outputFile, acc account) (*os.File, error) {
+	if f.spool {
+		pipe, err := j.spoolOutput(f.path, acc)
+		if err != nil {
+			return nil, nodeError{err}
+		}
+		return pipe, nil
+	}
 	flags := unix.O_WRONLY | unix.O_CREAT | unix.O_APPEND
-	if !keep {
+	if !j.info.Spec.On().Append {
 		flags |= unix.O_TRUNC
 	}
-	if !f.spool {
-		mask, submitted := umaskOf(environment)
-		if !submitted {
-			return openOutputAs(acc, f.path, flags, 0o644)
-		}
-		defer unix.Umask(unix.Umask(mask))
-		return openOutputAs(acc, f.path, flags, 0o666)
+	mask, submitted := umaskOf(j.payload.Environment)
+	if !submitted {
+		return openOutputAs(acc, f.path, flags, 0o644)
 	}
-	file, err := os.OpenFile(f.path, flags|unix.O_NOFOLLOW, 0o600)
-	if err != nil {
-		return nil, nodeError{err}
-	}
-	if acc.credential == nil {
-		return file, nil
-	}
-	if err := file.Chown(int(acc.credential.Uid), int(acc.credential.Gid)); err != nil {
-		return nil, nodeError{errors.Join(err, file.Close())}
-	}
-	return file, nil
+	defer unix.Umask(unix.Umask(mask))
+	return openOutputAs(acc, f.path, flags, 0o666)
 }
 
 // open returns the file for reading, with the rights it was made with.
@@ -121,7 +118,7 @@ func (f outputFile) open(acc account) (*os.File, error) {
 	}
 	if !info.Mode().IsRegular() {
 		_ = file.Close()
-		return nil, fmt.Errorf("%s is not a regular file: the job's output was not stored", f.path)
+		return nil, fmt.Errorf("%s %s", f.path, wire.OutputNotStored)
 	}
 	return file, nil
 }

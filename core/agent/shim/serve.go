@@ -29,14 +29,15 @@ const firstCall = 30 * time.Second
 
 // server is a shim at work.
 type server struct {
-	name     string
-	spool    *spool.Spool
-	family   *family
-	groups   *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
-	listener *net.UnixListener
-	logger   hclog.Logger
-	news     chan *wire.ShimNews // of steps, for the agent
-	busy     chan struct{}       // for trimMemory
+	name      string
+	spool     *spool.Spool
+	family    *family
+	groups    *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
+	listener  *net.UnixListener
+	logger    hclog.Logger
+	news      chan *wire.ShimNews // of steps, for the agent
+	busy      chan struct{}       // for trimMemory
+	unwritten chan struct{}       // for tendBacklog
 
 	mu   sync.Mutex // guards conn and job, and sending
 	conn *net.UnixConn
@@ -69,6 +70,8 @@ func Serve(words []string) error {
 	s.news = make(chan *wire.ShimNews, bufferedNews)
 	s.busy = make(chan struct{}, 1)
 	go trimMemory(s.busy)
+	s.unwritten = make(chan struct{}, 1)
+	go s.tendBacklog()
 	go s.passNews()
 	go s.obeySignals()
 	_ = s.listener.SetDeadline(time.Now().Add(firstCall))
@@ -121,6 +124,7 @@ func (s *server) converse(conn *net.UnixConn) (busy bool) {
 		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
 	}
 	s.tell(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
+	s.tellBacklog(true)
 	s.mu.Unlock()
 
 	in := bufio.NewReader(conn)
@@ -174,6 +178,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 			return err
 		}
 		j.spool, j.family, j.logger, j.group = s.spool, s.family, s.logger, s.group
+		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
 		s.noteBusy()
 		j.steps, s.job = newSteps(j, s.news), j
 		go func() { s.finish(j.run()) }()
@@ -233,10 +238,17 @@ func (s *server) group(limits cgroup.Limits) (group *cgroup.Group, err error) {
 	return s.groups.Create(s.name, limits)
 }
 
-// finish makes the end of the job known and the shim free for another.
+// finish makes the end of the job known and the shim free for another. While the spool is full, records that
+// are only in memory keep it waiting for an agent.
 func (s *server) finish(report core.JobReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for spool.IsFull(s.job.backlog.retry()) && s.conn == nil {
+		s.mu.Unlock()
+		time.Sleep(backlogRetry)
+		s.mu.Lock()
+	}
+	s.tellBacklog(false)
 	s.job = nil
 	s.noteBusy()
 	if s.conn == nil {

@@ -154,13 +154,12 @@ func (j *job) openFiles(c *command, acc account) (err error) {
 		return fmt.Errorf("standard input: %w", err)
 	}
 	stdout, stderr := outputFiles(j.spool, j.info, j.node)
-	keep := j.info.Spec.On().Append
-	if c.stdout, err = stdout.create(acc, keep, j.payload.Environment); err != nil {
+	if c.stdout, err = j.createOutput(stdout, acc); err != nil {
 		return errors.Join(fmt.Errorf("output file: %w", err), c.stdin.Close())
 	}
 	c.stderr = c.stdout
 	if stderr.path != stdout.path {
-		if c.stderr, err = stderr.create(acc, keep, j.payload.Environment); err != nil {
+		if c.stderr, err = j.createOutput(stderr, acc); err != nil {
 			return errors.Join(fmt.Errorf("error file: %w", err), c.stdin.Close(), c.stdout.Close())
 		}
 	}

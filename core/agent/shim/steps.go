@@ -52,7 +52,7 @@ func newSteps(j *job, news chan<- *wire.ShimNews) *steps {
 	s := &steps{job: j, agent: news, callers: map[*net.UnixConn]int{}}
 	s.Manager = stepmgr.New(stepmgr.Config{
 		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Slurm: launch.GetSlurm(), KillWait: j.killWait,
-		LimitMemory: j.order.GetControlGroups(), Hosts: s.agent, Kill: killSessions, Record: j.recordStep,
+		LimitMemory: j.order.GetControlGroups(), Hosts: s.agent, Kill: killSessions, Record: j.backlog.addStep,
 	})
 	return s
 }

@@ -65,7 +65,9 @@ func (s *Spool) MarkUnregistered() error {
 func (s *Spool) SetCluster(b *wire.ClusterBinding) error {
 	data, err := json.Marshal(clusterFile{ID: b.GetId(), Restores: b.GetRestores(), FeatureLevel: b.GetFeatureLevel()})
 	if err == nil {
-		err = renameio.WriteFile(s.clusterPath(), append(data, '\n'), 0o600, renameio.WithTempDir(s.dir))
+		err = s.WithRoom(func() error {
+			return renameio.WriteFile(s.clusterPath(), append(data, '\n'), 0o600, renameio.WithTempDir(s.dir))
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("write the spool's cluster ID: %w", err)

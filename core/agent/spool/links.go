@@ -19,7 +19,7 @@ func (s *Spool) linksPath(name string) string { return filepath.Join(s.dir, "lin
 // writeLinks replaces a file atomically, without syncing it.
 func (s *Spool) writeLinks(name string, data []byte) error {
 	path, temporary := s.linksPath(name), s.linksPath(name+".new")
-	if err := os.WriteFile(temporary, data, 0o600); err != nil {
+	if err := s.writeFile(temporary, data, 0o600); err != nil {
 		return errors.Join(err, dropFile(temporary))
 	}
 	return os.Rename(temporary, path)

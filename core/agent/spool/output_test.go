@@ -1,12 +1,15 @@
 package spool
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestSweepRemovesOldOutputOfForgottenJobs(t *testing.T) {
@@ -62,5 +65,22 @@ func TestSweepKeepsTheNewestWithinItsSize(t *testing.T) {
 	left, err := filepath.Glob(filepath.Join(s.dir, "output", "*"))
 	if err != nil || len(left) != 2 || filepath.Base(left[0]) != "2.1.out" {
 		t.Errorf("left %v (%v), want the newest two", left, err)
+	}
+}
+
+func TestSweepDropsTheOutputOfTheUserWhoHasMost(t *testing.T) {
+	testenv.Root(t, "create another user's file")
+	s, err := Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	older, large := s.OutputPath(Attempt{1, 1}, Stdout), s.OutputPath(Attempt{2, 1}, Stdout)
+	now := time.Now()
+	err = errors.Join(
+		os.WriteFile(older, make([]byte, 10), 0o600), os.Chown(older, 65534, 65534), os.Chtimes(older, now, now.Add(-time.Minute)),
+		os.WriteFile(large, make([]byte, 100), 0o600), s.Sweep(now.Add(-time.Hour), 100, func(Attempt) bool { return false }),
+	)
+	if left, _ := filepath.Glob(filepath.Join(s.dir, "output", "*")); err != nil || len(left) != 1 || left[0] != older {
+		t.Errorf("left %v (%v), want the other user's small file", left, err)
 	}
 }

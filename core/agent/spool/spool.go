@@ -173,7 +173,7 @@ func (s *Spool) SetAside(a Attempt) error {
 // if that is who runs this process.
 func (s *Spool) WriteScript(a Attempt, script []byte, owner *syscall.Credential) (string, error) {
 	path := s.scriptPath(a)
-	if err := os.WriteFile(path, script, 0o500); err != nil {
+	if err := s.writeFile(path, script, 0o500); err != nil {
 		return "", fmt.Errorf("spool script: %w", err)
 	}
 	if owner != nil {

@@ -35,19 +35,14 @@ func (s *Spool) AppendStep(a Attempt, record *wire.StepRecord) error {
 	}
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-stepHeaderBytes))
 	binary.BigEndian.PutUint32(frame[4:], crc32.ChecksumIEEE(frame[stepHeaderBytes:]))
-	file, err := os.OpenFile(s.StepsPath(a), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	file, err := s.OpenFile(s.StepsPath(a), os.O_WRONLY|os.O_APPEND|os.O_CREATE)
+	if err == nil {
+		err = errors.Join(s.appendAll(file, frame), file.Close())
+	}
 	if err != nil {
 		return fmt.Errorf("append step record: %w", err)
 	}
-	defer file.Close()
-	written, err := file.Write(frame)
-	if err == nil {
-		return nil
-	}
-	if info, statErr := file.Stat(); statErr == nil { // a partial frame would hide all later ones
-		err = errors.Join(err, file.Truncate(info.Size()-int64(written)))
-	}
-	return fmt.Errorf("append step record: %w", err)
+	return nil
 }
 
 // ReadSteps returns up to 256 KiB of records from an offset, and the offset after them. It stops at an incomplete

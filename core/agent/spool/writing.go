@@ -10,6 +10,7 @@ import (
 
 // Writing is the record of an attempt in the hands of its shim, from the beginning to the end.
 type Writing struct {
+	spool   *Spool
 	attempt Attempt
 	file    *os.File
 }
@@ -27,11 +28,11 @@ func (s *Spool) Begin(a Attempt) (*Writing, error) {
 }
 
 func (s *Spool) open(a Attempt, flags int) (*Writing, error) {
-	file, err := os.OpenFile(s.RecordPath(a), os.O_WRONLY|os.O_APPEND|flags, 0o600)
+	file, err := s.OpenFile(s.RecordPath(a), os.O_WRONLY|os.O_APPEND|flags)
 	if err != nil {
 		return nil, fmt.Errorf("spool record: %w", err)
 	}
-	return &Writing{a, file}, nil
+	return &Writing{s, a, file}, nil
 }
 
 // Started adds the job's first process.
@@ -48,7 +49,7 @@ func (w *Writing) add(line recordLine) error {
 	if err != nil {
 		return fmt.Errorf("spool record of job %s: %w", w.attempt, err)
 	}
-	if _, err := w.file.Write(text); err != nil { // one write: whole or, if killed half way, without its newline
+	if err := w.spool.appendAll(w.file, text); err != nil { // one write: whole or, if killed half way, without its newline
 		return fmt.Errorf("spool record: %w", err)
 	}
 	return nil
