@@ -164,8 +164,11 @@ func TestRunTellsOfLostOutputUnlessTheJobNeverRan(t *testing.T) {
 	f := newFakeAPI(t)
 	f.loseOutput = true
 	f.jobs = []*core.Job{endedJob(core.JobCompleted, 0, 0)}
-	if got := f.run(t, "run", "true"); got.code != 0 || got.stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
+	if got := f.run(t, "run", "true"); got.code != 1 || got.stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
 		t.Errorf("got %+v", got)
+	}
+	if got := f.run(t, "attach", "7"); got.code != 1 {
+		t.Errorf("attach: got %+v", got)
 	}
 
 	f.jobs[0].State, f.jobs[0].Reason = core.JobFailed, core.ReasonJobLaunchFailure

@@ -107,6 +107,7 @@ func TestFollowerPassesWritesAndReadsToTheLeader(t *testing.T) {
 		t.Errorf("the follower's own state lists %d jobs (%v), want 0", len(jobs), err)
 	}
 	leader.start(submitted.Jobs[0])
+	leader.end(submitted.Jobs[0], 0)
 	var output strings.Builder
 	err = client.Logs(t.Context(), core.JobRef{ID: submitted.Jobs[0]}, wire.OutputStream_OUTPUT_STREAM_STDOUT, true,
 		func(_ wire.OutputStream, data []byte) error { output.Write(data); return nil })
@@ -167,6 +168,7 @@ func TestLogsMergeBothStreams(t *testing.T) {
 	r.agents = fakeAgents{stdout: "out", stderr: "err"}
 	id := r.must(core.SubmitJobs{RequestKey: "k", Jobs: []core.Submission{sleepJob(0)}}).(core.Submitted).Jobs[0]
 	r.start(id)
+	r.end(id, 0)
 	got := map[wire.OutputStream]string{}
 	err := r.local().Logs(t.Context(), core.JobRef{ID: id}, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true,
 		func(which wire.OutputStream, data []byte) error { got[which] += string(data); return nil })

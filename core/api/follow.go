@@ -1,11 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"connectrpc.com/connect"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -126,33 +129,48 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	case len(job.Placements) == 0:
 		return core.Errorf(core.Conflict, "job %s has not started, so it has no output yet: it is %s (%s)", job.DisplayID(), job.State, job.Reason)
 	}
-	silent := q.GetStdoutOffset()+q.GetStderrOffset() == 0
-	err = s.readOutputs(ctx, job, q, func(chunk *wire.LogsResponse) error {
-		silent = false
+	release, err := s.limitReader(callerOf(ctx), job)
+	if err != nil {
+		return err
+	}
+	q.SetAttempt(job.Attempt)
+	err = s.readOutputs(ctx, job, proto.CloneOf(q), func(chunk *wire.LogsResponse) error {
+		q.Advance(chunk)
 		return stream.Send(chunk)
 	})
-	if q.GetFollow() && silent && (err == nil || core.KindOf(err) == core.NotFound) && s.requeued(ctx, job) {
-		return s.sendLogs(ctx, q, stream) // as after a node fault: the output is the next attempt's
+	release()
+	if !q.GetFollow() || err != nil && core.KindOf(err) != core.NotFound {
+		return err
 	}
-	return err
+	again, unknown := s.requeued(ctx, job)
+	if again {
+		return s.sendLogs(ctx, q, stream)
+	}
+	return cmp.Or(unknown, err)
 }
 
 // reportDelay is how long after the end of its output an attempt's end may take to be committed.
 const reportDelay = 5 * time.Second
 
-// requeued reports whether an attempt whose output has ended is followed by another.
-func (s *Server) requeued(ctx context.Context, attempt *core.Job) bool {
+// requeued reports whether an attempt whose output has ended is followed by another. After an error, the next leader
+// knows.
+func (s *Server) requeued(ctx context.Context, attempt *core.Job) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, reportDelay)
 	defer cancel()
 	for {
 		view := s.config.View()
 		switch job := view.Job(attempt.ID); {
 		case job == nil:
-			return false
+			return false, nil
 		case job.State == core.JobPending || job.Attempt != attempt.Attempt:
-			return true
-		case job.State.Terminal() || s.changed(ctx, view) != nil:
-			return false
+			return true, nil
+		case job.State.Terminal():
+			return false, nil
+		}
+		if err := s.changed(ctx, view); errors.Is(err, context.DeadlineExceeded) {
+			return false, nil
+		} else if err != nil {
+			return false, err
 		}
 	}
 }
@@ -169,20 +187,25 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 		}
 	}
 	var readers errgroup.Group
-	for _, which := range wanted {
+	notStored := make([]error, len(wanted)) // reported last, because clients take it as harmless
+	for i, which := range wanted {
 		offset := q.GetStdoutOffset()
 		if which == wire.OutputStream_OUTPUT_STREAM_STDERR {
 			offset = q.GetStderrOffset()
 		}
 		readers.Go(func() error {
-			return s.config.Agents.ReadOutput(ctx, job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
+			err := s.config.Agents.ReadOutput(ctx, job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
 				select {
-				case chunks <- &wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset()}:
+				case chunks <- &wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}:
 					return nil
 				case <-ctx.Done():
 					return context.Cause(ctx)
 				}
 			})
+			if wire.IsNotStored(err) {
+				notStored[i], err = err, nil
+			}
+			return err
 		})
 	}
 	group.Go(func() error {
@@ -197,7 +220,10 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 		}
 		return nil
 	})
-	return group.Wait()
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return cmp.Or(notStored...)
 }
 
 // oneJob returns the single record that has an output of its own.

@@ -51,6 +51,7 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			return
 		}
 		if limit := s.config.InFlightBytes; limit != nil && isSubmission(call) {
+			defer request.ChargeShare(r, limit())()
 			defer s.submissions.Charge(r, limit())()
 		}
 		request.Serve(next, w, r.WithContext(ctx))

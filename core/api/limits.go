@@ -1,6 +1,8 @@
 package api
 
 import (
+	"fmt"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 )
@@ -39,4 +41,36 @@ func (s *Server) limit(id identity, conn *connection) (*ratelimit.Request, error
 		return s.limiter.Begin(name, limits, nil)
 	}
 	return s.limiter.Begin(name, limits, conn.letIn)
+}
+
+// Limits of each user on what takes resources of the nodes. They apply to all roles.
+const (
+	maxOutputReaders = 1024 // on one node
+	maxStepQueries   = 512
+)
+
+// limitReader counts a reader of a job's output until release is called. A user's first reader of a running job is
+// not counted, so that srun is never refused.
+func (s *Server) limitReader(id identity, job *core.Job) (release func(), err error) {
+	if !job.State.Terminal() {
+		release = s.quota.Take(fmt.Sprintf("job %d %s", job.ID, id.User), 1)
+	}
+	node := job.Placements[0].Node
+	if release == nil {
+		release = s.quota.Take(fmt.Sprintf("node %s %s", node, id.User), maxOutputReaders)
+	}
+	if release == nil {
+		return nil, core.Errorf(core.Exhausted, `output reader limit exceeded for user %s on node %s (%d): end some "rowel logs" commands`,
+			id.User, node, maxOutputReaders)
+	}
+	return release, nil
+}
+
+// limitStepQuery counts a request that asks agents about running steps until release is called.
+func (s *Server) limitStepQuery(id identity) (release func(), err error) {
+	if release = s.quota.Take("steps "+id.User, maxStepQueries); release == nil {
+		return nil, core.Errorf(core.Exhausted, "concurrent step query limit exceeded for user %s (%d): wait for some to finish",
+			id.User, maxStepQueries)
+	}
+	return release, nil
 }

@@ -135,6 +135,7 @@ type Server struct {
 
 	limiter     ratelimit.Limiter
 	submissions ratelimit.Budget
+	quota       ratelimit.Quota
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	accounts    accounts
 	strangers   int           // maxStrangers, but in tests

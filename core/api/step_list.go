@@ -57,9 +57,13 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 	var steps []core.Step
 	var err error
 	if !q.GetStale() {
+		release, err := s.limitStepQuery(callerOf(ctx))
+		if err != nil {
+			return nil, err
+		}
 		running := runningJobs(s.config.View(), ids, sight)
 		steps, answer.UnreachableNodes, err = s.config.Steps.Managers.LiveSteps(ctx, running, !q.GetRunning(), q.GetBatch())
-		if err != nil {
+		if release(); err != nil {
 			return nil, err
 		}
 	}

@@ -71,6 +71,11 @@ func (s stepService) signalStep(
 	case q.GetSignal() < 0 || q.GetSignal() > maxSignal:
 		return nil, core.Errorf(core.Invalid, "invalid signal %d: use 1 to %d, or 0 to cancel", q.GetSignal(), maxSignal)
 	}
+	release, err := s.limitStepQuery(id)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	var done core.Controlled
 	for _, ref := range selected.Refs {
 		one := core.JobSelection{Refs: []core.JobRef{ref}, Filter: selected.Filter, Owner: selected.Owner}

@@ -3,16 +3,17 @@ package dispatch
 import (
 	"context"
 	"path"
+	"strings"
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-const (
-	maxReaders     = 256 // of output, of one node at a time
-	bufferedChunks = 32  // of one reader: 2 MiB
-)
+const bufferedChunks = 32 // of one reader: 2 MiB
+
+// oldReaderLimit begins the refusal of agents up to 0.2.0, which serve 64 readers at a time.
+const oldReaderLimit = "too many output readers"
 
 // ReadOutput has the agent of the job's first node send a stream of its output from an
 // offset on, and calls each with every chunk that has data, in order and from the
@@ -23,7 +24,8 @@ const (
 //
 // It returns a NotFound error if the job has not started, its node is not connected or
 // the agent has no such output; an Unavailable error if the connection is lost on the
-// way, or not there while a job is followed that is not over; ctx's error when ctx is done; and whatever each returns.
+// way, or not there while a job is followed, unless that is over and its node down; ctx's
+// error when ctx is done; and whatever each returns. The caller limits the number of readers.
 func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.OutputStream, offset uint64, follow bool, each func(*wire.OutputChunk) error) error {
 	t := d.current()
 	if t == nil {
@@ -36,7 +38,7 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 	s := t.session(node)
 	if s == nil || !s.welcomed.Load() {
 		kind := core.NotFound
-		if follow && !job.State.Terminal() {
+		if n := t.view().Node(node); follow && (!job.State.Terminal() || n != nil && !n.Down) {
 			kind = core.Unavailable // its agent is on its way, as after a change of leader
 		}
 		return core.Errorf(kind, "node %s is not connected; the output of job %s is in %s on it",
@@ -81,6 +83,9 @@ func (s *session) pass(ctx context.Context, reader *reader, next *uint64, each f
 					return false, err
 				}
 				*next = chunk.GetOffset() + uint64(len(chunk.GetData()))
+			}
+			if strings.HasPrefix(chunk.GetError(), oldReaderLimit) {
+				return false, core.Errorf(core.Unavailable, "node %s: %s", s.node, chunk.GetError())
 			}
 			if chunk.GetError() != "" {
 				return false, core.Errorf(core.NotFound, "node %s: %s", s.node, chunk.GetError())
@@ -131,9 +136,6 @@ func (o *outputs) open() (*reader, error) {
 	defer o.mu.Unlock()
 	if o.lost != nil {
 		return nil, o.lost
-	}
-	if len(o.readers) >= maxReaders {
-		return nil, core.Errorf(core.Exhausted, "too many output readers (%d) on this node: try again later", maxReaders)
 	}
 	o.last++
 	r := &reader{request: o.last, chunks: make(chan *wire.OutputChunk, bufferedChunks)}

@@ -208,15 +208,12 @@ func TestJobThatHasNotStartedHasNoOutput(t *testing.T) {
 	})
 }
 
-func TestReadersOfOneNodeAreBounded(t *testing.T) {
+func TestNodeTakesHundredsOfReaders(t *testing.T) {
 	withRunningJob(t, func(t *testing.T, r *room, a *agent, id core.JobID) {
 		var readings []*reading
-		for range 256 {
+		for range 600 {
 			readings = append(readings, r.read(id, 0, nil))
 			a.asked()
-		}
-		if err := <-r.read(id, 0, nil).done; core.KindOf(err) != core.Exhausted {
-			t.Errorf("one reader more gets %v", err)
 		}
 		a.hangUp()
 		for _, reading := range readings {
@@ -282,6 +279,22 @@ func TestNoRequestOvertakesTheLaunchAtAConnection(t *testing.T) {
 			cancel()
 			asking.Wait()
 			a.hangUp()
+		}
+	})
+}
+
+func TestReaderRetriesWhereOutputMayStillCome(t *testing.T) {
+	withRunningJob(t, func(t *testing.T, r *room, a *agent, id core.JobID) {
+		reading := r.read(id, 0, nil)
+		a.output(&wire.OutputChunk{Request: a.asked().GetRequest(), Error: "too many output readers on this node: try again later", Done: true})
+		if err := <-reading.done; core.KindOf(err) != core.Unavailable {
+			t.Errorf("an older agent at its limit: %s %v", core.KindOf(err), err)
+		}
+		a.report(core.JobCompleted, id)
+		a.acked()
+		a.hangUp()
+		if err := <-r.read(id, 0, nil).done; core.KindOf(err) != core.Unavailable {
+			t.Errorf("a finished job whose agent reconnects: %s %v", core.KindOf(err), err)
 		}
 	})
 }

@@ -16,7 +16,7 @@ const (
 	stepQueryTimeout = 3 * time.Second // of one query; an agent gives up on a shim earlier
 	stepListTimeout  = 8 * time.Second // of all queries of one LiveSteps call
 	maxNodesQueried  = 256             // at a time, by one LiveSteps call
-	maxStepQueries   = 1024            // unanswered, to one agent
+	maxStepQueries   = 8192            // unanswered, to one agent; the API limits each user to far fewer
 )
 
 // stepQueries matches one agent's answers with the queries that wait for them.

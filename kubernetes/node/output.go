@@ -14,19 +14,16 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-const (
-	maxReaders = 64      // at a time, on one stream
-	maxChunk   = 1 << 16 // bytes of output in one message
-)
+const maxChunk = 1 << 16 // bytes of output in one message
 
-// read answers a request for output beside everything else, until it is done or stopped.
+// read answers a request for output beside everything else, until it is done or stopped. The leader limits their
+// number for each user.
 func (c *conversation) read(ctx context.Context, request *wire.ReadOutput) {
 	ctx, cancel := context.WithCancel(ctx)
 	number := request.GetRequest()
 	c.mu.Lock()
 	_, served := c.readers[number]
-	full := len(c.readers) >= maxReaders
-	if !served && !full {
+	if !served {
 		c.readers[number] = cancel
 	}
 	c.mu.Unlock()
@@ -36,12 +33,9 @@ func (c *conversation) read(ctx context.Context, request *wire.ReadOutput) {
 	}
 	c.tasks.Go(func() {
 		defer cancel()
-		last := &wire.OutputChunk{Request: number, Done: true, Offset: request.GetOffset()}
-		err := fmt.Errorf("too many output readers on node %s (limit %d): try again later", c.node.name, maxReaders)
-		if !full {
-			defer c.release(ctx, number)
-			last.Offset, err = c.serve(ctx, request)
-		}
+		defer c.release(ctx, number)
+		offset, err := c.serve(ctx, request)
+		last := &wire.OutputChunk{Request: number, Done: true, Offset: offset}
 		if err != nil {
 			last.Error = err.Error()
 		}

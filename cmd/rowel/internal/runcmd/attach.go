@@ -2,7 +2,6 @@ package runcmd
 
 import (
 	"errors"
-	"fmt"
 	"os/signal"
 
 	"github.com/urfave/cli/v2"
@@ -27,7 +26,7 @@ func Attach() *cli.Command {
 the job's exit code. Ctrl-C detaches, and the job continues.`,
 			`rowel attach 7`,
 			"N the job's exit code; 128+signal if a signal killed it",
-			"1 job not found, or it ended as TIMEOUT, CANCELLED or similar; standard error has the reason",
+			"1 job not found, output lost, or it ended as TIMEOUT, CANCELLED or similar; standard error has the reason",
 			command.ExitUsage, command.ExitUnavailable, "130 detached by Ctrl-C; the job continues"),
 		Flags:  remote.Flags(),
 		Before: command.Args(1, 1),
@@ -54,9 +53,7 @@ func attachJob(c *cli.Context) error {
 			return command.ExitWith(exitInterrupted)
 		case err != nil:
 			return errors.Join(err, streamErr)
-		case streamErr != nil && !neverRan(jobs):
-			command.Warn(c.App.ErrWriter, fmt.Sprintf("cannot read the output of job %s: %v", c.Args().First(), streamErr))
 		}
-		return exitWithJobs(jobs, c.App.ErrWriter)
+		return exitWithOutput(jobs, streamErr, c.App.ErrWriter)
 	})
 }

@@ -46,10 +46,20 @@ func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *At
 	if err != nil {
 		return orInterrupted(ctx, err)
 	}
-	if streamErr != nil && !neverRan(jobs) {
-		command.Warn(a.Stderr, fmt.Sprintf("cannot read the output of job %d: %v", ref.ID, streamErr))
+	return exitWithOutput(jobs, streamErr, a.Stderr)
+}
+
+// exitWithOutput is exitWithJobs for a job whose output was followed. Lost output is a failure even if the job
+// succeeded.
+func exitWithOutput(jobs []*core.Job, streamErr error, stderr io.Writer) error {
+	if streamErr == nil || len(jobs) == 0 || neverRan(jobs) {
+		return exitWithJobs(jobs, stderr)
 	}
-	return exitWithJobs(jobs, a.Stderr)
+	command.Warn(stderr, fmt.Sprintf("cannot read the output of job %s: %v", jobs[0].DisplayID(), streamErr))
+	if err := exitWithJobs(jobs, stderr); err != nil || wire.IsNotStored(streamErr) {
+		return err
+	}
+	return command.ExitWith(core.ExitFailure)
 }
 
 // neverRan reports whether a job ended without starting, and so has no output.

@@ -40,7 +40,7 @@ For a new job of one task, Ctrl-C cancels the job, and a second Ctrl-C detaches 
 			`rowel run -c4 --mem=2G -- make -j4 test
 			rowel run --pty bash`,
 			"N the command's exit code; 128+signal if a signal killed it",
-			"1 the job ended as TIMEOUT, CANCELLED, NODE_FAIL or similar; standard error has the reason",
+			"1 output was lost, or the job ended as TIMEOUT, CANCELLED, NODE_FAIL or similar; standard error has the reason",
 			command.ExitUsage, "65 the cluster rejected the request", command.ExitUnavailable,
 			"130 detached by a second Ctrl-C"),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnRun)...),

@@ -20,7 +20,20 @@ type Budget struct{ used atomic.Int64 }
 // Charge makes r's body count against a limit until release is called. A compressed body counts as the most that it
 // could expand to.
 func (b *Budget) Charge(r *http.Request, limit int64) (release func()) {
-	body := &chargedBody{ReadCloser: r.Body, budget: b, limit: limit}
+	return b.charge(r, limit, "all users")
+}
+
+// ChargeShare is Budget.Charge for the caller's share of a limit: half of it, but at least one message. Call it first,
+// so that a request beyond the share takes no more of the whole.
+func (q *Request) ChargeShare(r *http.Request, limit int64) (release func()) {
+	if q == nil {
+		return func() {}
+	}
+	return q.caller.submissions.charge(r, max(limit/2, rpc.MaxMessageBytes), q.caller.name)
+}
+
+func (b *Budget) charge(r *http.Request, limit int64, whose string) (release func()) {
+	body := &chargedBody{ReadCloser: r.Body, budget: b, limit: limit, whose: whose}
 	for _, header := range [...]string{"Content-Encoding", "Grpc-Encoding"} {
 		if encoding := r.Header.Get(header); encoding != "" && encoding != "identity" {
 			body.compressed = true
@@ -34,6 +47,7 @@ type chargedBody struct {
 	io.ReadCloser
 	budget     *Budget
 	limit      int64
+	whose      string
 	compressed bool
 	read       int64
 	charged    int64
@@ -60,7 +74,7 @@ func (b *chargedBody) Read(p []byte) (int, error) {
 	// An HTTP/1.1 client that is still sending would see a broken connection instead of the refusal.
 	_, _ = io.CopyN(io.Discard, b.ReadCloser, rpc.MaxMessageBytes)
 	b.refusal = rpc.ToStatus(core.Errorf(core.Exhausted,
-		"in-flight submission size limit exceeded (%d MiB for all users): retry, send less at once, or give the controllers more memory", b.limit>>20))
+		"in-flight submission size limit exceeded (%d MiB for %s): retry, send less at once, or give the controllers more memory", b.limit>>20, b.whose))
 	return 0, b.refusal
 }
 

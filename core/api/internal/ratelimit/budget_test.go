@@ -34,3 +34,25 @@ func TestBudgetIsSharedByConcurrentRequests(t *testing.T) {
 		t.Errorf("%d bytes remain charged", used)
 	}
 }
+
+func TestOneCallerLeavesHalfOfTheBudget(t *testing.T) {
+	var limiter Limiter
+	var budget Budget
+	send := func(user string) error {
+		request, _ := limiter.Begin(user, Limits{Rate: 100, Requests: 100}, nil)
+		r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(strings.Repeat("x", 20<<10)))
+		r.Header.Set("Content-Encoding", "gzip") // it counts as a whole message
+		request.ChargeShare(r, 4*rpc.MaxMessageBytes)
+		budget.Charge(r, 4*rpc.MaxMessageBytes)
+		_, err := io.ReadAll(r.Body)
+		return err
+	}
+	for i := range 4 {
+		if err := send("ann"); (err == nil) != (i < 2) {
+			t.Errorf("request %d of ann: %v", i, err)
+		}
+	}
+	if err := send("bob"); err != nil {
+		t.Errorf("bob: %v", err)
+	}
+}

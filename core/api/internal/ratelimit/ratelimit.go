@@ -40,6 +40,8 @@ type caller struct {
 	limits Limits
 	bucket *rate.Limiter
 	used   Limits // Rate is unused
+
+	submissions Budget
 }
 
 // Request is a request in progress. A nil Request has no limits.

@@ -1,0 +1,93 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Wait blocks until every record that ref names has finished, and returns them. It continues across leader changes.
+func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error) {
+	request := &wire.WaitRequest{Ref: wire.FromJobRef(ref), TimeoutSeconds: 30}
+	for watch := (jobWatch{client: c, ref: ref}); ; {
+		var response *connect.Response[wire.WaitResponse]
+		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
+			response, err = e.Jobs().Wait(ctx, connect.NewRequest(request))
+			return err
+		})
+		switch {
+		case err == nil && response.Msg.GetDone():
+			return toJobs(response.Msg.GetJobs())
+		case err != nil && !watch.resumes(ctx, err):
+			return nil, err
+		}
+	}
+}
+
+// Logs passes a job's output to each as it arrives. With follow it continues until the job has finished, also with the
+// attempt after a requeue. A leader change or an agent's restart neither loses nor repeats output. An error from each
+// ends the call and is returned. Any other error means that the output is incomplete.
+func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStream, follow bool, each func(wire.OutputStream, []byte) error) error {
+	request := &wire.LogsRequest{Ref: wire.FromJobRef(ref), Follow: follow, Stream: which}
+	var callbackErr error // never retried
+	for watch := (jobWatch{client: c, ref: ref}); ; {
+		progressed := false
+		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+			stream, err := e.Jobs().Logs(ctx, connect.NewRequest(request))
+			if err != nil {
+				return err
+			}
+			defer stream.Close()
+			for stream.Receive() {
+				chunk := stream.Msg()
+				if callbackErr = each(chunk.GetStream(), chunk.GetData()); callbackErr != nil {
+					return nil
+				}
+				request.Advance(chunk)
+				progressed = true
+			}
+			return stream.Err()
+		})
+		switch {
+		case callbackErr != nil:
+			return callbackErr
+		case err == nil || ctx.Err() != nil:
+			return err
+		case progressed && isOutage(err), follow && watch.resumes(ctx, err):
+		default:
+			return err
+		}
+	}
+}
+
+func isOutage(err error) bool {
+	return core.KindOf(err) == core.Unavailable || core.KindOf(err) == core.Unknown
+}
+
+// jobWatch decides whether a call that lasts as long as a job is repeated. Such a call may have used up the retry
+// timeout while it worked.
+type jobWatch struct {
+	client   *Client
+	ref      core.JobRef
+	finished bool // the job was seen to be over, and the call repeated once more
+}
+
+// resumes reports whether to repeat a call that has failed: after the rate limit, or after an outage if the cluster
+// answers again.
+func (w *jobWatch) resumes(ctx context.Context, err error) bool {
+	if isOutage(err) && !w.finished {
+		var jobs []*core.Job
+		if jobs, _, err = w.client.Job(ctx, w.ref, false); err == nil {
+			w.finished = !slices.ContainsFunc(jobs, func(j *core.Job) bool { return !j.State.Terminal() })
+			return retry.Sleep(ctx, maxRetryDelay)
+		}
+	}
+	return core.KindOf(err) == core.Exhausted && strings.HasPrefix(err.Error(), "rate limit exceeded") && retry.Sleep(ctx, time.Second)
+}
