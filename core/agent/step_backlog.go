@@ -28,8 +28,8 @@ type unspooled struct {
 // takeSpoolFailure logs a shim's write error and keeps its steps.
 func (a *Agent) takeSpoolFailure(attempt spool.Attempt, failure *wire.SpoolFailure) {
 	if failure.GetError() != "" {
-		a.logger.Error("cannot write to the spool; records are kept in memory and retried",
-			"job", attempt.Job, "attempt", attempt.Number, "error", failure.GetError())
+		a.logger.Error("cannot write to the spool",
+			"job", attempt.Job, "attempt", attempt.Number, "steps_in_memory", len(failure.GetSteps()), "error", failure.GetError())
 	}
 	a.records.keep(attempt, failure.GetSteps())
 }

@@ -24,6 +24,7 @@ func (l *leaderClients) stubs(address string, own *x509.Certificate, options rpc
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.address != address || l.own != own {
+		options.ReceiveWindow = forwardWindow
 		client, err := rpc.NewConn(address, options)
 		if err != nil {
 			return nil, err

@@ -74,3 +74,7 @@ func (s *Server) limitStepQuery(id identity) (release func(), err error) {
 	}
 	return release, nil
 }
+
+// forwardWindow limits the unread data of one forwarded response. All users share the connection to the leader, whose
+// window of 1 GiB must outlast maxStreams stalled responses.
+const forwardWindow = 128 << 10
