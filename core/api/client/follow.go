@@ -60,7 +60,8 @@ func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStr
 			return callbackErr
 		case err == nil || ctx.Err() != nil:
 			return err
-		case progressed && isOutage(err), follow && watch.resumes(ctx, err):
+		case progressed && (isOutage(err) || core.KindOf(err) == core.Internal): // the stream of a paused reader is reset
+		case follow && watch.resumes(ctx, err):
 		default:
 			return err
 		}

@@ -61,7 +61,9 @@ func FromStatus(err error) error {
 
 // isConnectionLost reports whether the status was produced locally because an established connection broke.
 func isConnectionLost(status *connect.Error) bool {
-	if errors.Is(status, io.ErrUnexpectedEOF) && !connect.IsWireError(status) {
+	// Connect calls any failed read between two messages of a stream an incomplete envelope.
+	cutOff := errors.Is(status, io.ErrUnexpectedEOF) || strings.Contains(status.Message(), "incomplete envelope")
+	if cutOff && !connect.IsWireError(status) {
 		return true
 	}
 	return status.Code() == connect.CodeUnavailable && status.Meta().Get(KindHeader) == "" &&
