@@ -22,30 +22,36 @@ func (d *SpecDiff) Empty() bool { return d.Text == "" }
 func DiffSpecs(before, after *core.ClusterSpec) SpecDiff {
 	var d SpecDiff
 	was, is := specBlocks(before), specBlocks(after)
-	tell := func(old, next string) {
-		if d.Text != "" {
-			d.Text += "\n"
-		}
-		d.Text += diffLines(lines(old), lines(next))
-	}
+	var parts []string
+	tell := func(old, next string) { parts = append(parts, diffLines(lines(old), lines(next))) }
+	oldTexts, newTexts := textsByKey(was), textsByKey(is)
 	for _, block := range is {
-		at := slices.IndexFunc(was, func(b specBlock) bool { return b.key == block.key })
-		switch {
-		case at < 0:
+		switch old, found := oldTexts[block.key]; {
+		case !found:
 			d.Added++
 			tell("", block.text)
-		case was[at].text != block.text:
+		case old != block.text:
 			d.Changed++
-			tell(was[at].text, block.text)
+			tell(old, block.text)
 		}
 	}
 	for _, block := range was {
-		if !slices.ContainsFunc(is, func(b specBlock) bool { return b.key == block.key }) {
+		if _, found := newTexts[block.key]; !found {
 			d.Removed++
 			tell(block.text, "")
 		}
 	}
+	d.Text = strings.Join(parts, "\n")
 	return d
+}
+
+// textsByKey returns the text of the first block with each key.
+func textsByKey(blocks []specBlock) map[string]string {
+	texts := make(map[string]string, len(blocks))
+	for _, block := range slices.Backward(blocks) {
+		texts[block.key] = block.text
+	}
+	return texts
 }
 
 // lines returns the lines of a text without the spaces that align its values: a key that
