@@ -73,7 +73,7 @@ func (w *commitWatchdog) check(r *raft.Raft) {
 	w.report(w.describe(r))
 	w.refusing.Store(led > commitTimeout)
 	switch {
-	case led <= commitTimeout:
+	case led <= commitTimeout, m.watch.isApplyAdvancing(m.cfg.Timing.Stall):
 		w.excused = now
 	case len(w.blockers(r)) > 0:
 		w.excused = now

@@ -28,7 +28,10 @@ type journal struct {
 	times    []time.Time // guarded by mu
 	format   uint32      // of digests
 	trap     atomic.Pointer[func(command string) error]
+	steps    atomic.Uint64
 }
+
+func (j *journal) Progress() uint64 { return j.steps.Load() }
 
 func (j *journal) Reach(uint32) {}
 

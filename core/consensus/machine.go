@@ -16,7 +16,7 @@ import (
 )
 
 // Machine is the replicated state machine that a member drives. Apply, Snapshot and
-// Restore are called from one goroutine at a time, never together.
+// Restore are called from one goroutine at a time, never together. See also progressCounter.
 type Machine interface {
 	// Reach tells what feature level the cluster is at, from 1, before the first Apply and
 	// whenever it has gone up: what a version does to the state that the one before did not, it does from
@@ -51,6 +51,7 @@ type fsm struct {
 	cluster  func() string
 	label    SnapshotHeader // what every snapshot of this member says
 	muster   *muster
+	applying applyProgress
 
 	checkpoints *checkpoints
 	level       *level
@@ -86,6 +87,7 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	err := proto.Unmarshal(entry.Data, &e)
 	since, end := f.beginApply(e.GetRestores())
 	defer end()
+	defer f.applying.begin()()
 	var results []core.Result
 	if err != nil {
 		err = fmt.Errorf("decode: %w", err)

@@ -121,6 +121,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		machine: machine, watch: m.watch, progress: m.progress, clock: clock, muster: m.muster,
 		cluster:     func() string { return m.identity.get().Cluster },
 		label:       SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
+		applying:    applyProgress{machine: machine},
 		checkpoints: m.checkpoints,
 		level:       m.level,
 	}

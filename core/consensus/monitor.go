@@ -111,7 +111,10 @@ func (mon *monitor) checkDeath(r *raft.Raft) {
 		m.life.die(DeathRaftStopped, fmt.Errorf("raft shut down unexpectedly"), now)
 		return
 	}
-	if op, running := m.watch.oldest(); running && mon.age(now, op.since) > limit {
+	if m.fsm.applying.advanced(limit) {
+		m.watch.applyAdvanced()
+	}
+	if op, found := m.watch.overdue(limit, func(since time.Time) time.Duration { return mon.age(now, since) }); found {
 		m.life.die(op.kind, fmt.Errorf("%s has not returned for %s", op.name, now.Sub(op.since).Round(time.Millisecond)), op.since)
 		return
 	}

@@ -25,6 +25,7 @@ type watch struct {
 	running  map[uint64]operation // guarded by mu
 	restores int                  // guarded by mu; state machine restores under way
 	moved    time.Time            // guarded by mu; when the last entry was applied or the last bytes of a snapshot came
+	applied  time.Time            // guarded by mu; see applyAdvanced
 }
 
 // operation is one call into a store or the state machine.
@@ -71,6 +72,35 @@ func (w *watch) oldest() (oldest operation, found bool) {
 		}
 	}
 	return oldest, found
+}
+
+// overdue returns an operation that has not advanced for longer than limit, by the clock of age.
+func (w *watch) overdue(limit time.Duration, age func(since time.Time) time.Duration) (oldest operation, found bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, op := range w.running {
+		advancing := op.name == OperationApply && age(w.applied) <= limit
+		if age(op.since) > limit && !advancing && (!found || op.since.Before(oldest.since)) {
+			oldest, found = op, true
+		}
+	}
+	return oldest, found
+}
+
+// applyAdvanced notes that the entry under way is slow, and does not hang.
+func (w *watch) applyAdvanced() {
+	now := w.now()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.moved, w.applied = now, now
+}
+
+// isApplyAdvancing reports whether that was so within the last limit.
+func (w *watch) isApplyAdvancing(limit time.Duration) bool {
+	now := w.now()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return now.Sub(w.applied) <= limit
 }
 
 // restoring notes that the state machine takes on a snapshot, which may take long and
