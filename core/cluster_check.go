@@ -102,12 +102,10 @@ func (c *specChecker) duration(at string, d Duration) {
 	}
 }
 
-func (c *specChecker) hosts(at, list string) []string {
-	hosts, err := ExpandHosts(list)
-	if err != nil {
+func (c *specChecker) hosts(at, list string) {
+	if err := CheckHosts(list); err != nil {
 		c.addf(at, "%v", err)
 	}
-	return hosts
 }
 
 func (c *specChecker) gres(at string, list Gres) {

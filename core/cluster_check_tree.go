@@ -108,11 +108,20 @@ func (c *specChecker) checkReservations() {
 	known := map[string]bool{}
 	names(c, "reservation", c.Reservations, known, func(r *Reservation) string { return r.Name })
 	hosts := make([][]string, len(c.Reservations))
+	holders := map[string]reservationSet{} // by node
 	for i := range c.Reservations {
 		r := &c.Reservations[i]
-		hosts[i] = c.checkReservation(r, "reservation."+r.Name)
+		c.checkReservation(r, "reservation."+r.Name)
+		if r.Maintenance {
+			continue
+		}
+		if r.Nodes != AllNodes {
+			hosts[i], _ = ExpandHosts(r.Nodes)
+		}
+		sharing := addHolder(holders, hosts[i], i)
 		for j := range c.Reservations[:i] {
-			if other := &c.Reservations[j]; !r.Maintenance && !other.Maintenance && r.overlaps(other) {
+			other := &c.Reservations[j]
+			if !other.Maintenance && r.overlaps(other) && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) {
 				if node := common(r, other, hosts[i], hosts[j]); node != "" {
 					c.addf("reservation."+r.Name, "overlaps on node %s with reservation %s", node, other.Name)
 				}
@@ -121,9 +130,27 @@ func (c *specChecker) checkReservations() {
 	}
 }
 
-func (c *specChecker) checkReservation(r *Reservation, at string) (hosts []string) {
+// reservationSet has a bit for each reservation.
+type reservationSet [(MaxReservations + 63) / 64]uint64
+
+func (s *reservationSet) has(i int) bool { return s[i/64]&(1<<(i%64)) != 0 }
+
+// addHolder adds reservation i to the holders of its nodes, and returns their other holders.
+func addHolder(holders map[string]reservationSet, nodes []string, i int) (sharing reservationSet) {
+	for _, node := range nodes {
+		set := holders[node]
+		for word := range set {
+			sharing[word] |= set[word]
+		}
+		set[i/64] |= 1 << (i % 64)
+		holders[node] = set
+	}
+	return sharing
+}
+
+func (c *specChecker) checkReservation(r *Reservation, at string) {
 	if r.Nodes != AllNodes {
-		hosts = c.hosts(at+".nodes", r.Nodes)
+		c.hosts(at+".nodes", r.Nodes)
 	}
 	switch {
 	case r.Start.IsZero() || r.End.IsZero():
@@ -139,7 +166,6 @@ func (c *specChecker) checkReservation(r *Reservation, at string) (hosts []strin
 	case !r.Maintenance && !shared:
 		c.addf(at, "has no users or accounts: add some, or set maintenance = true")
 	}
-	return hosts
 }
 
 func (r *Reservation) overlaps(other *Reservation) bool {

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// maxHosts bounds what one host list can stand for: "n[1-999999999]" is refused before
+// MaxHosts bounds what one host list can stand for: "n[1-999999999]" is refused before
 // any of it is written out.
-const maxHosts = 1 << 16
+const MaxHosts = 1 << 16
 
 // ExpandHosts expands a host list into node names, in order and without duplicates: "n[001-003,7],login" is
 // n001, n002, n003, n7, login. A name may have several bracket ranges, at any position. Numbers with a
@@ -29,8 +29,8 @@ func ExpandHosts(text string) ([]string, error) {
 				names = append(names, name)
 			}
 		}
-		if len(names) > maxHosts {
-			return nil, Errorf(Invalid, "node list %.200q names more than %d nodes", text, maxHosts)
+		if len(names) > MaxHosts {
+			return nil, Errorf(Invalid, "node list %.200q names more than %d nodes", text, MaxHosts)
 		}
 	}
 	return names, nil
@@ -72,16 +72,16 @@ func expandHost(pattern string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if last-first >= maxHosts {
-			return nil, Errorf(Invalid, "%q is more than %d nodes", r, maxHosts)
+		if last-first >= MaxHosts {
+			return nil, Errorf(Invalid, "%q is more than %d nodes", r, MaxHosts)
 		}
 		for number := first; number <= last; number++ {
 			tails, err := expandHost(fmt.Sprintf("%s%0*d%s", prefix, width, number, rest))
 			if err != nil {
 				return nil, err
 			}
-			if names = append(names, tails...); len(names) > maxHosts {
-				return nil, Errorf(Invalid, "%.80q is more than %d nodes", pattern, maxHosts)
+			if names = append(names, tails...); len(names) > MaxHosts {
+				return nil, Errorf(Invalid, "%.80q is more than %d nodes", pattern, MaxHosts)
 			}
 		}
 	}

@@ -1,8 +1,10 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -11,6 +13,7 @@ import (
 // The zero value is empty. Its methods never modify ranges in place, so versions of a record can share a set.
 type IndexSet struct {
 	ranges []IndexRange
+	count  uint32 // of indices
 }
 
 // IndexRange is the indices First, First+Step, … up to Last.
@@ -32,7 +35,15 @@ func NewIndexSet(ranges []IndexRange) (IndexSet, error) {
 			return IndexSet{}, Errorf(Invalid, "index ranges are out of order at %d", r.First)
 		}
 	}
-	return IndexSet{ranges: ranges}, nil
+	return indexSetOf(ranges), nil
+}
+
+func indexSetOf(ranges []IndexRange) IndexSet {
+	s := IndexSet{ranges: ranges}
+	for _, r := range ranges {
+		s.count += r.len()
+	}
+	return s
 }
 
 // Ranges returns the set's ranges in order. They are shared: do not change them.
@@ -42,25 +53,21 @@ func (s IndexSet) Ranges() []IndexRange { return s.ranges }
 func (s IndexSet) Empty() bool { return len(s.ranges) == 0 }
 
 // Len returns the number of indices.
-func (s IndexSet) Len() uint32 {
-	var n uint32
-	for _, r := range s.ranges {
-		n += r.len()
-	}
-	return n
-}
+func (s IndexSet) Len() uint32 { return s.count }
 
 // First returns the lowest index; the set must not be empty.
 func (s IndexSet) First() uint32 { return s.ranges[0].First }
 
 // Contains reports whether index is in the set.
 func (s IndexSet) Contains(index uint32) bool {
-	for _, r := range s.ranges {
-		if index >= r.First && index <= r.Last && (index-r.First)%r.Step == 0 {
-			return true
-		}
-	}
-	return false
+	_, found := s.find(index)
+	return found
+}
+
+// find returns the position of the range that has an index.
+func (s IndexSet) find(index uint32) (at int, found bool) {
+	at, _ = slices.BinarySearchFunc(s.ranges, index, func(r IndexRange, index uint32) int { return cmp.Compare(r.Last, index) })
+	return at, at < len(s.ranges) && index >= s.ranges[at].First && (index-s.ranges[at].First)%s.ranges[at].Step == 0
 }
 
 // All yields each index in order.
@@ -79,23 +86,22 @@ func (s IndexSet) All() iter.Seq[uint32] {
 // Without returns the set without one index. Removing the first index of a range is cheap regardless of how
 // many ranges follow, which keeps array starts fast.
 func (s IndexSet) Without(index uint32) IndexSet {
-	if len(s.ranges) > 0 && s.ranges[0].First == index && s.ranges[0].Last == index {
-		return IndexSet{ranges: s.ranges[1:]}
+	at, found := s.find(index)
+	if !found {
+		return s
 	}
-	kept := make([]IndexRange, 0, len(s.ranges)+1)
-	for _, r := range s.ranges {
-		if index < r.First || index > r.Last || (index-r.First)%r.Step != 0 {
-			kept = append(kept, r)
-			continue
-		}
-		if index > r.First {
-			kept = append(kept, IndexRange{First: r.First, Last: index - r.Step, Step: r.Step})
-		}
-		if index < r.Last {
-			kept = append(kept, IndexRange{First: index + r.Step, Last: r.Last, Step: r.Step})
-		}
+	r := s.ranges[at]
+	if at == 0 && r.First == r.Last {
+		return IndexSet{s.ranges[1:], s.count - 1}
 	}
-	return IndexSet{ranges: kept}
+	var rest []IndexRange
+	if index > r.First {
+		rest = append(rest, IndexRange{First: r.First, Last: index - r.Step, Step: r.Step})
+	}
+	if index < r.Last {
+		rest = append(rest, IndexRange{First: index + r.Step, Last: r.Last, Step: r.Step})
+	}
+	return IndexSet{slices.Concat(s.ranges[:at], rest, s.ranges[at+1:]), s.count - 1}
 }
 
 // String returns the set in the syntax of sbatch --array: "1,3,5-9,10-20:2".
@@ -174,7 +180,7 @@ func ParseArray(text string) (*ArraySpec, error) {
 			return nil, bad(fmt.Sprintf("more than %d ranges", MaxArrayRanges))
 		}
 	}
-	spec.Indices = IndexSet{ranges: ranges}
+	spec.Indices = indexSetOf(ranges)
 	return spec, nil
 }
 

@@ -21,7 +21,8 @@ func (f *JobFilter) Empty() bool {
 }
 
 // JobSelection selects the jobs of a command: those in Refs that match the filter or, without Refs, all
-// unfinished jobs that match. It is evaluated atomically when the command is applied.
+// unfinished jobs that match. It is evaluated atomically when the command is applied. The API splits a
+// request about very many jobs into several commands.
 type JobSelection struct {
 	Refs   []JobRef
 	Filter JobFilter

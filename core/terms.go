@@ -107,7 +107,7 @@ func (t *Terms) Validate() error {
 		if list.text == "" {
 			continue
 		}
-		if _, err := ExpandHosts(list.text); err != nil {
+		if err := CheckHosts(list.text); err != nil {
 			return Errorf(Invalid, "%s: %w", list.option, err)
 		}
 	}

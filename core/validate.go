@@ -170,9 +170,11 @@ func (p *Payload) Validate() error {
 	return nil
 }
 
+const maxNodeNameBytes = 63
+
 // ValidateNodeName checks the name under which an agent registers.
 func ValidateNodeName(name string) error {
-	if name == "" || len(name) > 63 {
+	if name == "" || len(name) > maxNodeNameBytes {
 		return Errorf(Invalid, "node name %.80q must have 1 to 63 characters", name)
 	}
 	for _, r := range name {

@@ -17,7 +17,7 @@ type Site struct {
 type Where struct {
 	constraint Constraint
 	listed     []string
-	excluded   map[string]struct{}
+	excluded   hostPatterns
 	tmpMiB     uint64
 	contiguous bool
 	layout     CPULayout
@@ -34,11 +34,7 @@ func (t *Terms) Where() *Where {
 		w.listed, _ = ExpandHosts(t.NodeList)
 	}
 	if t.Exclude != "" {
-		hosts, _ := ExpandHosts(t.Exclude)
-		w.excluded = make(map[string]struct{}, len(hosts))
-		for _, host := range hosts {
-			w.excluded[host] = struct{}{}
-		}
+		w.excluded, _ = parseHosts(t.Exclude)
 	}
 	return w
 }
@@ -90,11 +86,7 @@ func (w *Where) Lacks(features []string) bool {
 
 // Excludes reports whether a node is excluded.
 func (w *Where) Excludes(node string) bool {
-	if w == nil {
-		return false
-	}
-	_, excluded := w.excluded[node]
-	return excluded
+	return w != nil && w.excluded.has(node)
 }
 
 // Kinds returns the counts toward which a node can count: bit i is set for count i.

@@ -21,7 +21,9 @@ func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.Ca
 			if err != nil {
 				return nil, err
 			}
-			answer, err := s.control(ctx, core.CancelJobs{JobSelection: jobs, By: id.User})
+			answer, err := s.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+				return core.CancelJobs{JobSelection: part, By: id.User}
+			})
 			return &wire.CancelResponse{Outcomes: answer.GetOutcomes(), Changed: answer.GetChanged()}, err
 		})
 }
@@ -42,7 +44,9 @@ func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.Hold
 			if q.GetReleasable() || jobs.Owner != nil {
 				hold = core.HeldByUser
 			}
-			return s.control(ctx, core.HoldJobs{JobSelection: jobs, Hold: hold, By: id.User})
+			return s.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+				return core.HoldJobs{JobSelection: part, Hold: hold, By: id.User}
+			})
 		})
 }
 
@@ -57,7 +61,9 @@ func (s jobService) Release(ctx context.Context, request *connect.Request[wire.R
 			if err != nil {
 				return nil, err
 			}
-			return s.control(ctx, core.ReleaseJobs{JobSelection: jobs, By: id.User})
+			return s.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+				return core.ReleaseJobs{JobSelection: part, By: id.User}
+			})
 		})
 }
 
@@ -79,7 +85,9 @@ func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.R
 			case q.GetHold():
 				hold = core.HeldByOperator
 			}
-			return s.control(ctx, core.RequeueJobs{JobSelection: jobs, Hold: hold, By: id.User, Finished: true})
+			return s.control(ctx, jobs, func(part core.JobSelection) core.Command {
+				return core.RequeueJobs{JobSelection: part, Hold: hold, By: id.User, Finished: true}
+			})
 		})
 }
 
@@ -116,13 +124,52 @@ func (s *Server) selection(id identity, m *wire.JobSelection) (core.JobSelection
 	return jobs, nil
 }
 
+// controlFunc returns the command for a selection of jobs.
+type controlFunc func(core.JobSelection) core.Command
+
 // control proposes a command about a selection of jobs.
-func (s *Server) control(ctx context.Context, command core.Command) (*wire.ControlResponse, error) {
-	result, err := s.config.Replica.Propose(ctx, command)
+func (s *Server) control(ctx context.Context, jobs core.JobSelection, command controlFunc) (*wire.ControlResponse, error) {
+	done, err := s.proposeInParts(ctx, jobs, command)
 	if err != nil {
 		return nil, err
 	}
-	return s.controlResponse(ctx, result.(core.Controlled)), nil
+	return s.controlResponse(ctx, done), nil
+}
+
+// controlQueue is control for a command that changes pending jobs, of which a filter can match millions.
+func (s *Server) controlQueue(ctx context.Context, jobs core.JobSelection, id identity, command controlFunc) (*wire.ControlResponse, error) {
+	refs := s.config.View().RefsOfFilter(jobs, id.User)
+	if refs == nil {
+		return s.control(ctx, jobs, command)
+	}
+	jobs.Refs = refs
+	done, err := s.proposeInParts(ctx, jobs, command)
+	if err != nil {
+		return nil, err
+	}
+	return &wire.ControlResponse{Changed: done.Changed}, nil // a filter skips the jobs that are refused
+}
+
+// proposeInParts proposes as many commands as the selection needs for each to be quick to apply, and merges their results.
+func (s *Server) proposeInParts(ctx context.Context, jobs core.JobSelection, command controlFunc) (done core.Controlled, _ error) {
+	parts, places := s.config.View().SplitRefs(jobs.Refs)
+	var refused []error
+	for i, part := range parts {
+		jobs.Refs = part
+		result, err := s.config.Replica.Propose(ctx, command(jobs))
+		if err != nil && i > 0 {
+			return done, core.Errorf(core.Unknown, "the request was applied only in part, to %d jobs; repeat it for the rest: %w", done.Changed, err)
+		} else if err != nil {
+			return done, err
+		}
+		controlled := result.(core.Controlled)
+		done.Changed += controlled.Changed
+		done.Notes, refused = append(done.Notes, controlled.Notes...), append(refused, controlled.Errors...)
+	}
+	for _, place := range places {
+		done.Errors = append(done.Errors, refused[place])
+	}
+	return done, nil
 }
 
 // controlResponse converts the outcome of a command about jobs, and records its denials in the audit log.

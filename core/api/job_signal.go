@@ -21,7 +21,9 @@ func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.S
 			if err != nil {
 				return nil, err
 			}
-			return s.control(ctx, core.SuspendJobs{JobSelection: jobs, By: id.User})
+			return s.control(ctx, jobs, func(part core.JobSelection) core.Command {
+				return core.SuspendJobs{JobSelection: part, By: id.User}
+			})
 		})
 }
 
@@ -36,7 +38,9 @@ func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.Re
 			if err != nil {
 				return nil, err
 			}
-			return s.control(ctx, core.ResumeJobs{JobSelection: jobs, By: id.User})
+			return s.control(ctx, jobs, func(part core.JobSelection) core.Command {
+				return core.ResumeJobs{JobSelection: part, By: id.User}
+			})
 		})
 }
 

@@ -12,9 +12,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// maxUpdateRefs bounds the job references in one update command.
-const maxUpdateRefs = 10_000
-
 // updateBatch is one command for consecutive references that admission rules amended alike.
 type updateBatch struct {
 	command   core.UpdateJobs
@@ -76,11 +73,13 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 func (s *Server) proposeUpdates(ctx context.Context, batches []updateBatch, notes [][]string, done *core.Controlled) error {
 	for _, batch := range batches {
 		// A client that disconnects must not let the next update be judged before this one is applied.
-		result, err := s.config.Replica.Propose(context.WithoutCancel(ctx), batch.command)
+		controlled, err := s.proposeInParts(context.WithoutCancel(ctx), batch.command.JobSelection, func(part core.JobSelection) core.Command {
+			batch.command.JobSelection = part
+			return batch.command
+		})
 		if err != nil {
 			return err
 		}
-		controlled := result.(core.Controlled)
 		done.Changed += controlled.Changed
 		for n, i := range batch.positions {
 			if done.Errors[i] = controlled.Errors[n]; done.Errors[i] == nil {
@@ -92,7 +91,7 @@ func (s *Server) proposeUpdates(ctx context.Context, batches []updateBatch, note
 }
 
 func addToBatch(batches []updateBatch, command core.UpdateJobs, ref core.JobRef, position int) []updateBatch {
-	if n := len(batches); n == 0 || len(batches[n-1].positions) == maxUpdateRefs || !sameChanges(&batches[n-1].command, &command) {
+	if n := len(batches); n == 0 || !sameChanges(&batches[n-1].command, &command) {
 		command.Refs = nil
 		batches = append(batches, updateBatch{command: command})
 	}

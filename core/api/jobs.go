@@ -163,6 +163,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		}
 		command.Jobs = append(command.Jobs, job)
 	}
+	if err := s.config.View().CheckCost(command); err != nil { // admission expands node lists too
+		return command, nil, err
+	}
 	notes, err := s.askRules(ctx, id, &command)
 	if err != nil {
 		return command, nil, err

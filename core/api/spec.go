@@ -59,6 +59,9 @@ func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSp
 		return nil, err
 	}
 	command := core.ReplaceSpec{Spec: spec, Seen: q.GetSeen(), By: id.User, Bills: true}
+	if err := view.CheckCost(command); err != nil {
+		return nil, err
+	}
 	result := view.Try(command)
 	if err, refused := result.(error); refused {
 		return nil, err

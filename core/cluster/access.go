@@ -11,7 +11,7 @@ import (
 func (r *Rules) forbids(key Key) Verdict {
 	p := r.partitions[key.Partition]
 	if p == nil {
-		return Because(core.ReasonPartitionConfig, "partition %.80q does not exist; this cluster has: %s", key.Partition, listed(r.partitions))
+		return Because(core.ReasonPartitionConfig, "partition %.80q does not exist; this cluster has: %s", key.Partition, r.listed.partitions)
 	}
 	for _, v := range []Verdict{r.invalidAccount(key), r.invalidQOS(key)} {
 		if v != (Verdict{}) {
@@ -38,7 +38,7 @@ func (r *Rules) invalidAccount(key Key) Verdict {
 		return Because(core.ReasonInvalidAccount, "user %s is not a member of account %.80q; the user's accounts: %s", key.User, key.Account, list(names))
 	}
 	if r.accounts[key.Account] == nil {
-		return Because(core.ReasonInvalidAccount, "account %.80q does not exist; use --account with one of: %s", key.Account, listed(r.accounts))
+		return Because(core.ReasonInvalidAccount, "account %.80q does not exist; use --account with one of: %s", key.Account, r.listed.accounts)
 	}
 	return Verdict{}
 }
@@ -49,7 +49,7 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 		return Verdict{}
 	}
 	if r.qos[key.QOS] == nil {
-		return Because(core.ReasonInvalidQOS, "QOS %.80q does not exist; this cluster has: %s", key.QOS, listed(r.qos))
+		return Because(core.ReasonInvalidQOS, "QOS %.80q does not exist; this cluster has: %s", key.QOS, r.listed.qos)
 	}
 	for a := r.accounts[key.Account]; a != nil; a = a.parent {
 		if len(a.QOS) == 0 {
@@ -65,20 +65,22 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 
 // keptOut judges by whom a partition allows and denies.
 func (r *Rules) keptOut(p *Partition, key Key) Verdict {
+	_, allowedUser := p.allowedUsers[key.User]
+	_, deniedUser := p.deniedUsers[key.User]
 	for _, rule := range []struct {
-		allow, deny []string
-		in          func([]string) bool
-		who         string
-		reason      core.Reason
+		allow           []string
+		allowed, denied bool
+		who             string
+		reason          core.Reason
 	}{
-		{p.Allow.Accounts, p.Deny.Accounts, func(l []string) bool { return r.below(key.Account, l) }, "account " + key.Account, core.ReasonAccountNotAllowed},
-		{p.Allow.QOS, p.Deny.QOS, func(l []string) bool { return slices.Contains(l, key.QOS) }, "QOS " + key.QOS, core.ReasonQOSNotAllowed},
-		{p.Allow.Users, p.Deny.Users, func(l []string) bool { return slices.Contains(l, key.User) }, "user " + key.User, core.ReasonPartitionConfig},
+		{p.Allow.Accounts, r.below(key.Account, p.Allow.Accounts), r.below(key.Account, p.Deny.Accounts), "account " + key.Account, core.ReasonAccountNotAllowed},
+		{p.Allow.QOS, slices.Contains(p.Allow.QOS, key.QOS), slices.Contains(p.Deny.QOS, key.QOS), "QOS " + key.QOS, core.ReasonQOSNotAllowed},
+		{p.Allow.Users, allowedUser, deniedUser, "user " + key.User, core.ReasonPartitionConfig},
 	} {
-		if len(rule.allow) > 0 && !rule.in(rule.allow) {
+		if len(rule.allow) > 0 && !rule.allowed {
 			return Because(rule.reason, "partition %s does not allow %s; allowed: %s", p.Name, rule.who, list(rule.allow))
 		}
-		if rule.in(rule.deny) {
+		if rule.denied {
 			return Because(rule.reason, "partition %s does not allow %s", p.Name, rule.who)
 		}
 	}

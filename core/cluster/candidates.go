@@ -16,7 +16,7 @@ func (r *Rules) Candidates(job *core.JobSpec, nodes iter.Seq[*core.Node]) iter.S
 			return
 		}
 		reserved := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == job.On().Reservation })
-		only := hostSet(job.On().NodeList)
+		only := hostSets{}.of(job.On().NodeList)
 		if len(only) < int(job.MostNodes()) {
 			only = nil
 		}

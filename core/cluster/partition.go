@@ -12,25 +12,34 @@ type Partition struct {
 	*core.Partition
 	hosts map[string]struct{}
 	test  core.FeatureTest
+
+	allowedUsers, deniedUsers map[string]struct{}
 }
 
-func newPartition(p *core.Partition) *Partition {
-	made := &Partition{Partition: p, hosts: hostSet(p.Nodes)}
+func newPartition(p *core.Partition, sets hostSets) *Partition {
+	made := &Partition{Partition: p, hosts: sets.of(p.Nodes), allowedUsers: setOf(p.Allow.Users), deniedUsers: setOf(p.Deny.Users)}
 	if constraint, err := core.ParseConstraint(p.Select); err == nil && len(constraint.Options) > 0 { // as Check found it
 		made.test = constraint.Options[0]
 	}
 	return made
 }
 
-// hostSet returns the names in a host list that is valid or empty.
-func hostSet(list string) map[string]struct{} {
-	if list == "" {
-		return nil
+// hostSets expands each distinct host list once.
+type hostSets map[string]map[string]struct{}
+
+// of returns the names in a host list that is valid or empty. The set is shared.
+func (sets hostSets) of(list string) map[string]struct{} {
+	if sets[list] == nil && list != "" {
+		hosts, _ := core.ExpandHosts(list)
+		sets[list] = setOf(hosts)
 	}
-	hosts, _ := core.ExpandHosts(list)
-	set := make(map[string]struct{}, len(hosts))
-	for _, host := range hosts {
-		set[host] = struct{}{}
+	return sets[list]
+}
+
+func setOf(names []string) map[string]struct{} {
+	set := make(map[string]struct{}, len(names))
+	for _, name := range names {
+		set[name] = struct{}{}
 	}
 	return set
 }

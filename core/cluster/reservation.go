@@ -14,12 +14,12 @@ type reservation struct {
 	hosts map[string]struct{}
 }
 
-func newReservations(list []core.Reservation) []reservation {
+func newReservations(list []core.Reservation, sets hostSets) []reservation {
 	made := make([]reservation, len(list))
 	for i := range list {
 		made[i] = reservation{Reservation: &list[i], all: list[i].Nodes == core.AllNodes}
 		if !made[i].all {
-			made[i].hosts = hostSet(list[i].Nodes)
+			made[i].hosts = sets.of(list[i].Nodes)
 		}
 	}
 	return made

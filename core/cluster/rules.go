@@ -23,7 +23,8 @@ type Rules struct {
 
 	reservations []reservation // by name
 
-	highest struct{ partition, qos uint32 } // priorities
+	highest struct{ partition, qos uint32 }            // priorities
+	listed  struct{ partitions, accounts, qos string } // for messages
 }
 
 // account is one with those above it.
@@ -35,14 +36,15 @@ type account struct {
 // New returns the rules of a specification, which is normalized and valid and must not
 // change any more.
 func New(spec *core.ClusterSpec) *Rules {
+	sets := hostSets{}
 	r := &Rules{
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
 		accounts: make(map[string]*account, len(spec.Accounts)), users: make(map[string]*core.User, len(spec.Users)),
-		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations),
+		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
 		trust: trustedNodes(&spec.Rights),
 	}
 	for i := range spec.Partitions {
-		p := newPartition(&spec.Partitions[i])
+		p := newPartition(&spec.Partitions[i], sets)
 		r.partitions[p.Name] = p
 		r.highest.partition = max(r.highest.partition, p.Priority)
 		if p.Default {
@@ -63,6 +65,7 @@ func New(spec *core.ClusterSpec) *Rules {
 	for i := range spec.Users {
 		r.users[spec.Users[i].Name] = &spec.Users[i]
 	}
+	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r
 }
 
@@ -74,7 +77,7 @@ func (r *Rules) Partition(name string) (*Partition, error) {
 	if p := r.partitions[name]; p != nil {
 		return p, nil
 	}
-	return nil, core.Errorf(core.Invalid, "partition %.80q does not exist; this cluster has: %s", name, listed(r.partitions))
+	return nil, core.Errorf(core.Invalid, "partition %.80q does not exist; this cluster has: %s", name, r.listed.partitions)
 }
 
 // Default returns the partition where jobs go that name none.

@@ -13,7 +13,7 @@ func (r *Rules) Scope(routine core.Routine) func(*core.Node) bool {
 	if routine.Partitions == "" && routine.Select == "" {
 		return func(*core.Node) bool { return true }
 	}
-	selected := newPartition(&core.Partition{Select: routine.Select})
+	selected := newPartition(&core.Partition{Select: routine.Select}, hostSets{})
 	partitions, _ := r.scopePartitions(routine) // see ValidateScope
 	return func(node *core.Node) bool {
 		has := func(p *Partition) bool { return r.Has(p, node) }

@@ -170,7 +170,7 @@ func (c *Controller) openMember(context.Context) (err error) {
 		},
 		Short:    c.space.low,
 		Level:    wire.FeatureLevel,
-		Encode:   wire.EncodeCommandFor,
+		Encode:   machine{c.store}.encode,
 		Timed:    c.timings.operation,
 		Restores: restores,
 		Logger:   c.log.Named("consensus"),

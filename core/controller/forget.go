@@ -75,14 +75,20 @@ func (f *forgetter) once(ctx context.Context) error {
 	if !f.due(before) {
 		return nil
 	}
-	result, err := f.proposer.Propose(ctx, core.Forget{EndedBefore: before, HistoryIndex: settled})
-	if err != nil {
-		return err
+	for {
+		command, last := f.view().FirstPartOfForget(core.Forget{EndedBefore: before, HistoryIndex: settled})
+		result, err := f.proposer.Propose(ctx, command)
+		if err != nil {
+			return err
+		}
+		gone := result.(core.Forgotten)
+		if gone.Jobs > 0 {
+			f.log.Debug("finished jobs purged from the state", "jobs", gone.Jobs)
+		}
+		if last || gone.Jobs == 0 {
+			return nil
+		}
 	}
-	if gone := result.(core.Forgotten); gone.Jobs > 0 {
-		f.log.Debug("finished jobs purged from the state", "jobs", gone.Jobs)
-	}
-	return nil
 }
 
 // due keeps the log still while there is nothing to forget.

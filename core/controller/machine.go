@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // machine lets a consensus member drive the state.
@@ -20,11 +21,21 @@ func (m machine) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Re
 	return m.store.Apply(index, at, commands)
 }
 
+func (m machine) Progress() uint64 { return m.store.Progress() }
+
 func (m machine) Snapshot() (consensus.Snapshot, error) { return m.store.Snapshot() }
 
 func (m machine) Digest() core.Digest { return m.store.View().Digest() }
 
 func (m machine) Restore(r io.Reader) error { return m.store.Restore(r) }
+
+// encode returns a command's bytes for the log, unless it would take too long to apply.
+func (m machine) encode(command core.Command, level uint32) ([]byte, error) {
+	if err := m.store.View().CheckCost(command); err != nil {
+		return nil, err
+	}
+	return wire.EncodeCommandFor(command, level)
+}
 
 // restores reports whether a command replaces the state, whoever is on record for it.
 func restores(command core.Command) bool {

@@ -24,8 +24,9 @@ func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Co
 		return core.Controlled{}, err
 	}
 	controlled := core.Controlled{Errors: make([]error, len(s.Refs))}
+	passes := matcher(&s.Filter)
 	for i, ref := range s.Refs {
-		changed, err := e.controlRef(&s, ref, by, do)
+		changed, err := e.controlRef(&s, ref, by, passes, do)
 		controlled.Errors[i] = err
 		controlled.Changed += changed
 	}
@@ -33,7 +34,7 @@ func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Co
 		e.flush()
 		for _, phase := range []phase{phaseWaiting, phaseAllocated} {
 			for _, job := range slices.Collect(e.tables.jobs.in(phase)) {
-				if e.owned(&s, by, job) == nil && passes(&s.Filter, job) && do.refuse(job) == nil {
+				if e.step(); e.owns(&s, by, job) && passes(job) && do.refuse(job) == nil {
 					controlled.Changed += do.to(job)
 				}
 			}
@@ -54,7 +55,7 @@ func validateSelection(s *core.JobSelection, by string) error {
 
 // controlRef does it to the jobs that one reference names and the filter lets pass. Of
 // an array it is enough that one record is not refused.
-func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, do control) (changed uint32, err error) {
+func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, passes func(*core.Job) bool, do control) (changed uint32, err error) {
 	jobs, err := e.referred(ref)
 	if err != nil {
 		return 0, err
@@ -67,7 +68,7 @@ func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, do 
 	}
 	done := false
 	for _, job := range jobs {
-		if !passes(&s.Filter, job) {
+		if e.step(); !passes(job) {
 			continue
 		}
 		if refused := do.refuse(job); refused != nil {
@@ -106,9 +107,14 @@ func (c control) to(job *core.Job) uint32 {
 	return 0
 }
 
+// owns reports whether the requesting user may change a record.
+func (h *head) owns(s *core.JobSelection, by string, job *core.Job) bool {
+	return s.Owner == nil || *s.Owner == job.Spec.UID || h.rules.Coordinates(by, job.Spec.Account)
+}
+
 // owned returns why the record may not be touched by whoever asks, or nil.
 func (h *head) owned(s *core.JobSelection, by string, job *core.Job) error {
-	if s.Owner == nil || *s.Owner == job.Spec.UID || h.rules.Coordinates(by, job.Spec.Account) {
+	if h.owns(s, by, job) {
 		return nil
 	}
 	whose := job.Spec.User
@@ -118,18 +124,29 @@ func (h *head) owned(s *core.JobSelection, by string, job *core.Job) error {
 	return core.Errorf(core.Denied, "permission denied: job %s belongs to %s; changing it requires the operator role", job.DisplayID(), whose)
 }
 
-func passes(f *core.JobFilter, job *core.Job) bool {
-	in := func(list []string, value string) bool { return len(list) == 0 || slices.Contains(list, value) }
-	among := func(list, values []string) bool {
-		return len(list) == 0 || slices.ContainsFunc(values, func(v string) bool { return slices.Contains(list, v) })
+// matcher returns the test of a filter. Its time does not depend on the length of the filter's lists.
+func matcher(f *core.JobFilter) func(*core.Job) bool {
+	if f.Empty() {
+		return func(*core.Job) bool { return true }
 	}
-	var nodes []string
-	for _, placement := range job.Placements {
-		nodes = append(nodes, placement.Node)
+	user, name, partition, account := oneOf(f.Users), oneOf(f.Names), oneOf(f.Partitions), oneOf(f.Accounts)
+	qos, reservation, node, state := oneOf(f.QOS), oneOf(f.Reservations), oneOf(f.Nodes), oneOf(f.States)
+	onNode := func(p core.Placement) bool { return node(p.Node) }
+	return func(job *core.Job) bool {
+		return user(job.Spec.User) && name(job.Spec.Name) && account(job.Spec.Account) && qos(job.Spec.QOS) &&
+			reservation(job.Spec.On().Reservation) && state(job.State) &&
+			(len(f.Partitions) == 0 || slices.ContainsFunc(job.Spec.Partitions(), partition)) &&
+			(len(f.Nodes) == 0 || slices.ContainsFunc(job.Placements, onNode))
 	}
-	return in(f.Users, job.Spec.User) && in(f.Names, job.Spec.Name) && among(f.Partitions, job.Spec.Partitions()) &&
-		in(f.Accounts, job.Spec.Account) && in(f.QOS, job.Spec.QOS) && in(f.Reservations, job.Spec.On().Reservation) &&
-		among(f.Nodes, nodes) && (len(f.States) == 0 || slices.Contains(f.States, job.State))
+}
+
+// oneOf returns the test for membership in a list. An empty list accepts every value.
+func oneOf[T comparable](list []T) func(T) bool {
+	set := make(map[T]bool, len(list))
+	for _, value := range list {
+		set[value] = true
+	}
+	return func(value T) bool { return len(list) == 0 || set[value] }
 }
 
 func refuseNothing(*core.Job) error { return nil }

@@ -20,15 +20,24 @@ func (e *entry) awaitable(spec *core.JobSpec) error {
 		if d.Kind == core.Singleton {
 			continue
 		}
-		on, err := e.referred(d.On)
-		if err == nil && d.Kind == core.AfterCorr && spec.Array != nil && on[0].ArrayID != 0 {
-			err = e.corresponds(spec.Array.Indices, on[0].ArrayID)
+		on, err := e.firstReferred(d.On)
+		if err == nil && d.Kind == core.AfterCorr && spec.Array != nil && on.ArrayID != 0 {
+			err = e.corresponds(spec.Array.Indices, on.ArrayID)
 		}
 		if err != nil {
 			return core.Errorf(core.KindOf(err), "dependency %v: %w", d, err)
 		}
 	}
 	return nil
+}
+
+// firstReferred returns the first record of referred, without listing the others.
+func (e *entry) firstReferred(ref core.JobRef) (*core.Job, error) {
+	if job := e.job(ref.ID); ref.Index == nil && job != nil && job.ArrayID != ref.ID {
+		return job, nil
+	}
+	e.flush()
+	return e.tables.jobs.resolveFirst(ref)
 }
 
 // corresponds returns which index an array lacks, or nil.
@@ -72,22 +81,73 @@ func (e *entry) settleDependencies() {
 		for _, id := range dependent {
 			e.review(id)
 		}
+		told, named := map[arrayNews]bool{}, map[jobName][]core.JobID{}
 		for _, id := range happened {
 			on := e.job(id)
 			if on == nil {
 				continue // forgotten as well
 			}
-			for _, waiting := range slices.Collect(e.tables.jobs.awaiting(on)) {
-				e.reconsider(waiting.ID, on)
-			}
+			e.tellDependents(on, told)
 			if on.State.Terminal() {
-				for _, waiting := range e.tables.jobs.nextOfName(on) {
-					e.review(waiting.ID)
+				for _, waiting := range e.waitingOfName(on, named) {
+					e.review(waiting)
 				}
 			}
 		}
 		e.flush()
 	}
+}
+
+// arrayNews is all that a dependency on the end of a whole array learns from one of its elements.
+type arrayNews struct {
+	array        core.JobID
+	failed, over bool
+}
+
+// tellDependents has the jobs that wait for a record reconsider. told has the news that this round has already given
+// to all jobs that wait for an array. Nothing is flushed within a round, so those stay the same jobs.
+func (e *entry) tellDependents(on *core.Job, told map[arrayNews]bool) {
+	var news arrayNews
+	if on.ArrayID != 0 && !on.ArrayMaster() {
+		payload := e.payload(on.ArrayID)
+		news = arrayNews{on.ArrayID, failed(on), payload == nil || payload.unfinished == 0}
+	}
+	dependents := e.tables.jobs.awaiting(on)
+	if told[news] {
+		dependents = e.tables.jobs.awaitingElement(on)
+	}
+	needsElement := func(a core.Awaited) bool {
+		return a.On.ID == on.ArrayID && (a.On.Index != nil || a.Kind == core.After || a.Kind == core.AfterCorr)
+	}
+	enough := news.array != 0
+	for _, waiting := range slices.Collect(dependents) {
+		e.reconsider(waiting.ID, on)
+		enough = enough && !slices.ContainsFunc(waiting.Awaits.List, needsElement)
+	}
+	if enough {
+		told[news] = true
+	}
+}
+
+// jobName is what a singleton dependency compares.
+type jobName struct {
+	uid  uint32
+	name string
+}
+
+// waitingOfName returns those records of nextOfName that have dependencies. known caches them for one round.
+func (e *entry) waitingOfName(job *core.Job, known map[jobName][]core.JobID) []core.JobID {
+	key := jobName{job.Spec.UID, job.Spec.Name}
+	ids, found := known[key]
+	if !found {
+		for _, next := range e.tables.jobs.nextOfName(job) {
+			if next.Awaits != nil {
+				ids = append(ids, next.ID)
+			}
+		}
+		known[key] = ids
+	}
+	return ids
 }
 
 // review looks at everything that a record awaits.
@@ -123,14 +183,14 @@ func (e *entry) review(id core.JobID) {
 				ref.Index = &job.ArrayIndex
 			}
 		}
-		on, err := e.tables.jobs.resolve(ref)
+		on, err := e.tables.jobs.resolveFirst(ref)
 		if err != nil {
 			return a, never // it was there in this entry, and is forgotten
 		}
-		if ref.Index == nil && on[0].ArrayID != 0 && e.anyFailed(on[0].ArrayID) {
+		if ref.Index == nil && on.ArrayID != 0 && e.anyFailed(on.ArrayID) {
 			a = learn(a)
 		}
-		return e.judge(job, a, e.job(on[0].ID))
+		return e.judge(job, a, e.job(on.ID))
 	})
 }
 
@@ -168,10 +228,10 @@ func (e *entry) correspond(id core.JobID, on *core.Job) {
 		return
 	}
 	var ready []uint32
-	for index := range e.job(id).ArrayPending.All() {
-		if covers(on, index) {
-			ready = append(ready, index)
-		}
+	if pending := e.job(id).ArrayPending; on.ArrayMaster() {
+		ready = slices.DeleteFunc(slices.Collect(pending.All()), func(index uint32) bool { return !covers(on, index) })
+	} else if pending.Contains(on.ArrayIndex) {
+		ready = append(ready, on.ArrayIndex)
 	}
 	for _, index := range ready {
 		element := e.takeElement(id, index)

@@ -2,7 +2,9 @@ package state
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-memdb"
@@ -23,7 +25,8 @@ type entry struct {
 	tables tables       // the next view's
 	hasher *hasher      // the store's
 	codec  *payloadCodec
-	level  uint32 // feature level of the cluster
+	level  uint32         // feature level of the cluster
+	steps  *atomic.Uint64 // the store's; nil outside Store.Apply
 
 	account account // of the usage, until commit
 	classes cluster.Classes
@@ -36,6 +39,8 @@ type entry struct {
 	dependent []core.JobID        // new records that depend on others
 	happened  []core.JobID        // records that started or ended
 	failures  map[core.JobID]bool // by array: see anyFailed
+
+	unhashed map[core.JobID]*core.Job // written, and not yet in the sum: see wrote
 
 	broken error // the first invariant found broken; the entry is then given up
 }
@@ -97,6 +102,11 @@ func (e *entry) commit() *View {
 			e.revoked = new(Edition)
 		}
 	}
+	if len(e.unhashed) > 0 {
+		for _, id := range slices.Sorted(maps.Keys(e.unhashed)) {
+			e.tally.add(e.hasher.record(e.unhashed[id]))
+		}
+	}
 	e.txn.Commit()
 	e.usage = e.account.index
 	return &View{db: e.db, tables: e.tables, head: e.head, changed: make(chan struct{})}
@@ -127,8 +137,16 @@ func (e *entry) flush() {
 	e.bills.clear()
 }
 
+// step counts work for Store.Progress.
+func (e *entry) step() {
+	if e.steps != nil {
+		e.steps.Add(1)
+	}
+}
+
 // job returns the record to read, or nil.
 func (e *entry) job(id core.JobID) *core.Job {
+	e.step()
 	if job, ok := e.jobs.records[id]; ok {
 		return job
 	}
@@ -185,14 +203,26 @@ func (e *entry) forgetJob(job *core.Job) {
 
 // wrote takes into the sum that a record of a table has another in its place; nil is none. Neither changes any more, so
 // that one which the entry replaces again takes out what it has added.
+//
+// The record of an array with many ranges is slow to hash, and is written again for each element that a command names.
+// So only its last version is hashed, by commit.
 func (e *entry) wrote(before, after any) {
+	const manyRanges = 16
+	e.step()
 	if e.hasher.off {
 		return
 	}
-	if before != nil {
+	if job, ok := before.(*core.Job); ok && e.unhashed[job.ID] != nil {
+		delete(e.unhashed, job.ID)
+	} else if before != nil {
 		e.tally.remove(e.hasher.record(before))
 	}
-	if after != nil {
+	if job, ok := after.(*core.Job); ok && len(job.ArrayPending.Ranges()) > manyRanges {
+		if e.unhashed == nil {
+			e.unhashed = map[core.JobID]*core.Job{}
+		}
+		e.unhashed[job.ID] = job
+	} else if after != nil {
 		e.tally.add(e.hasher.record(after))
 	}
 }

@@ -244,9 +244,16 @@ func (t jobTable) awaiting(on *core.Job) iter.Seq[*core.Job] {
 				break
 			}
 		}
-		if on.ArrayID == 0 || on.ArrayMaster() {
-			return
+		if on.ArrayID != 0 && !on.ArrayMaster() {
+			t.awaitingElement(on)(yield)
 		}
+	}
+}
+
+// awaitingElement yields the records that wait for an array element by its index.
+func (t jobTable) awaitingElement(on *core.Job) iter.Seq[*core.Job] {
+	return func(yield func(*core.Job) bool) {
+		array := uint64(on.ArrayID)
 		element := triple{major: array, middle: 1 + uint64(on.ArrayIndex)}
 		for key, job := range t.waiting.from(element) {
 			if key.major != array || key.middle != element.middle || !yield(job) {

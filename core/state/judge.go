@@ -97,8 +97,11 @@ func (e *entry) judgeStart(a core.Awaited, on *core.Job, all bool) (core.Awaited
 
 // judgeName says whether earlier jobs of the same name and user are left.
 func (e *entry) judgeName(job *core.Job) outcome {
-	if first := e.tables.jobs.nextOfName(job); len(first) > 0 && first[0].PayloadID() != job.PayloadID() {
-		return open
+	for first := range e.tables.jobs.ofName(job) {
+		if first.PayloadID() != job.PayloadID() {
+			return open
+		}
+		break
 	}
 	return met
 }

@@ -28,6 +28,20 @@ func (t jobTable) resolve(ref core.JobRef) ([]*core.Job, error) {
 	return jobs, nil
 }
 
+// resolveFirst returns the first record of resolve, without listing the others.
+func (t jobTable) resolveFirst(ref core.JobRef) (*core.Job, error) {
+	if ref.Index == nil {
+		for job := range t.ofArray(ref.ID) {
+			return job, nil
+		}
+	}
+	jobs, err := t.resolve(ref)
+	if err != nil {
+		return nil, err
+	}
+	return jobs[0], nil
+}
+
 // isArray reports whether id names an array of which the state has a record.
 func (t jobTable) isArray(id core.JobID) bool {
 	for range t.ofArray(id) {

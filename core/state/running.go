@@ -34,7 +34,8 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 			}
 		}
 	}
-	return slices.DeleteFunc(running, func(job *core.Job) bool { return !passes(&s.Filter, job) }), nil
+	passes := matcher(&s.Filter)
+	return slices.DeleteFunc(running, func(job *core.Job) bool { return !passes(job) }), nil
 }
 
 func hasProcesses(job *core.Job) bool {

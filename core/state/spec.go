@@ -145,6 +145,7 @@ func (e *entry) needed(rules *cluster.Rules) error {
 	var names []string
 	for _, phase := range []phase{phaseWaiting, phaseAllocated} {
 		for job := range e.tables.jobs.in(phase) {
+			e.step()
 			if name := e.rules.Lost(rules, job.Spec); name != "" {
 				if missing[name] == 0 {
 					names = append(names, name)
@@ -166,18 +167,18 @@ func (e *entry) needed(rules *cluster.Rules) error {
 func (e *entry) assignWaiting() {
 	next := map[*core.JobSpec]*core.JobSpec{} // records that shared a spec share the next one
 	for job := range e.tables.jobs.in(phaseWaiting) {
+		e.step()
 		spec := next[job.Spec]
 		if spec == nil {
 			assigned := *job.Spec
 			e.rules.Reassign(&assigned)
-			if spec = &assigned; cluster.KeyOf(spec) == cluster.KeyOf(job.Spec) {
-				spec = job.Spec
+			if cluster.KeyOf(&assigned) == cluster.KeyOf(job.Spec) {
+				continue
 			}
+			spec = new(assigned)
 			next[job.Spec] = spec
 		}
-		if spec != job.Spec {
-			e.editJob(job.ID).Spec = spec
-		}
+		e.editJob(job.ID).Spec = spec
 	}
 	e.flush()
 }

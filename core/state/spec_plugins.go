@@ -1,8 +1,6 @@
 package state
 
 import (
-	"slices"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -48,14 +46,12 @@ func (e *entry) planPlugins(spec *core.ClusterSpec, rules *cluster.Rules) ([]cor
 // usePlugins puts the planned plugins to work and takes all others out of it, but for the one that is only
 // tried.
 func (e *entry) usePlugins(plan []core.ActivatePlugin, by string) {
-	wanted := func(slot *core.PluginSlot) bool {
-		return slices.ContainsFunc(plan, func(c core.ActivatePlugin) bool {
-			kind, name := c.Slot(e.plugin(c.Plugin))
-			return kind == slot.Kind && name == slot.Name
-		})
+	wanted := map[string]bool{}
+	for _, c := range plan {
+		wanted[string(slotKey(c.Slot(e.plugin(c.Plugin))))] = true
 	}
 	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
-		if slot.Active != nil && slot.Name != core.ShadowSlot && !wanted(slot) {
+		if slot.Active != nil && slot.Name != core.ShadowSlot && !wanted[string(slotKey(slot.Kind, slot.Name))] {
 			e.empty(slot, by)
 		}
 	}

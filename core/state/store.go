@@ -20,6 +20,7 @@ type Store struct {
 	hasher  hasher               // used by the holder of writer
 	codec   *payloadCodec        // likewise
 	level   uint32               // guarded by writer
+	steps   atomic.Uint64        // see Progress
 }
 
 // New returns an empty store at index 0, of a cluster whose controllers all have this version.
@@ -55,6 +56,9 @@ func (s *Store) Reach(level uint32) {
 // View returns the newest state. It costs nothing and stays as it is for ever.
 func (s *Store) View() *View { return s.current.Load() }
 
+// Progress returns a number that grows while Apply reads and writes records. It does not wait for Apply.
+func (s *Store) Progress() uint64 { return s.steps.Load() }
+
 // Apply applies one log entry: its commands in order, as one change that readers see
 // whole. It returns one result for each command: the struct that core names beside the
 // command, or an error with a core.Kind if the state refused it, in which case the
@@ -76,10 +80,11 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 		return nil, nil
 	}
 	e := newEntry(base, index, at, &s.hasher, s.codec)
-	e.level = s.level
+	e.level, e.steps = s.level, &s.steps
 	results := make([]core.Result, 0, len(commands))
 	for i, data := range commands {
 		command, err := wire.DecodeCommand(data)
+		e.step()
 		if err == nil {
 			results = append(results, e.apply(command))
 			err = e.broken

@@ -27,23 +27,17 @@ func (v *View) PreviewUpdate(c core.UpdateJobs) ([]UpdatePreview, error) {
 	}
 	refs := c.Refs
 	if len(refs) == 0 {
-		seen := map[core.JobID]bool{}
-		for _, phase := range []phase{phaseWaiting, phaseAllocated} {
-			for job := range v.tables.jobs.in(phase) {
-				if id := job.PayloadID(); !seen[id] && passes(&c.Filter, job) && v.owned(&c.JobSelection, c.By, job) == nil {
-					seen[id], refs = true, append(refs, core.JobRef{ID: id})
-				}
-			}
-		}
+		refs, _ = v.matching(&c.JobSelection, c.By)
 	}
+	passes := matcher(&c.Filter)
 	previews := make([]UpdatePreview, len(refs))
 	for i, ref := range refs {
-		previews[i] = v.previewRef(&c, ref)
+		previews[i] = v.previewRef(&c, ref, passes)
 	}
 	return previews, nil
 }
 
-func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef) UpdatePreview {
+func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core.Job) bool) UpdatePreview {
 	jobs, err := v.Resolve(ref)
 	if err == nil {
 		err = v.owned(&c.JobSelection, c.By, jobs[0])
@@ -53,7 +47,7 @@ func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef) UpdatePreview {
 	}
 	preview, possible, seen := UpdatePreview{Ref: ref}, false, map[*core.JobSpec]bool{}
 	for _, job := range jobs {
-		if passes(&c.Filter, job) {
+		if passes(job) {
 			refused := updatable(job, c)
 			err, possible = cmp.Or(err, refused), possible || refused == nil
 			if refused == nil && job.State != core.JobPending {

@@ -108,17 +108,26 @@ func countUsage(jobs jobTable, rules *cluster.Rules) index[string, Usage] {
 	if !rules.Limited() {
 		return a.index
 	}
-	var classes cluster.Classes
+	classes, places := cluster.Classes{Unbounded: true}, map[*cluster.Limit]int{}
+	var takes, sums []cluster.Take
 	for _, phase := range []phase{phaseWaiting, phaseAllocated} {
 		for job := range jobs.in(phase) {
 			class := classes.Of(rules, job.Spec)
-			a.take(class.Queued(nil, elements(job)))
+			takes = class.Queued(takes[:0], elements(job))
 			if job.State.Allocated() {
 				held := cluster.Held(job.Spec, job.Placements)
-				a.take(class.Takes(nil, &held))
+				takes = class.Takes(takes, &held)
+			}
+			for _, take := range takes {
+				if at, found := places[take.Limit]; found {
+					sums[at].Amount += take.Amount
+				} else {
+					places[take.Limit], sums = len(sums), append(sums, take)
+				}
 			}
 		}
 	}
+	a.take(sums)
 	return a.index
 }
 
