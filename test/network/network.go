@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -44,6 +45,7 @@ type Host struct {
 type cable struct {
 	to      *Host
 	quality atomic.Pointer[Quality]
+	faults  sync.Map // its keys are the further *Quality of Impair
 	queue   chan parcel
 }
 
@@ -52,6 +54,23 @@ type Quality struct {
 	Cut   bool
 	Delay time.Duration
 	Loss  float64 // of 1
+
+	MaxPacket int // larger packets are lost without notice, as behind a wrong MTU; 0: none are
+	// Port limits the above to the TCP packets for this destination port, or with Replies to those from this source port.
+	Port    uint16
+	Replies bool
+}
+
+// appliesTo reports whether the quality concerns an IPv4 packet.
+func (q *Quality) appliesTo(packet []byte) bool {
+	if q.Port == 0 {
+		return true
+	}
+	at := int(packet[0]&0xf) * 4 // the TCP header begins with the source port
+	if !q.Replies {
+		at += 2
+	}
+	return packet[9] == unix.IPPROTO_TCP && len(packet) >= at+2 && binary.BigEndian.Uint16(packet[at:]) == q.Port
 }
 
 type parcel struct {
@@ -216,15 +235,30 @@ func (w *Network) carry(from int) {
 			continue
 		}
 		out := w.cables[from][to]
-		q := out.quality.Load()
-		if q.Cut || rand.Float64() < q.Loss {
+		delay, lost := out.fate(buffer[:n])
+		if lost {
 			continue
 		}
 		select {
-		case out.queue <- parcel{append([]byte(nil), buffer[:n]...), time.Now().Add(q.Delay)}:
+		case out.queue <- parcel{append([]byte(nil), buffer[:n]...), time.Now().Add(delay)}:
 		default:
 		}
 	}
+}
+
+// fate applies all of a cable's qualities to a packet.
+func (w *cable) fate(packet []byte) (delay time.Duration, lost bool) {
+	apply := func(q *Quality) {
+		if q.appliesTo(packet) {
+			delay += q.Delay
+			lost = lost || q.Cut || rand.Float64() < q.Loss || q.MaxPacket > 0 && len(packet) > q.MaxPacket
+		}
+	}
+	apply(w.quality.Load())
+	for q := range w.faults.Range {
+		apply(q.(*Quality))
+	}
+	return delay, lost
 }
 
 // deliver hands over what a cable carries, in order and when it is due.
@@ -248,6 +282,13 @@ func (w *cable) deliver(done <-chan struct{}) {
 
 // Set makes the cable from one host to another what is said.
 func (w *Network) Set(from, to int, q Quality) { w.cables[from][to].quality.Store(&q) }
+
+// Impair adds a fault to the cable from one host to another, beside those that it has, until repair is called.
+func (w *Network) Impair(from, to int, q Quality) (repair func()) {
+	faults := &w.cables[from][to].faults
+	faults.Store(&q, nil)
+	return func() { faults.Delete(&q) }
+}
 
 // Between sets both directions.
 func (w *Network) Between(a, b int, q Quality) {
