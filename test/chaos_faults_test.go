@@ -2,12 +2,16 @@ package test
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/test/network"
 )
@@ -16,29 +20,52 @@ import (
 type chaosKind struct {
 	name    string
 	onAgent bool
+	harm    harm
 	begin   func(c *chaos, f chaosFault) (end func())
 }
 
+// harm says for how long a fault excuses its host from serving.
+type harm int
+
+const (
+	harmless harm = iota
+	whileItLasts
+	untilRecovery
+)
+
 // transientFaults may overlap freely.
 var transientFaults = []chaosKind{
-	{"kill", false, (*chaos).killDaemon},
-	{"kill all controllers", false, (*chaos).killControllers},
-	{"pause", false, (*chaos).pauseDaemon},
-	{"isolate", false, (*chaos).isolateHost},
-	{"cut one link, one way", false, (*chaos).cutLink},
-	{"transfer leadership", false, (*chaos).transferLeadership},
-	{"kill", true, (*chaos).killDaemon},
-	{"pause", true, (*chaos).pauseDaemon},
-	{"isolate", true, (*chaos).isolateHost},
-	{"reboot without a disk", true, (*chaos).rebootDiskless},
+	{"kill", false, whileItLasts, (*chaos).killDaemon},
+	{"kill all controllers", false, whileItLasts, (*chaos).killControllers},
+	{"pause", false, whileItLasts, (*chaos).pauseDaemon},
+	{"isolate", false, whileItLasts, (*chaos).isolateHost},
+	{"cut one link, one way", false, whileItLasts, (*chaos).cutLink},
+	{"transfer leadership", false, harmless, (*chaos).transferLeadership},
+	{"step the clock", false, whileItLasts, (*chaos).stepClock},
+	{"kill a client", false, harmless, (*chaos).killClient},
+	{"kill", true, whileItLasts, (*chaos).killDaemon},
+	{"pause", true, whileItLasts, (*chaos).pauseDaemon},
+	{"isolate", true, whileItLasts, (*chaos).isolateHost},
+	{"reboot without a disk", true, whileItLasts, (*chaos).rebootDiskless},
+	{"step the clock", true, harmless, (*chaos).stepClock},
+	{"fill the spool", true, untilRecovery, (*chaos).fillSpool},
+}
+
+// linkFaults leave a controller running and partly reachable.
+var linkFaults = []chaosKind{
+	{"block", false, whileItLasts, (*chaos).impairLinks},
+	{"pass only small packets", false, whileItLasts, func(c *chaos, f chaosFault) func() {
+		f.link.maxPacket = smallPackets
+		return c.impairLinks(f)
+	}},
 }
 
 // structuralFaults can cost the cluster a voter. A round has at most one: two could destroy the quorum for good.
 var structuralFaults = []chaosKind{
-	{"wipe", false, (*chaos).wipeController},
-	{"delete snapshots", false, deleteOneOf("raft/snapshots", "raft/snapshots/*", "raft/snapshots/*/state.bin", "raft/snapshots/*/meta.json")},
-	{"delete files", false, deleteOneOf("raft", "raft/raft.db", "raft/*wal*", "history.db", "cache")},
-	{"demote or remove", false, (*chaos).changeMembership},
+	{"wipe", false, untilRecovery, (*chaos).wipeController},
+	{"delete snapshots", false, untilRecovery, deleteOneOf("raft/snapshots", "raft/snapshots/*", "raft/snapshots/*/state.bin", "raft/snapshots/*/meta.json")},
+	{"delete files", false, untilRecovery, deleteOneOf("raft", "raft/raft.db", "raft/*wal*", "history.db", "cache")},
+	{"demote or remove", false, untilRecovery, (*chaos).changeMembership},
 }
 
 // chaosFault is one fault of a round. All of it is drawn beforehand, so that a seed always gives the same.
@@ -48,6 +75,7 @@ type chaosFault struct {
 	host      int
 	onLeader  bool // replaces host, if there is a leader
 	variant   int
+	link      linkFault
 	alone     bool // the only fault of its round
 }
 
@@ -59,18 +87,25 @@ func (c *chaos) drawFaults() []chaosFault {
 	long := c.random.IntN(5) == 0 // outlasts the readiness bound and health.down_after
 	for i := range drawn {
 		kinds := transientFaults
-		if i == 0 && c.random.IntN(4) > 0 {
-			kinds = structuralFaults
+		if i == 0 {
+			kinds = [][]chaosKind{structuralFaults, structuralFaults, linkFaults, linkFaults, transientFaults}[c.random.IntN(5)]
+		} else if c.random.IntN(6) == 0 {
+			kinds = linkFaults
 		}
 		f := chaosFault{
 			chaosKind: kinds[c.random.IntN(len(kinds))], at: upTo(3 * time.Second), lasts: upTo(3 * time.Second),
-			host: c.random.IntN(chaosControllers), onLeader: c.random.IntN(2) == 0, variant: c.random.IntN(60), alone: len(drawn) == 1,
+			host: c.random.IntN(lanControllers), onLeader: c.random.IntN(3) > 0, variant: c.random.IntN(60), alone: len(drawn) == 1,
+		}
+		f.link = linkFault{
+			others:   [][]int{toAll, toAll, toControllers, toAgents, {c.random.IntN(lanClient)}}[c.random.IntN(5)],
+			port:     []uint16{0, apiPort, apiPort, raftPort}[c.random.IntN(4)],
+			outgoing: c.random.IntN(4) == 0, replies: c.random.IntN(2) == 0,
 		}
 		if f.onAgent {
-			f.host, f.onLeader = chaosControllers+c.random.IntN(chaosAgents), false
+			f.host, f.onLeader = lanControllers+c.random.IntN(lanAgents), false
 		}
 		if long {
-			f.lasts += chaosDownAfter
+			f.lasts += lanDownAfter
 		}
 		drawn[i] = f
 	}
@@ -88,19 +123,96 @@ func (c *chaos) inject(f chaosFault) (end func()) {
 			}
 		}
 	}
-	m, began := c.machines[f.host], time.Now()
+	m, began := c.hosts[f.host], time.Now()
 	c.logf("%s: %s (%s)", m.name, f.name, f.lasts)
 	undo := f.begin(c, f)
+	if f.harm == harmless {
+		return undo
+	}
+	m.faults++
+	m.unsound = m.unsound || f.harm == untilRecovery
 	return func() {
 		undo()
-		if f.onAgent && time.Since(began) > chaosDownAfter/3 { // the last heartbeat may be 5 s older than the fault
+		if f.onAgent && time.Since(began) > lanDownAfter/3 { // the last heartbeat may be 5 s older than the fault
 			m.outages = append(m.outages, time.Now())
+		}
+		// Without a majority, there may be no controller that can lead and that the nodes reach.
+		if !c.hasMajority() && slices.ContainsFunc(c.hosts, func(h *chaosHost) bool { return h.agentLinks > 0 }) {
+			for _, agent := range c.hosts[lanControllers:] {
+				agent.outages = append(agent.outages, time.Now())
+			}
+		}
+		m.faults--
+		if m.faults == 0 {
+			m.agentLinks = 0
 		}
 	}
 }
 
+func (c *chaos) impairLinks(f chaosFault) func() {
+	c.logf("%s: %s", c.hosts[f.host].name, f.link)
+	if slices.Max(f.link.others) >= lanControllers {
+		c.hosts[f.host].agentLinks++
+	}
+	return c.impair(f.host, f.link)
+}
+
+// stepClock sets a daemon's clock wrong. An agent's stays within the validity of its certificate.
+func (c *chaos) stepClock(f chaosFault) func() {
+	steps := []time.Duration{90 * time.Second, -90 * time.Second, 2 * time.Hour, -2 * time.Hour, 245 * 24 * time.Hour}
+	if f.onAgent {
+		steps = steps[:3]
+	}
+	m, step := c.hosts[f.host], steps[f.variant%len(steps)]
+	c.logf("%s: by %s", m.name, step)
+	shift := func(by time.Duration) {
+		if m.skew += by; canShiftClock && !m.exited() {
+			_ = shiftClock(m.daemon(), m.skew) // fails for a daemon that is starting or exiting
+		}
+	}
+	shift(step)
+	return func() { shift(-step) }
+}
+
+// killClient kills a client whose job is pending or running. The job has no time limit, and must end nevertheless.
+func (c *chaos) killClient(f chaosFault) func() {
+	args := [][]string{{"alloc"}, {"run", "-N2"}, {"alloc", "--begin=now+5"}, {"run", "-N2", "--begin=now+5"}}[f.variant%4]
+	c.logf("rowel %s", strings.Join(args, " "))
+	client, _, _ := c.startOnClient(c.t.Context(), "", append(args, "--mem=64", "--", "sleep", "300")...)
+	return func() {
+		for _, pid := range append(childrenOf(c.t, client.Process.Pid), client.Process.Pid) {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
+		_ = client.Wait()
+	}
+}
+
+// mountSpool puts an agent's data directory on a small file system.
+func mountSpool(t *testing.T, dir string) {
+	if err := errors.Join(os.Mkdir(dir, 0o755), unix.Mount("tmpfs", dir, "tmpfs", 0, "size=32m,mode=755")); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+}
+
+func (c *chaos) fillSpool(f chaosFault) func() {
+	m := c.hosts[f.host]
+	filler, err := os.CreateTemp(m.data, "filler")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for block := make([]byte, 1<<20); err == nil; {
+		_, err = filler.Write(block)
+	}
+	_ = filler.Close()
+	return func() {
+		_ = os.Remove(filler.Name()) // a reboot may have done so
+		m.outages = append(m.outages, time.Now())
+	}
+}
+
 func (c *chaos) killDaemon(f chaosFault) func() {
-	m := c.machines[f.host]
+	m := c.hosts[f.host]
 	m.down++
 	m.kill()
 	return func() {
@@ -112,8 +224,10 @@ func (c *chaos) killDaemon(f chaosFault) func() {
 
 func (c *chaos) killControllers(f chaosFault) func() {
 	var restarts []func()
-	for f.host = range chaosControllers {
-		restarts = append(restarts, c.killDaemon(f))
+	for f.host = range lanControllers {
+		m, restart := c.hosts[f.host], c.killDaemon(f)
+		m.faults++
+		restarts = append(restarts, func() { restart(); m.faults-- })
 	}
 	return func() {
 		for _, restart := range restarts {
@@ -123,7 +237,7 @@ func (c *chaos) killControllers(f chaosFault) func() {
 }
 
 func (c *chaos) pauseDaemon(f chaosFault) func() {
-	m := c.machines[f.host]
+	m := c.hosts[f.host]
 	if m.exited() {
 		return func() {}
 	}
@@ -138,7 +252,7 @@ func (c *chaos) isolateHost(f chaosFault) func() {
 }
 
 func (c *chaos) cutLink(f chaosFault) func() {
-	to := (f.host + 1 + f.variant%2) % chaosControllers
+	to := (f.host + 1 + f.variant%2) % lanControllers
 	c.net.Set(f.host, to, network.Quality{Cut: true})
 	return func() { c.net.Set(f.host, to, network.Quality{}) }
 }
@@ -154,7 +268,7 @@ func (c *chaos) request(what string, send func(context.Context) error) func() {
 }
 
 func (c *chaos) transferLeadership(f chaosFault) func() {
-	to := c.replicas[(f.host+1+f.variant%2)%chaosControllers].name
+	to := c.replicas[(f.host+1+f.variant%2)%lanControllers].name
 	return c.request("transfer to "+to, func(ctx context.Context) error {
 		_, err := c.client.TransferLeadership(ctx, to)
 		return err
@@ -172,7 +286,7 @@ func (c *chaos) changeMembership(f chaosFault) func() {
 // wipeController empties a data directory. A founder without peers keeps its known-peers file if other faults may
 // hide the cluster from it: with neither, it cannot be told from a new installation.
 func (c *chaos) wipeController(f chaosFault) func() {
-	m, restart := c.machines[f.host], c.killDaemon(f)
+	m, restart := c.hosts[f.host], c.killDaemon(f)
 	m.delete("raft")
 	m.delete("history.db")
 	if f.alone {
@@ -183,7 +297,7 @@ func (c *chaos) wipeController(f chaosFault) func() {
 
 func deleteOneOf(patterns ...string) func(*chaos, chaosFault) func() {
 	return func(c *chaos, f chaosFault) func() {
-		m, pattern := c.machines[f.host], patterns[f.variant%len(patterns)]
+		m, pattern := c.hosts[f.host], patterns[f.variant%len(patterns)]
 		c.logf("%s: rm -rf %s", m.name, pattern)
 		m.damaged = true
 		m.delete(pattern)
@@ -193,8 +307,8 @@ func deleteOneOf(patterns ...string) func(*chaos, chaosFault) func() {
 }
 
 func (c *chaos) rebootDiskless(f chaosFault) func() {
-	m, restart := c.machines[f.host], c.killDaemon(f)
-	c.killJobs(m)
+	m, restart := c.hosts[f.host], c.killDaemon(f)
+	c.killJobs(m.machine)
 	m.delete("*")
 	return func() {
 		restart()
@@ -202,18 +316,8 @@ func (c *chaos) rebootDiskless(f chaosFault) func() {
 	}
 }
 
-// killJobs ends the shims and jobs that a machine's agent has started.
-func (c *chaos) killJobs(m *chaosMachine) {
-	for _, process := range processesOf(c.t.(*testing.T), m.data) {
-		var pid int
-		if _, err := fmt.Sscanf(process, "/proc/%d", &pid); err == nil {
-			_ = syscall.Kill(pid, syscall.SIGKILL)
-		}
-	}
-}
-
 // delete removes what matches in the data directory. A running daemon may add files meanwhile.
-func (m *chaosMachine) delete(pattern string) {
+func (m *chaosHost) delete(pattern string) {
 	paths, _ := filepath.Glob(filepath.Join(m.data, pattern))
 	for _, path := range paths {
 		_ = os.RemoveAll(path)

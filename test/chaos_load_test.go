@@ -20,14 +20,17 @@ import (
 // readinessBound is how long a controller may be ready without committing a submission.
 const readinessBound = 10 * time.Second
 
+// stepFailed is the exit code of a job whose step has failed.
+const stepFailed = 99
+
 // chaosLoad submits jobs through each controller and checks the cluster's guarantees.
 type chaosLoad struct {
 	*chaos
 	marks string // a file for each job, with a line for each start of its script
 	stop  func()
 
-	committed [chaosControllers]atomic.Int64 // submissions acknowledged by each controller
-	jobs      [chaosControllers][]chaosJob   // each written by its submitter only, until stop
+	committed [lanControllers]atomic.Int64 // submissions acknowledged by each controller
+	jobs      [lanControllers][]chaosJob   // each written by its submitter only, until stop
 }
 
 // chaosJob is an acknowledged job.
@@ -36,13 +39,14 @@ type chaosJob struct {
 	name      string
 	exitCode  int32
 	cancelled bool // a cancel request was sent
+	submitted time.Time
 }
 
 func (c *chaos) startLoad(seed uint64) *chaosLoad {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var group sync.WaitGroup
 	l := &chaosLoad{chaos: c, marks: marksDir(c.t.(*testing.T), c.cluster), stop: func() { cancel(); group.Wait() }}
-	for i := range chaosControllers {
+	for i := range lanControllers {
 		client := c.clientOf(i)
 		group.Go(func() { l.submitThrough(ctx, i, client, rand.New(rand.NewPCG(seed, uint64(i+1)))) })
 		group.Go(func() { l.watch(ctx, i, client) })
@@ -58,13 +62,16 @@ func (l *chaosLoad) submitThrough(ctx context.Context, i int, client *api.Client
 		return request(ctx)
 	}
 	for n := 0; waitFor(ctx, time.Duration(random.IntN(1500))*time.Millisecond); n++ {
-		job := chaosJob{name: fmt.Sprintf("job-%d-%d", i, n), exitCode: random.Int32N(3), cancelled: random.IntN(10) == 0}
-		submission := l.script(job.name, fmt.Sprintf("echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; sleep %.2f; exit %d",
-			l.marks, job.name, 2*random.Float64(), job.exitCode))
-		submission.Spec.MemoryMiB, submission.Spec.Requeue = 64, random.IntN(2) == 0
+		job := chaosJob{name: fmt.Sprintf("job-%d-%d", i, n), exitCode: random.Int32N(3), cancelled: random.IntN(10) == 0, submitted: time.Now()}
+		nodes, work := uint32(1), fmt.Sprintf("sleep %.2f", 2*random.Float64())
 		if random.IntN(5) == 0 {
-			submission.Spec.Nodes, submission.Spec.Tasks = 2, 2
+			nodes, work = 2, fmt.Sprintf("%s; %s run %s > %s/%s-$SLURM_RESTART_COUNT || exit %d",
+				work, rowel, strings.Join(stepCommand, " "), l.marks, job.name, stepFailed)
 		}
+		submission := l.script(job.name, fmt.Sprintf("echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; %s; exit %d",
+			l.marks, job.name, work, job.exitCode))
+		submission.Spec.MemoryMiB, submission.Spec.Requeue = 64, random.IntN(2) == 0
+		submission.Spec.Nodes, submission.Spec.Tasks, submission.Spec.Output = nodes, nodes, filepath.Join(l.marks, job.name+".log")
 		key := api.NewRequestKey()
 		submit := func(ctx context.Context) error {
 			submitted, err := client.Submit(ctx, key, []core.Submission{submission})
@@ -166,23 +173,34 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 		problem = "an attempt ran twice"
 	case len(starts) > 1 && !job.Spec.Requeue:
 		problem = "it ran again without --requeue"
-	case job.State == core.JobCancelled && want.cancelled, job.State == core.JobNodeFail && l.lostItsNode(job):
+	case len(starts) > 1 && !l.lostItsNode(nil, want.submitted):
+		problem = "it was requeued from a healthy node"
+	case job.State == core.JobCancelled && want.cancelled:
+	case (job.State == core.JobNodeFail || job.ExitCode == stepFailed) && l.lostItsNode(job, want.submitted):
 	case job.State != core.JobCompleted && job.State != core.JobFailed, job.ExitCode != want.exitCode, job.Signal != 0:
 		problem = fmt.Sprint("want exit code ", want.exitCode)
 	case !slices.Contains(starts, fmt.Sprint(job.ID, "/", job.Attempt-1)):
 		problem = "its last attempt did not run"
+	case len(job.Placements) > 1:
+		output, _ := os.ReadFile(filepath.Join(l.marks, fmt.Sprint(want.name, "-", job.Attempt-1)))
+		if err := checkStepOutput(string(output), len(job.Placements)); err != nil {
+			problem = "its step succeeded with " + err.Error()
+		}
 	}
 	if problem != "" {
+		log, _ := os.ReadFile(filepath.Join(l.marks, want.name+".log"))
+		problem += fmt.Sprintf(" (output %q)", log)
 		l.t.Errorf("job %d (%s): %s; it is %s with %d (%s: %s) on %v from %s to %s, starts %v", job.ID, want.name, problem,
 			job.State, job.ExitCode, job.Reason, job.Message, job.Placements, job.StartedAt, job.EndedAt, starts)
 	}
 }
 
-// lostItsNode reports whether the job was placed on a node before its agent was back from an outage.
-func (l *chaosLoad) lostItsNode(job *core.Job) bool {
+// lostItsNode reports whether the job was submitted before one of its nodes was back from an outage. The job's own times
+// follow the leader's clock, which may be wrong. For nil, any node counts.
+func (l *chaosLoad) lostItsNode(job *core.Job, submitted time.Time) bool {
 	const reconnect = 5 * time.Second // a partition can hide the end of the old connection from the leader
-	return slices.ContainsFunc(l.machines, func(m *chaosMachine) bool {
-		return slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name }) &&
-			slices.ContainsFunc(m.outages, func(end time.Time) bool { return job.StartedAt.Before(end.Add(reconnect)) })
+	return slices.ContainsFunc(l.hosts, func(m *chaosHost) bool {
+		return (job == nil || slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name })) &&
+			slices.ContainsFunc(m.outages, func(end time.Time) bool { return submitted.Before(end.Add(reconnect)) })
 	})
 }

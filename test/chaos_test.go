@@ -16,15 +16,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/test/network"
 )
 
 const (
-	chaosControllers = 3
-	chaosAgents      = 2
-	chaosRounds      = 3
-	chaosDownAfter   = 12 * time.Second
-	chaosRecovery    = 90 * time.Second // for the cluster to be complete again after a round
+	chaosRounds   = 3
+	chaosRecovery = 90 * time.Second // for the cluster to be complete again after a round
 )
 
 // TestChaos runs three controllers, two agents and a stream of jobs through rounds of overlapping faults. The seed
@@ -58,84 +54,53 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// chaos is a cluster under faults. Hosts are numbered controllers first, then agents. Only the test's own
-// goroutine starts and stops processes.
+// chaos is a cluster under faults.
 type chaos struct {
-	*wired
+	*lan
 	random    *rand.Rand
 	clusterID string
 	grown     bool // the first controller founded the cluster and still has no peers
 
-	machines []*chaosMachine
-	operator sync.WaitGroup // membership requests in flight
+	hosts    []*chaosHost
+	operator sync.WaitGroup // membership requests and clients in flight
 }
 
-// chaosMachine is one host and its daemon.
-type chaosMachine struct {
-	*process
-	name, data string
-	down       int         // faults that keep it from running
-	damaged    bool        // files of its Raft store were deleted in this round
-	outages    []time.Time // ends of the faults that may cost an agent's node its jobs
+// chaosHost is what the faults have done to a machine.
+type chaosHost struct {
+	*machine
+	down    int           // faults that keep its daemon from running
+	faults  int           // faults in effect that excuse it from serving
+	damaged bool          // files of its Raft store were deleted in this round
+	unsound bool          // a fault of this round excuses it until the cluster has recovered
+	skew    time.Duration // of its daemon's clock
+	outages []time.Time   // ends of the faults that may cost an agent's node its jobs
+
+	agentLinks int // faults in effect between this controller and agents
 }
 
 func newChaos(t *testing.T, seed uint64) *chaos {
-	net := network.New(t, chaosControllers+chaosAgents)
-	c := &chaos{wired: newWiredOn(t, net, chaosControllers), random: rand.New(rand.NewPCG(seed, 0))}
-	c.grown = c.random.IntN(2) == 0
+	random := rand.New(rand.NewPCG(seed, 0))
+	c := &chaos{lan: newLAN(t, random.IntN(2) == 0), random: random, grown: random.IntN(2) == 0}
 	store := []string{config.LogStoreBolt, config.LogStoreBolt, config.LogStoreRaftWAL}[c.random.IntN(3)]
 	c.raft = fmt.Sprintf("log_store = %q\nsnapshot_threshold = 16\nsnapshot_interval = \"1s\"\ntrailing_logs = 8\non_removed = \"wait\"\n", store)
-	c.logf("log store %s, founder without peers %v", store, c.grown)
-	t.Cleanup(c.cleanUp)
-	var controllers []string
-	for i, r := range c.replicas {
-		if c.grown {
-			c.configure(i, c.all()[:min(i, 1)]...)
-		} else {
-			c.configure(i, c.all()...)
+	c.logf("log store %s, founder without peers %v, TLS %v", store, c.grown, c.secure != nil)
+	for host, m := range c.machines {
+		if c.hosts = append(c.hosts, &chaosHost{machine: m}); host >= lanControllers {
+			mountSpool(t, m.data)
 		}
-		edit(t, r.config, "raft {", fmt.Sprintf("health { down_after = %q }\nraft {", chaosDownAfter))
-		c.start(i)
-		c.machines = append(c.machines, &chaosMachine{process: r.process, name: r.name, data: r.data})
-		controllers = append(controllers, c.net.Hosts[i].At(6817))
 	}
-	for i := range chaosAgents {
-		m := &chaosMachine{name: fmt.Sprint("n", i+1)}
-		m.data = filepath.Join(c.dir, m.name)
-		file := writeFile(t, c.dir, m.name+".hcl", fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\n"+
-			"agent {\ncontrollers = %s\ncpus = 6\nmemory = \"8GiB\"\nkill_wait = \"1s\"\ncontrol_groups = \"off\"\nsocket = \"none\"\n}\n",
-			m.name, m.data, hclList(controllers)), 0o644)
-		c.onHost(chaosControllers+i, func() { m.process = start(t, m.name, "agent", "-config", file) })
-		c.machines = append(c.machines, m)
-	}
+	c.startAll(func(i int) []int {
+		if c.grown {
+			return c.all()[:min(i, 1)]
+		}
+		return c.all()
+	})
 	c.awaitRecovery()
 	c.clusterID = c.status(0).GetClusterId()
 	return c
 }
 
-// logf logs with the time, for comparison with the daemons' logs.
-func (c *chaos) logf(format string, args ...any) {
-	c.t.Helper()
-	c.t.Log(time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
-}
-
-// cleanUp ends leftover jobs and saves the logs of a failed run, which go test -artifacts keeps.
-func (c *chaos) cleanUp() {
-	for _, m := range c.machines {
-		c.killJobs(m)
-		if c.t.Failed() {
-			writeFile(c.t, c.t.ArtifactDir(), m.name+".log", m.log.String(), 0o644)
-		}
-	}
-}
-
-func (c *chaos) onHost(host int, run func()) {
-	if err := c.net.Hosts[host].Run(func() error { run(); return nil }); err != nil {
-		c.t.Fatal(err)
-	}
-}
-
-func (m *chaosMachine) exited() bool {
+func (m *chaosHost) exited() bool {
 	select {
 	case <-m.done:
 		return true
@@ -147,7 +112,7 @@ func (m *chaosMachine) exited() bool {
 // supervise restarts daemons that exit, as a service manager would, and replaces a store that does not open, as
 // the manual says. Only deleted files justify an exit.
 func (c *chaos) supervise() {
-	for host, m := range c.machines {
+	for host, m := range c.hosts {
 		if m.down > 0 || !m.exited() {
 			continue
 		}
@@ -163,26 +128,56 @@ func (c *chaos) supervise() {
 	}
 }
 
-// round injects up to four faults that overlap at random, and returns when all have ended.
+// round injects up to four faults that overlap at random, and returns when all have ended. The schedule pauses while the
+// service is checked, so the faults last until a client has been served despite them.
 func (c *chaos) round() {
 	type event struct {
 		at time.Duration
 		do func()
 	}
 	var events []event
+	var lastStart, firstEnd time.Duration = 0, time.Hour
 	for _, f := range c.drawFaults() {
 		var undo func()
 		events = append(events, event{f.at, func() { undo = c.inject(f) }}, event{f.at + f.lasts, func() { undo() }})
+		lastStart, firstEnd = max(lastStart, f.at), min(firstEnd, f.at+f.lasts)
+	}
+	events = append(events, event{lastStart + 1, c.checkService})
+	if firstEnd > lanDownAfter {
+		events = append(events, event{firstEnd - 1, c.checkService})
 	}
 	slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
-	began := time.Now()
+	var previous time.Duration
 	for _, e := range events {
-		for c.supervise(); time.Since(began) < e.at; c.supervise() {
-			waitFor(c.t.Context(), min(100*time.Millisecond, e.at-time.Since(began)))
+		due := time.Now().Add(e.at - previous)
+		for c.supervise(); time.Now().Before(due); c.supervise() {
+			waitFor(c.t.Context(), min(100*time.Millisecond, time.Until(due)))
 		}
 		e.do()
+		previous = e.at
 	}
+	c.checkService()
 	c.operator.Wait()
+}
+
+func (h *chaosHost) healthy() bool { return h.faults == 0 && !h.unsound }
+
+// hasMajority reports whether a majority of the controllers reach each other and the nodes.
+func (c *chaos) hasMajority() bool {
+	return len(slices.DeleteFunc(slices.Clone(c.hosts[:lanControllers]), (*chaosHost).healthy)) <= lanControllers/2
+}
+
+// checkService has a client run a job on the healthy nodes, if the faults in effect leave a majority.
+func (c *chaos) checkService() {
+	var nodes []string
+	for _, h := range c.hosts[lanControllers:] {
+		if h.healthy() {
+			nodes = append(nodes, h.name)
+		}
+	}
+	if c.hasMajority() && len(nodes) > 0 {
+		c.awaitService(nodes, c.supervise)
+	}
 }
 
 // awaitRecovery waits until all controllers are ready voters and all nodes are up.
@@ -198,12 +193,13 @@ func (c *chaos) awaitRecovery() {
 		}
 	}
 	c.logf("the cluster is complete")
-	for _, m := range c.machines {
-		m.damaged = false
+	for _, m := range c.hosts {
+		m.damaged, m.unsound = false, false
 	}
 }
 
-// recovered returns what is still missing, and takes back the operator's membership changes.
+// recovered returns what is still missing. It takes back the operator's membership changes, and resumes a node whose
+// spool was full.
 func (c *chaos) recovered() error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()
@@ -229,10 +225,14 @@ func (c *chaos) recovered() error {
 		return fmt.Errorf("the founder knows the peers %q", known)
 	}
 	nodes, err := c.client.Nodes(ctx, false)
-	if err != nil || len(nodes) != chaosAgents {
+	if err != nil || len(nodes) != lanAgents {
 		return fmt.Errorf("%d nodes: %v", len(nodes), err)
 	}
 	for _, node := range nodes {
+		if node.Drain && slices.ContainsFunc(c.hosts, func(h *chaosHost) bool { return h.name == node.Name && h.unsound }) {
+			_, err := c.runOnClient(ctx, "", "node", "resume", node.Name)
+			return fmt.Errorf("node %s is drained (%s); resuming it: %v", node.Name, node.DrainReason, err)
+		}
 		if node.Down || node.Drain {
 			return fmt.Errorf("node %s is %s: %s%s", node.Name, node.State(), node.DownReason, node.DrainReason)
 		}

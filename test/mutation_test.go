@@ -42,6 +42,9 @@ var mutations = []mutation{
 	{"guard-silence", "core/probe/relay.go", "(r *Relay) answers(", "return r.heard.Load().report", "TestTimedPausedControllerIsNotReady", "no 503"},
 	{"leader-loss", "core/consensus/readiness.go", "(mon *monitor) hasLeader(", "if mon.caughtUp { return true }", "TestTimedLostQuorum", "no 503"},
 	{"leader-grace", "core/consensus/readiness.go", "(mon *monitor) hasLeader(", "if !l.Leading && time.Since(r.LastContact()) > mon.member.cfg.Timing.Heartbeat/2 { return false }", "TestTimedSomeControllerStaysReady/SIGSTOP", "no controller was ready"},
+	{"path-probes", "core/consensus/paths.go", "(p *paths) probe(", "return", "TestTimedReachability/both_ports", "still leads"},
+	{"stranded-agents", "core/internal/reach/agents.go", "(a *Agents) Redirected(", "return", "TestTimedReachability/^agents", "still leads"},
+	{"mass-silence", "core/health/loop.go", "(m *Monitor) silenceLimit(", "return m.config.DownAfter", "TestTimedReachability/nodes_reach", "NODE_FAIL"},
 	{"policy-isolation", "core/controller/policies.go", "(f followed) Cycle(", "mutationLock.Lock(); defer mutationLock.Unlock()", "TestTimedFaultyPolicyStallsNoCommit/loop", "stalled"},
 	{"policy-isolation", "core/controller/machine.go", "(m machine) Apply(", "mutationLock.Lock(); defer mutationLock.Unlock()", "", ""},
 }

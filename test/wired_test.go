@@ -91,8 +91,8 @@ func (w *wired) configure(i int, peers ...int) {
 		}
 		raft += fmt.Sprintf("  peers = %s\n", hclList(addresses))
 	}
-	text := fmt.Sprintf("name = %q\ndata_dir = %q\ninsecure = true\napi { listen = %q }\nprobes { listen = %q }\nmetrics { enabled = false }\n%s}\n",
-		r.name, r.data, h.At(6817), r.probes, raft)
+	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\napi { listen = %q }\nprobes { listen = %q }\nmetrics { enabled = false }\n%s}\n",
+		r.name, r.data, w.secure.settings("controller", r.name), h.At(6817), r.probes, raft)
 	r.config = writeFile(w.t, w.dir, r.name+".hcl", text, 0o644)
 }
 

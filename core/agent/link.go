@@ -34,6 +34,7 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 	var (
 		next      int                      // in Controllers
 		leader    string                   // named by the last one asked
+		last      string                   // the last one asked
 		redirects int                      // followed since the last pause
 		complaint time.Time                // when the last was logged
 		refusals  = map[string]time.Time{} // by address: when its refusal was last logged
@@ -43,9 +44,13 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 	for ctx.Err() == nil {
 		address, redirected := leader, leader != ""
 		if address == "" {
+			if l.Controllers[next%len(l.Controllers)] == last { // another attempt there would take a whole timeout
+				next++
+			}
 			address = l.Controllers[next%len(l.Controllers)]
 			next++
 		}
+		last = address
 		began := time.Now()
 		welcomed, err := l.Converse(ctx, address)
 		if ctx.Err() != nil {

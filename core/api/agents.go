@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect"
@@ -43,7 +45,7 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 			_ = refusals.Write(w, r, err) // the agent may be gone
 			return
 		}
-		stream, err := agentconn.Accept(w, s.keepaliveInterval)
+		stream, err := agentconn.Accept(w, r, func() int { return s.config.View().NodeCount() })
 		if err != nil {
 			s.log.Debug("agent connection not upgraded", "addr", conn.address, "error", err)
 			return
@@ -61,14 +63,20 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 	})
 }
 
-func (s agentService) keepaliveInterval() time.Duration {
-	return agentconn.KeepaliveInterval(s.config.View().NodeCount())
-}
-
 func (s agentService) serve(ctx context.Context, address string, stream dispatch.Stream, abort func()) error {
 	s.noteStreamCertificate(ctx)
-	return s.config.Agents.Serve(ctx, address, serverStream{stream, callerOf(ctx).agent, abort})
+	var once sync.Once
+	ended := func() {}
+	arrived := func() { once.Do(func() { ended = s.config.AgentPaths.Connected(agentName(ctx)) }) }
+	defer func() {
+		once.Do(func() {}) // Receive may outlast the session
+		ended()
+	}()
+	return s.config.Agents.Serve(ctx, address, serverStream{stream, callerOf(ctx).agent, abort, arrived})
 }
+
+// agentName identifies an agent before its hello: by its certificate, or else by its machine's address.
+func agentName(ctx context.Context) string { return cmp.Or(callerOf(ctx).agent, callerOf(ctx).From) }
 
 // redirect returns nil on the leader, and elsewhere the error that names the leader.
 func (s agentService) redirect(ctx context.Context) error {
@@ -80,6 +88,7 @@ func (s agentService) redirect(ctx context.Context) error {
 	refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
 	if leader.APIAddress != "" {
 		refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
+		s.config.AgentPaths.Redirected(agentName(ctx), leader.Name)
 	}
 	return refusal
 }
@@ -114,11 +123,16 @@ type serverStream struct {
 	dispatch.Stream
 	node  string // whose agent it is, by its certificate; empty: it may be any
 	abort func()
+
+	arrived func() // called after each message
 }
 
 // Receive returns the agent's next message, and refuses one that speaks for another node.
 func (s serverStream) Receive() (*wire.AgentMessage, error) {
 	message, err := s.Stream.Receive()
+	if err == nil {
+		s.arrived()
+	}
 	if name := message.GetHello().GetNode().GetName(); err == nil && s.node != "" && name != "" && name != s.node {
 		return nil, core.Errorf(core.Denied, "permission denied: the agent registers as node %.80q, but its certificate is for node %s", name, s.node)
 	}

@@ -2,48 +2,13 @@ package api
 
 import (
 	"context"
-	"crypto/x509"
 	"net/http"
-	"sync"
 
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
-
-// leaderClients keeps the client to the current leader.
-type leaderClients struct {
-	mu      sync.Mutex
-	address string            // guarded by mu
-	client  *rpc.Conn         // guarded by mu
-	own     *x509.Certificate // guarded by mu; the one that client presents
-}
-
-func (l *leaderClients) stubs(address string, own *x509.Certificate, options rpc.Options) (*rpc.Conn, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.address != address || l.own != own {
-		options.ReceiveWindow = forwardWindow
-		client, err := rpc.NewConn(address, options)
-		if err != nil {
-			return nil, err
-		}
-		if l.client != nil {
-			l.client.Close()
-		}
-		l.address, l.own, l.client = address, own, client
-	}
-	return l.client, nil
-}
-
-func (l *leaderClients) close() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.client != nil {
-		l.client.Close()
-	}
-}
 
 // whileLeading returns a context that also ends when the controller at an address is no
 // longer the leader: one that has vanished without a word would keep its requests
@@ -79,10 +44,7 @@ func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 	case leader.APIAddress == "":
 		return nil, core.Errorf(core.Unavailable, "leader %s has not announced its API address yet", leader.Name)
 	}
-	if s.config.Credentials == nil {
-		return s.leader.stubs(leader.APIAddress, nil, rpc.Options{})
-	}
-	return s.leader.stubs(leader.APIAddress, s.config.Credentials.Leaf(), rpc.Options{TLS: s.config.Credentials.Client()})
+	return s.peers.conn(leader.APIAddress, s.config.Credentials)
 }
 
 // onLeader answers a call here if this replica leads, otherwise passes it on.

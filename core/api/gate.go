@@ -19,6 +19,10 @@ import (
 func (s *Server) gate(next http.Handler) http.Handler {
 	refusals := connect.NewErrorWriter()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == echoPath {
+			s.serveEcho(w, r)
+			return
+		}
 		call, fromNode := strings.CutPrefix(r.URL.Path, rpc.NodePrefix)
 		if fromNode {
 			w.Header().Set(rpc.NodeSupportHeader, "true")

@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/reach"
 	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/shadow"
@@ -89,6 +90,8 @@ type Config struct {
 	Snapshots Snapshots
 	Cycles    Cycles
 	Forecast  Forecast
+	// AgentPaths is told of redirected and connected agents; it may be nil.
+	AgentPaths *reach.Agents
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Shadow says how the policy does that is tried beside the one that decides.
@@ -124,7 +127,7 @@ type Config struct {
 type Server struct {
 	config Config
 	self   uint32 // uid
-	leader leaderClients
+	peers  peerClients
 	trail  trail
 	log    hclog.Logger
 
@@ -147,6 +150,9 @@ type Server struct {
 // NewServer returns a server; Serve runs it.
 func NewServer(config Config) *Server {
 	config.Replica = witnessed{config.Replica}
+	if config.AgentPaths == nil {
+		config.AgentPaths = new(reach.Agents)
+	}
 	if config.Steps == nil {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
 	}
@@ -261,7 +267,7 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 	err := group.Wait()
 	if ctx.Err() != nil {
 		<-stopped
-		s.leader.close()
+		s.peers.close()
 		return nil
 	}
 	return err

@@ -92,6 +92,8 @@ func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 		if held, found := m.checkpoints.at(h.Checkpoint.Index); found {
 			a.Checkpoint = &held
 		}
+	} else {
+		m.paths.answer(h, &a)
 	}
 	return a
 }

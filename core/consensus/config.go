@@ -183,6 +183,10 @@ func (t Timing) notice() time.Duration {
 // time for which a failing leadership transfer blocks proposals.
 func (t Timing) commitGrace() time.Duration { return max(t.Stall, 2*t.Election+t.Transport) }
 
+// unreachable is how long a port of another member may fail its probes before it counts as unreachable. Like notice, it
+// grows with Heartbeat.
+func (t Timing) unreachable() time.Duration { return max(5*time.Second, 5*t.Heartbeat) }
+
 func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {

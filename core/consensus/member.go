@@ -32,6 +32,7 @@ type Member struct {
 	commits  *commitWatchdog
 	muster   *muster
 	contacts *contacts
+	paths    *paths
 	removal  *removal
 	level    *level
 
@@ -112,6 +113,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		level: newLevel(cfg.Level), muster: &muster{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &newestSnapshot{}, changing: make(chan struct{}, 1),
 	}
 	m.contacts = newContacts(time.Now, 2*cfg.Timing.Election)
+	m.paths = &paths{member: m}
 	m.life = newMortality(m.cutOff)
 	m.watch = newWatch(m.life, time.Now)
 	m.watch.timed = m.cfg.Timed

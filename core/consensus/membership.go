@@ -19,7 +19,7 @@ import (
 const maxLag = 250
 
 // PromoteServer gives a server a vote, at once: only automatic promotion waits for it to
-// be stable. It must answer and lack at most 250 entries.
+// be stable. It must accept log entries and lack at most 250.
 func (m *Member) PromoteServer(ctx context.Context, ref string) error {
 	return m.reconfigure(ctx, ref, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
 		switch {
@@ -32,6 +32,9 @@ func (m *Member) PromoteServer(ctx context.Context, ref string) error {
 		if lag := m.lag(r, string(s.ID)); lag > maxLag {
 			return nil, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind, the limit is %d",
 				identity.NameOf(string(s.ID)), lag, maxLag)
+		}
+		if problem := m.verifyReplicas(ctx, []raft.Server{s}, 1); problem != "" {
+			return nil, core.Errorf(core.Conflict, "%s: promoting it would weaken the quorum", problem)
 		}
 		return r.AddVoter(s.ID, plain(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
 	})

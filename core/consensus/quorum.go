@@ -4,38 +4,86 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// spare returns an error if the cluster cannot do without a voter: of those that remain
-// a majority must answer from now on. What they answered before is not proof of life: a
-// voter that died a moment ago did too. A leader asks each a few times a heartbeat timeout.
+// spare returns an error if the cluster cannot do without a voter: a majority of the others must be able to replicate.
 func (m *Member) spare(ctx context.Context, now roster, id string) error {
-	rest := slices.DeleteFunc(now.voters(), func(voter string) bool { return voter == id })
+	rest := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter || string(s.ID) == id })
 	if len(rest) == 0 {
 		return core.Errorf(core.Conflict, "%s is the last voter: a cluster needs at least one", identity.NameOf(id))
 	}
-	var silent []string
-	need, asked := len(rest)/2+1, m.contacts.now()
-	for deadline := time.Now().Add(2 * m.cfg.Timing.Election); ; {
-		silent = m.silent(rest, asked)
-		if len(rest)-len(silent) >= need {
-			return nil
-		}
-		if time.Now().After(deadline) || ctx.Err() != nil {
-			break
-		}
-		retry.Sleep(ctx, establishPoll)
+	need := len(rest)/2 + 1
+	problems := m.verifyReplicas(ctx, rest, need)
+	if problems == "" {
+		return nil
 	}
 	if _, err := m.leading(); err != nil { // it lost its voice, not they: ask who leads now
 		return err
 	}
 	return core.Errorf(core.Conflict, "without %s there would be %d voters with a quorum of %d, and %s: the cluster would lose its quorum",
-		identity.NameOf(id), len(rest), need, doesNotAnswer(silent))
+		identity.NameOf(id), len(rest), need, problems)
+}
+
+// verifyReplicas waits briefly until need of the servers prove that they can replicate, and otherwise describes why the
+// others cannot. Every change of the voters, manual or automatic, depends on it.
+//
+// A server must accept a replication request and a large handshake, both sent after this call. Heartbeats prove too
+// little, and an earlier answer may come from a server that has died since.
+func (m *Member) verifyReplicas(ctx context.Context, servers []raft.Server, need int) (problems string) {
+	asked := m.contacts.now()
+	probed := make([]atomic.Pointer[error], len(servers))
+	for i, s := range servers {
+		if m.stream == nil || string(s.ID) == m.ServerID() {
+			probed[i].Store(new(error))
+			continue
+		}
+		go func() { probed[i].Store(new(m.paths.probeRaft(s))) }() // ends within Timing.Transport
+	}
+	for deadline := time.Now().Add(2 * m.cfg.Timing.Election); ; retry.Sleep(ctx, establishPoll) {
+		var silent, stuck, narrow []string
+		probing := false
+		for i, s := range servers {
+			name, contact, err := identity.NameOf(string(s.ID)), m.contacts.get(string(s.ID)), probed[i].Load()
+			switch {
+			case string(s.ID) == m.ServerID():
+			case contact.Asked.Before(asked):
+				silent = append(silent, name)
+			case contact.Replicated.Before(asked):
+				stuck = append(stuck, name)
+			case err == nil || *err != nil:
+				narrow, probing = append(narrow, name), probing || err == nil
+			}
+		}
+		if len(servers)-len(silent)-len(stuck)-len(narrow) >= need {
+			return ""
+		}
+		if time.Now().After(deadline) && !probing || ctx.Err() != nil {
+			return strings.Join(slices.Concat(
+				describeAll(silent, "unreachable"),
+				describeAll(stuck, "not receiving log entries"),
+				describeAll(narrow, "not accepting new connections or large packets (check the firewall and the MTU)"),
+			), ", and ")
+		}
+	}
+}
+
+// describeAll returns one clause about the named servers, or none if there are none.
+func describeAll(names []string, predicate string) []string {
+	switch len(names) {
+	case 0:
+		return nil
+	case 1:
+		return []string{names[0] + " is " + predicate}
+	}
+	return []string{strings.Join(names, " and ") + " are " + predicate}
 }
 
 // silent returns those of the voters that have answered nothing that was sent since then. An answer from before may be read later, by a
@@ -48,11 +96,4 @@ func (m *Member) silent(voters []string, since time.Time) []string {
 		}
 	}
 	return silent
-}
-
-func doesNotAnswer(names []string) string {
-	if len(names) == 1 {
-		return names[0] + " is unreachable"
-	}
-	return strings.Join(names, " and ") + " are unreachable"
 }

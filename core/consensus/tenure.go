@@ -107,7 +107,7 @@ func (t *tenure) ripe(r *raft.Raft, now roster) (raft.Server, bool) {
 		id := string(s.ID)
 		// A server that is still receiving a snapshot answers heartbeats, and may be only a few large entries behind.
 		caughtUp := m.contacts.isReplicating(id) && m.lag(r, id) <= maxLag
-		return s.Suffrage != raft.Voter && !isOnStandby(s) && m.isStable(id) && caughtUp
+		return s.Suffrage != raft.Voter && !isOnStandby(s) && m.isStable(id) && caughtUp && !m.paths.raftFails(id)
 	})
 	if i < 0 {
 		return raft.Server{}, false

@@ -15,7 +15,20 @@ import (
 
 // TransferLeadership hands leadership to a voter, "" for the most advanced one, and
 // returns when this member no longer leads. Conflict also: this member is the only voter.
+// It refuses a named voter that is known to be unreachable.
 func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
+	if r := m.raft.Load(); r != nil && r.State() == raft.Leader && ref != "" {
+		servers := configured(r)
+		if s, err := m.successor(r, ref); err == nil && m.paths.matrix(servers).CutOff(string(s.ID)) {
+			return core.Errorf(core.Conflict, `%s cannot lead: a quorum cannot reach it, or it cannot reach one; see its "rowel status"`,
+				identity.NameOf(string(s.ID)))
+		}
+	}
+	return m.transferTo(ctx, ref)
+}
+
+// transferTo is TransferLeadership for a caller that has weighed the voter's reachability.
+func (m *Member) transferTo(ctx context.Context, ref string) error {
 	r := m.raft.Load()
 	if r == nil || r.State() != raft.Leader {
 		return m.notLeader()
@@ -89,13 +102,21 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 }
 
 // mostAdvanced returns the voter beside this one that holds most of the log, of those
-// that answer if any does.
+// that answer and can be reached if there are any.
 func (m *Member) mostAdvanced(now roster) (raft.Server, error) {
 	others := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool {
 		return s.Suffrage != raft.Voter || string(s.ID) == m.ServerID()
 	})
 	if len(others) == 0 {
 		return raft.Server{}, core.Errorf(core.Conflict, "transfer leadership: this controller is the only voter")
+	}
+	matrix := m.paths.matrix(now)
+	reachable := slices.DeleteFunc(slices.Clone(others), func(s raft.Server) bool {
+		id := string(s.ID)
+		return matrix.CutOff(id) || matrix.Reports[id].Stranded > 0 || !m.contacts.isAnswering(id)
+	})
+	if len(reachable) > 0 {
+		others = reachable
 	}
 	return slices.MaxFunc(others, func(a, b raft.Server) int {
 		x, y := m.contacts.get(string(a.ID)), m.contacts.get(string(b.ID))
@@ -115,8 +136,9 @@ func (m *Member) MakeRoom(ctx context.Context) error {
 		addresses = append(addresses, addressOf(server))
 	}
 	reason := core.Errorf(core.Conflict, "no other controller has enough free disk space")
+	matrix := m.paths.matrix(configured(r))
 	for _, other := range m.survey(addresses) {
-		if other.err != nil || other.Short || other.Cluster != m.ClusterID() {
+		if other.err != nil || other.Short || other.Cluster != m.ClusterID() || matrix.Reports[other.ServerID].Stranded > 0 {
 			continue
 		}
 		if reason = m.TransferLeadership(ctx, other.ServerID); reason == nil {

@@ -74,6 +74,7 @@ type Controller struct {
 	peers     *peers // nil: in the clear
 	seeder    *seeder
 	mail      *mail.Office
+	network   network
 
 	configured *configuredPolicy // nil: none, or loadPolicies has taken it
 
@@ -206,7 +207,7 @@ func (c *Controller) openRooms(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{
 		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
-		PreviousTermEnd: c.member.PreviousTermEnd,
+		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
 	}, view, c.door(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
 		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
@@ -228,6 +229,7 @@ func (c *Controller) openRooms(context.Context) error {
 		View:           view,
 		Leader:         c.leader,
 		Agents:         c.dispatch,
+		AgentPaths:     &c.network.agents,
 		OpenStepLinks:  c.dispatch.OpenStepLinks,
 		Plugins:        c.room,
 		Members:        members{c},
@@ -287,6 +289,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	parts.AddTask("membership", func(ctx context.Context) error { return c.leaveWhenRemoved(ctx, stop) })
+	parts.AddTask("reachability", c.watchReachability)
 	parts.AddTask("space", c.space.run)
 	parts.AddTask("memory", c.watchMemory)
 	parts.AddTask("policies", c.loadPolicies)

@@ -15,11 +15,13 @@ import (
 type checks struct {
 	process *probe.Check // stopping
 	raft    *probe.Check // the member's own word
+	network *probe.Check // see watchReachability
 }
 
 func newChecks(p *probe.Probe) checks {
 	c := checks{process: p.Check("process", probe.Joining), raft: p.Check("raft", probe.Joining)}
 	c.process.Set(probe.OK)
+	c.network = p.Check("network", probe.OK)
 	return c
 }
 

@@ -46,7 +46,7 @@ func (c *Controller) status() *wire.StatusResponse {
 		JobRetentionSeconds:  uint64(c.config.Jobs.Retention.Seconds()),
 		NodeDownAfterSeconds: uint64(c.config.Health.DownAfter.Seconds()),
 		Members:              c.portray(raft.Servers),
-		Warnings:             raft.Warnings,
+		Warnings:             append(raft.Warnings, c.network.verdict().Warnings...),
 	}
 	if raft.WaitsFor != "" {
 		status.Warnings = append(status.Warnings, raft.WaitsFor)

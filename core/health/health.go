@@ -42,6 +42,10 @@ type Config struct {
 	// leader never hears end as of then. Nil: when the node is marked down.
 	PreviousTermEnd func() time.Time
 
+	// HandingOver reports whether the leader has evidence that it cannot be reached, and may transfer leadership.
+	// Nil: never.
+	HandingOver func() bool
+
 	// ProposeTimeout bounds the wait for one command. Default 10 s.
 	ProposeTimeout time.Duration
 }
@@ -79,7 +83,8 @@ type Monitor struct {
 
 	news chan struct{} // holds a token while a check's word may change a node
 
-	outage time.Time // see Config.PreviousTermEnd; only Run
+	outage  time.Time // see Config.PreviousTermEnd; only Run
+	waiting bool      // nodes have been given more time; only Run
 
 	mu    sync.Mutex
 	beats map[string]*beat // by node; guarded by mu, the beats too

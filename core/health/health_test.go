@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,6 +28,8 @@ type world struct {
 	store   *state.Store
 	monitor *health.Monitor
 
+	handingOver atomic.Bool
+
 	mu     sync.Mutex
 	marks  []core.MarkNodes              // proposed by the monitor
 	judged int                           // its other commands
@@ -37,7 +40,7 @@ type world struct {
 
 func newWorld(t testing.TB, nodes ...string) *world {
 	w := &world{t: t, store: state.New(), words: map[string][]core.CheckReport{}}
-	w.monitor = health.New(health.Config{}, w.store.View, w, w.clock, hclog.NewNullLogger())
+	w.monitor = health.New(health.Config{HandingOver: w.handingOver.Load}, w.store.View, w, w.clock, hclog.NewNullLogger())
 	for _, node := range nodes {
 		w.register(node, "agent-1")
 	}
@@ -160,6 +163,33 @@ func TestNodesThatGoDownTogetherShareOneCommand(t *testing.T) {
 			t.Fatalf("%d commands, want one with 100 marks", w.proposed())
 		}
 	}, nodes...)
+}
+
+func TestLeaderSuspectsItselfBeforeItMarksNodesDown(t *testing.T) {
+	for name, test := range map[string]struct {
+		heard       []string
+		handingOver bool
+		want        time.Duration
+	}{
+		"one of three is silent":       {[]string{"n2", "n3"}, false, time.Minute},
+		"most are silent":              {[]string{"n3"}, false, 90 * time.Second},
+		"all are silent":               {nil, false, 90 * time.Second},
+		"the leader is to be replaced": {[]string{"n2", "n3"}, true, 90 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				w.run()
+				w.beat(time.Minute, "n1", "n2", "n3")
+				w.handingOver.Store(test.handingOver)
+				if w.beat(test.want-5*time.Second, test.heard...); w.down("n1") {
+					t.Fatalf("down before %s", test.want)
+				}
+				if w.beat(10*time.Second, test.heard...); !w.down("n1") {
+					t.Fatalf("still up after %s", test.want)
+				}
+			}, "n1", "n2", "n3")
+		})
+	}
 }
 
 func TestNodeComesBackAfterTwoHeartbeats(t *testing.T) {

@@ -91,13 +91,14 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var marks []core.NodeMark
+	limit := m.silenceLimit(view, now)
 	for node := range view.Nodes() {
 		b := m.beatOf(node, now)
 		silence := now.Sub(b.since)
 		switch {
 		case node.Down && b.streak >= m.config.RecoverAfter && silence < missedBeats*m.config.HeartbeatEvery:
 			marks = append(marks, core.NodeMark{Name: node.Name})
-		case !node.Down && silence >= m.config.DownAfter:
+		case !node.Down && silence >= limit:
 			b.streak = 0
 			heard := b.heard
 			if heard.IsZero() && !node.RegisteredAt.After(m.outage) {
@@ -110,6 +111,40 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 		}
 	}
 	return marks
+}
+
+// handoverTime is enough for a leader to learn that it is unreachable, and to transfer leadership.
+const handoverTime = 20 * time.Second
+
+// silenceLimit returns the silence after which a node is down. It is longer while the fault may be the leader's own: when
+// most nodes are silent at once, or the leader may be about to hand over. The caller holds mu.
+func (m *Monitor) silenceLimit(view *state.View, now time.Time) time.Duration {
+	var up, silent, overdue int
+	for node := range view.Nodes() {
+		if node.Down {
+			continue
+		}
+		up++
+		b := m.beatOf(node, now)
+		silence := now.Sub(b.since)
+		if silence >= m.config.DownAfter {
+			overdue++
+		}
+		// A node that this leader has never heard has had Reconnect already.
+		if !b.heard.IsZero() && silence >= min(m.config.DownAfter, m.config.HeartbeatEvery*6/5) {
+			silent++
+		}
+	}
+	suspect := silent > 1 && silent > up/2 || m.config.HandingOver != nil && m.config.HandingOver()
+	waited := m.waiting
+	if m.waiting = suspect && overdue > 0; !m.waiting {
+		return m.config.DownAfter
+	}
+	extra := max(m.config.Reconnect, handoverTime)
+	if !waited {
+		m.log.Warn("silent nodes get more time, because the fault may be in this controller's network", "nodes", silent, "duration", extra)
+	}
+	return m.config.DownAfter + extra
 }
 
 func (m *Monitor) tell(marks []core.NodeMark) {

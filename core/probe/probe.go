@@ -23,11 +23,13 @@ const (
 	Removed    Word = "removed"     // no longer a member of the cluster
 	Stopping   Word = "stopping"    // asked to stop
 	SplitBrain Word = "split-brain" // out of service: it formed a second cluster by accident
+
+	Unreachable Word = "unreachable" // it cannot forward requests, or its own API cannot be reached
 )
 
 // Words returns every word, OK first.
 func Words() []Word {
-	return []Word{OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain}
+	return []Word{OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain, Unreachable}
 }
 
 // Endpoint is one of the two questions.

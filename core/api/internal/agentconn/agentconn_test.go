@@ -44,10 +44,10 @@ func dial(t *testing.T, answer func(hijacker)) (*Client, error) {
 	return Upgrade(t.Context(), near, request)
 }
 
-func connect(t *testing.T, interval func() time.Duration) (*Client, *Server) {
+func connect(t *testing.T, nodes func() int) (*Client, *Server) {
 	accepted := make(chan *Server)
 	client, err := dial(t, func(w hijacker) {
-		server, err := Accept(w, interval)
+		server, err := Accept(w, new(http.Request), nodes)
 		if err != nil {
 			t.Error(err)
 		}
@@ -61,11 +61,11 @@ func connect(t *testing.T, interval func() time.Duration) (*Client, *Server) {
 	return client, server
 }
 
-func everySecond() time.Duration { return time.Second }
+func oneNode() int { return 1 }
 
 func TestMessagesAndTheEndArrive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		client, server := connect(t, everySecond)
+		client, server := connect(t, oneNode)
 		up := &wire.AgentMessage{Kind: &wire.AgentMessage_Output{Output: &wire.OutputChunk{Data: make([]byte, 1<<20)}}}
 		down := &wire.ControllerMessage{Kind: &wire.ControllerMessage_Welcome{Welcome: &wire.Welcome{Leader: "c1"}}}
 		go func() {
@@ -92,10 +92,8 @@ func TestMessagesAndTheEndArrive(t *testing.T) {
 func TestKeepalivesHoldAnIdleStreamAndTheirEndIsNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		client, server := connect(t, func() time.Duration { // the cluster grows
-			return KeepaliveInterval(100 * int(time.Since(began)/time.Second))
-		})
-		time.AfterFunc(time.Hour, func() { // the controller hangs
+		client, server := connect(t, func() int { return 100 * int(time.Since(began)/time.Second) }) // the cluster grows
+		time.AfterFunc(time.Hour, func() {                                                           // the controller hangs
 			server.mu.Lock()
 			defer server.mu.Unlock()
 			server.broken = true
@@ -118,8 +116,8 @@ func TestKeepaliveIntervalGrowsWithTheCluster(t *testing.T) {
 
 func TestAbortEndsASendThatIsNotRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, server := connect(t, func() time.Duration { return time.Hour })
-		time.AfterFunc(time.Minute, server.Abort)
+		_, server := connect(t, oneNode)
+		time.AfterFunc(minKeepalive/2, server.Abort)
 		if err := server.Send(&wire.ControllerMessage{}); err == nil {
 			t.Error("the message was sent")
 		}
@@ -153,12 +151,15 @@ func TestUnknownFramesAreSkippedAndLargeOnesRefused(t *testing.T) {
 }
 
 func FuzzFrames(f *testing.F) {
-	f.Add(append(encodeKeepalive(time.Second), encodeEnding(io.EOF)...))
+	f.Add(append(encodeKeepalive(time.Second, false), encodeEnding(io.EOF)...))
+	f.Add(encodeKeepalive(time.Second, true))
 	f.Add(encodeFrame(messageFrame, []byte{0x0a, 0}))
 	f.Add(encodeFrame(keepaliveFrame, nil))
 	f.Add([]byte{endFrame, 0, 0, 0, 9, '{'})
 	f.Fuzz(func(t *testing.T, input []byte) {
-		client := &Client{in: bufio.NewReader(bytes.NewReader(input))}
+		closed, _ := net.Pipe()
+		_ = closed.Close()
+		client := &Client{conn: closed, in: bufio.NewReader(bytes.NewReader(input))}
 		server := &Server{in: bufio.NewReader(bytes.NewReader(input))}
 		var clientErr, serverErr error
 		for range len(input)/headerBytes + 1 {

@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -42,6 +44,7 @@ type Client struct {
 	conn     net.Conn
 	in       *bufio.Reader
 	patience time.Duration // of each read; only Receive
+	echoing  atomic.Bool   // a padded keepalive is being sent back
 }
 
 // Upgrade sends the request on a new connection, which it closes after an error or when ctx is done. The error is
@@ -57,6 +60,7 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 	}()
 	request.Header.Set("Connection", "Upgrade")
 	request.Header.Set("Upgrade", Protocol)
+	request.Header.Set(paddingHeader, strings.Repeat("x", paddingBytes))
 	if err := request.Write(conn); err != nil {
 		return nil, err
 	}
@@ -65,6 +69,15 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 		return nil, err
 	}
 	if response.StatusCode == http.StatusSwitchingProtocols && response.Header.Get("Upgrade") == Protocol {
+		// The first keepalive is padded. An agent that cannot receive it must not register.
+		kind, body, err := readFrame(c.in)
+		if err != nil {
+			return nil, err
+		}
+		if kind != keepaliveFrame {
+			return nil, errors.New("the controller's first frame is no keepalive")
+		}
+		c.keepalive(body)
 		return c, nil
 	}
 	kind, known := rpc.ParseKind(response.Header.Get(rpc.KindHeader))
@@ -112,12 +125,28 @@ func (c *Client) Receive() (*wire.ControllerMessage, error) {
 		case kind == messageFrame:
 			message := new(wire.ControllerMessage)
 			return message, decodeMessage(body, message)
-		case kind == keepaliveFrame && len(body) >= 4:
-			c.patience = 2 * time.Duration(binary.BigEndian.Uint32(body)) * time.Millisecond
+		case kind == keepaliveFrame:
+			c.keepalive(body)
 		case kind == endFrame:
 			return nil, decodeEnding(body)
 		}
 	}
+}
+
+// keepalive takes the controller's interval. It sends a padded keepalive back, so that the connection fails if large packets
+// do not reach the controller.
+func (c *Client) keepalive(body []byte) {
+	if len(body) >= 4 {
+		c.patience = 2 * time.Duration(binary.BigEndian.Uint32(body)) * time.Millisecond
+	}
+	if len(body) <= 4 || c.echoing.Swap(true) {
+		return
+	}
+	limitUnacknowledged(c.conn, c.patience)
+	go func() { // ends with the connection
+		defer c.echoing.Store(false)
+		_, _ = c.conn.Write(encodeFrame(keepaliveFrame, body)) // Receive fails too
+	}()
 }
 
 // CloseRequest tells the controller that no further message follows.

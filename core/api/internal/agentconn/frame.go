@@ -24,11 +24,18 @@ const Protocol = "rowel-agent/1"
 // A frame is a type, the length of the body as four bytes in network order, and the body. Unknown types are skipped.
 const (
 	messageFrame   = 0 // an AgentMessage or a ControllerMessage
-	keepaliveFrame = 1 // four bytes: the milliseconds within which the controller's next frame follows
+	keepaliveFrame = 1 // four bytes: the milliseconds within which the controller's next frame follows; then any padding
 	endFrame       = 2 // an ending, as JSON
 
 	headerBytes = 5
 	bufferBytes = 256 // holds a heartbeat; larger bodies bypass the buffer
+)
+
+// The request and some keepalives are padded to more than one Ethernet frame. Otherwise a path with a wrong MTU would
+// carry heartbeats, but no job.
+const (
+	paddingHeader = "Rowel-Padding"
+	paddingBytes  = 4000
 )
 
 // ending says why the controller ended a stream.

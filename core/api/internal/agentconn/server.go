@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"sync"
@@ -21,6 +22,8 @@ const (
 	maxKeepalive     = 15 * time.Second
 	keepalivePerNode = 500 * time.Microsecond
 
+	paddedPerInterval = 64 // keepalives of all streams together, on average
+
 	writeTimeout = time.Second // of the response to the upgrade, and of the end frame
 )
 
@@ -35,9 +38,9 @@ func Requested(r *http.Request) bool { return r.ProtoMajor == 1 && r.Header.Get(
 
 // Server is the controller's end of a stream. One goroutine may send while another receives.
 type Server struct {
-	conn     net.Conn
-	in       *bufio.Reader
-	interval func() time.Duration
+	conn  net.Conn
+	in    *bufio.Reader
+	nodes func() int
 
 	mu        sync.Mutex    // held while a frame is written
 	timer     *time.Timer   // guarded by mu; of the next keepalive
@@ -45,14 +48,15 @@ type Server struct {
 	broken    bool          // guarded by mu; no further frame can be written
 }
 
-// Accept takes over a request's connection and sends a keepalive after each interval of silence. The caller must call
-// End.
-func Accept(w http.ResponseWriter, interval func() time.Duration) (*Server, error) {
+// Accept takes over a request's connection and sends a keepalive after each interval of silence, which depends on the
+// number of nodes. The caller must call End.
+func Accept(w http.ResponseWriter, r *http.Request, nodes func() int) (*Server, error) {
+	r.Header.Del(paddingHeader) // the session keeps the headers
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{conn: conn, in: bufio.NewReaderSize(conn, bufferBytes), interval: interval, announced: interval()}
+	s := &Server{conn: conn, in: bufio.NewReaderSize(conn, bufferBytes), nodes: nodes, announced: KeepaliveInterval(nodes())}
 	if buffered.Reader.Buffered() > 0 {
 		_ = closeNow(conn)
 		return nil, errors.New("the agent sent data before the upgrade")
@@ -60,7 +64,7 @@ func Accept(w http.ResponseWriter, interval func() time.Duration) (*Server, erro
 	limitUnacknowledged(conn, s.announced)
 	response := "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + Protocol + "\r\n\r\n"
 	_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout))
-	if _, err := conn.Write(append([]byte(response), encodeKeepalive(s.announced)...)); err != nil {
+	if _, err := conn.Write(append([]byte(response), encodeKeepalive(s.announced, true)...)); err != nil {
 		_ = closeNow(conn)
 		return nil, err
 	}
@@ -71,15 +75,20 @@ func Accept(w http.ResponseWriter, interval func() time.Duration) (*Server, erro
 	return s, nil
 }
 
-func encodeKeepalive(interval time.Duration) []byte {
-	return encodeFrame(keepaliveFrame, binary.BigEndian.AppendUint32(nil, uint32(interval.Milliseconds())))
+func encodeKeepalive(interval time.Duration, padded bool) []byte {
+	body := binary.BigEndian.AppendUint32(nil, uint32(interval.Milliseconds()))
+	if padded {
+		body = append(body, make([]byte, paddingBytes)...)
+	}
+	return encodeFrame(keepaliveFrame, body)
 }
 
 func (s *Server) keepalive() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.announced = s.interval()
-	_ = s.write(encodeKeepalive(s.announced)) // Receive fails too
+	nodes := s.nodes()
+	s.announced = KeepaliveInterval(nodes)
+	_ = s.write(encodeKeepalive(s.announced, rand.IntN(max(1, nodes)) < paddedPerInterval)) // Receive fails too
 }
 
 // write requires mu.

@@ -1,6 +1,9 @@
 package transport
 
-import "github.com/rowelhq/rowel/core/consensus/internal/identity"
+import (
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/reach"
+)
 
 // Purpose is the request type of a handshake.
 type Purpose byte
@@ -42,6 +45,9 @@ type Hello struct {
 
 	Checkpoint *identity.Checkpoint `json:"checkpoint,omitempty"`
 	Holders    []string             `json:"holders,omitempty"` // IDs of the servers that reported Checkpoint
+
+	Padding string        `json:"padding,omitempty"` // makes the handshake a probe for large packets; the reply repeats it
+	Reach   *reach.Report `json:"reach,omitempty"`   // in a probe
 }
 
 // Reply is the handshake response and describes the responder. Fields shared with Hello have the same meaning.
@@ -72,6 +78,9 @@ type Reply struct {
 	Created         int64    `json:"created,omitempty"`
 
 	Checkpoint *identity.Checkpoint `json:"checkpoint,omitempty"` // the requested one; nil if unavailable
+
+	Padding string        `json:"padding,omitempty"`
+	Reach   *reach.Report `json:"reach,omitempty"`
 }
 
 // Members lists the servers of the Raft configuration committed at Index. A server that is missing from a list

@@ -1,0 +1,217 @@
+package consensus
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/reach"
+)
+
+const (
+	pathTick       = 500 * time.Millisecond
+	pathProbeEvery = time.Second
+
+	// probeBytes exceeds a jumbo frame, so that a path with a wrong MTU fails its probes.
+	probeBytes = 10 << 10
+)
+
+// paths probes both ports of every other member, and exchanges reports with it. Ages are counted in ticks, so that a
+// pause of this process does not make the others unreachable.
+type paths struct {
+	member *Member
+
+	mu     sync.Mutex
+	peers  map[string]*peer // guarded by mu, with their contents; by server ID
+	own    reach.Report     // guarded by mu
+	agents *reach.Agents    // guarded by mu; nil until the first tick
+}
+
+// peer is another member.
+type peer struct {
+	api, raft path
+	report    *reach.Report // nil: there is no recent one
+	reportAge time.Duration
+}
+
+// path is the way to one port.
+type path struct {
+	address string
+	silence time.Duration // since the last successful probe
+	rested  time.Duration // since the last probe began
+	probing bool
+	err     error // of the last probe
+}
+
+// tick ages the evidence and starts the probes that are due.
+func (p *paths) tick(ctx context.Context, probes *sync.WaitGroup, servers roster, cfg ReachabilityConfig) {
+	m := p.member
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	before := p.peers
+	p.peers, p.agents = make(map[string]*peer), cfg.Agents
+	for _, s := range servers.Servers {
+		id, known := string(s.ID), before[string(s.ID)]
+		if id == m.ServerID() {
+			continue
+		}
+		if known == nil {
+			known = new(peer)
+		}
+		p.peers[id] = known
+		if known.reportAge += pathTick; known.reportAge > m.cfg.Timing.unreachable() {
+			known.report = nil
+		}
+		p.probe(probes, &known.raft, addressOf(s), func(string) error { return p.probeRaft(s) })
+		p.probe(probes, &known.api, m.stream.Peers.Profile(id).APIAddress, func(address string) error {
+			ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.unreachable())
+			defer cancel()
+			return cfg.ProbeAPI(ctx, identity.NameOf(id), address, probeBytes)
+		})
+	}
+}
+
+// probe starts a probe if one is due. The caller holds mu.
+func (p *paths) probe(probes *sync.WaitGroup, to *path, address string, send func(address string) error) {
+	if address == "" {
+		return
+	}
+	if address != to.address {
+		to.address, to.silence, to.rested = address, 0, pathProbeEvery
+	}
+	to.silence, to.rested = to.silence+pathTick, to.rested+pathTick
+	if to.probing || to.rested < pathProbeEvery {
+		return
+	}
+	to.probing, to.rested = true, 0
+	probes.Go(func() {
+		err := send(address)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if to.probing, to.err = false, err; err == nil {
+			to.silence = 0
+		}
+	})
+}
+
+// probeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.
+func (p *paths) probeRaft(s raft.Server) error {
+	m, address := p.member, addressOf(s)
+	h := m.greet(address)
+	h.Padding, h.Reach = strings.Repeat("x", probeBytes), p.report()
+	reply, err := m.stream.Call(address, transport.PurposeIdentity, h)
+	switch {
+	case err != nil:
+		return err
+	case reply.ServerID != string(s.ID):
+		return fmt.Errorf("the controller at %s is %s, not %s", address, reply.ServerID, s.ID)
+	case reply.Reach == nil:
+		reply.Reach = &reach.Report{Legacy: true}
+	}
+	p.record(reply.ServerID, reply.Reach)
+	return nil
+}
+
+// answer completes the reply to another member's probe.
+func (p *paths) answer(h transport.Hello, reply *transport.Reply) {
+	if h.Cluster != reply.Cluster || h.Padding == "" {
+		return
+	}
+	reply.Padding, reply.Reach = h.Padding[:min(len(h.Padding), probeBytes)], p.report()
+	if h.Reach != nil {
+		p.record(h.SenderID, h.Reach)
+	}
+}
+
+// report returns this member's report, or nil if it does not watch its paths.
+func (p *paths) report() *reach.Report {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.agents == nil {
+		return nil
+	}
+	report := p.ownReport()
+	report.Redirects = p.agents.Redirects(report.Leader)
+	return &report
+}
+
+// ownReport requires mu.
+func (p *paths) ownReport() reach.Report {
+	report, limit := p.own, p.member.cfg.Timing.unreachable()
+	for id, other := range p.peers {
+		if other.api.silence > limit {
+			report.NoAPI = append(report.NoAPI, id)
+		}
+		if other.raft.silence > limit {
+			report.NoRaft = append(report.NoRaft, id)
+		}
+	}
+	return report
+}
+
+// update changes the part of this member's report that does not come from probes.
+func (p *paths) update(change func(*reach.Report)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change(&p.own)
+}
+
+func (p *paths) record(id string, report *reach.Report) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	other := p.peers[id]
+	if other == nil {
+		return
+	}
+	other.report, other.reportAge = report, 0
+	if report.Leader == p.member.cfg.Name {
+		p.agents.Merge(id, report.Redirects)
+	}
+}
+
+// matrix returns the recent reports.
+func (p *paths) matrix(servers roster) reach.Matrix {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	reports := map[string]reach.Report{p.member.ServerID(): p.ownReport()}
+	for id, other := range p.peers {
+		if other.report != nil {
+			reports[id] = *other.report
+		}
+	}
+	return reach.Matrix{Voters: servers.voters(), Reports: reports}
+}
+
+// raftFails reports whether a member's Raft port fails its probes.
+func (p *paths) raftFails(id string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Contains(p.ownReport().NoRaft, id)
+}
+
+// failures describes the ports of a member that this one cannot reach.
+func (p *paths) failures(id string) (failures []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	describe := func(port string, to path) {
+		cause := "timed out"
+		if to.err != nil {
+			cause = to.err.Error()
+		}
+		if to.silence > p.member.cfg.Timing.unreachable() {
+			failures = append(failures, fmt.Sprintf("%s port at %s (%s)", port, to.address, cause))
+		}
+	}
+	if other := p.peers[id]; other != nil {
+		describe("API", other.api)
+		describe("Raft", other.raft)
+	}
+	return failures
+}

@@ -1,0 +1,43 @@
+// Package reach decides whether the leader can be reached by those that need it, and which controller is better placed.
+//
+// It holds the evidence and the rules, and does no I/O. core/consensus probes the other controllers, exchanges Reports
+// with them and transfers leadership. core/api tells Agents about agents' connections.
+// docs/decisions/0021-reachability.md gives the reasons.
+package reach
+
+import "time"
+
+// Report is one controller's view of the network. It travels as JSON in handshakes on the Raft port.
+type Report struct {
+	NoAPI    []string `json:"no_api,omitempty"`  // IDs of the servers whose API port fails its probes
+	NoRaft   []string `json:"no_raft,omitempty"` // likewise for the Raft port
+	LowSpace bool     `json:"low_space,omitempty"`
+
+	Leader    string     `json:"leader,omitempty"`    // name of its leader
+	Redirects []Redirect `json:"redirects,omitempty"` // the agents that it recently sent to Leader
+
+	// Stranded is the number of agents that could not reach this controller when it last gave up leadership for that
+	// reason. It returns to 0 when a leader reports Settled.
+	Stranded int `json:"stranded,omitempty"`
+	// Settled is set by a leader that controllers and agents have reached for a while.
+	Settled bool `json:"settled,omitempty"`
+
+	// Legacy stands for the report of a version that sends none. Such a server objects to no other, and is not chosen.
+	Legacy bool `json:"-"`
+}
+
+// Redirect is an agent's request that a follower answered with the leader's address.
+type Redirect struct {
+	Agent string        `json:"agent"` // its node name with TLS, otherwise its IP address
+	Age   time.Duration `json:"age"`
+}
+
+// Verdict is a controller's conclusion about itself.
+type Verdict struct {
+	// Unready is set on a follower that cannot forward requests, or whose own API no other controller reaches.
+	Unready bool
+	// HandingOver is set on a leader that may be about to transfer leadership, so that silent nodes may be its own fault.
+	HandingOver bool
+	// Warnings describe the broken paths, each with its remedy.
+	Warnings []string
+}
