@@ -100,6 +100,7 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 	maybeApplied := false // by any attempt so far
 	retriedSame := false  // after an unknown outcome, the same controller gets one more attempt
 	reached := false      // some controller may have read the request
+	var answer error      // of the last controller that accepted a connection in this round
 	tlsOnly := ""         // an address that closed a plaintext connection because it requires TLS
 	for attempt := 1; ; attempt++ {
 		at := c.current.Load() % uint32(len(c.endpoints))
@@ -115,6 +116,9 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 			unreachable, tlsOnly = true, c.endpoints[at].Address()
 		}
 		reached = reached || !unreachable
+		if !unreachable {
+			answer = err
+		}
 		kind := core.KindOf(rpc.FromStatus(err))
 		maybeApplied = maybeApplied || kind == core.Unknown && !unreachable
 		retryable := unreachable || kind == core.Unavailable || kind == core.NotLeader || (idempotent && kind == core.Unknown)
@@ -131,6 +135,9 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 		}
 		if tlsOnly != "" && !reached {
 			return c.withoutCredential(ctx, tlsOnly, idempotent, do)
+		}
+		if answer != nil { // a leader that cannot be reached is about to be replaced
+			err, unreachable, answer = answer, false, nil
 		}
 		delay := backoff.Next()
 		if waited := time.Since(started) + delay; waited > c.retryTimeout || (unreachable && waited > c.retryTimeout/5) {

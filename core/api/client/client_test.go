@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -50,5 +51,36 @@ func TestUnknownOutcomeIsRetriedOnTheSameControllerFirst(t *testing.T) {
 	submitted, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{{}})
 	if err != nil || submitted.Jobs[0] != 7 || follower.calls.Load() != 2 {
 		t.Errorf("%+v, %v after %d calls", submitted, err, follower.calls.Load())
+	}
+}
+
+// cutOffFollower cannot forward until a time.
+type cutOffFollower struct {
+	wireconnect.UnimplementedJobServiceHandler
+	until time.Time
+}
+
+func (f cutOffFollower) Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
+	if time.Now().Before(f.until) {
+		return nil, rpc.ToStatus(core.Errorf(core.Unavailable, "the leader is unreachable"))
+	}
+	return connect.NewResponse(&wire.SubmitResponse{Ids: []uint64{7}}), nil
+}
+
+func TestRetryTimeoutHoldsAlthoughTheLastAddressIsUnreachable(t *testing.T) {
+	const timeout = 5 * time.Second
+	_, handler := wireconnect.NewJobServiceHandler(cutOffFollower{until: time.Now().Add(timeout / 4)})
+	server := httptest.NewUnstartedServer(handler)
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetUnencryptedHTTP2(true)
+	server.Start()
+	defer server.Close()
+	client, err := New([]string{server.Listener.Addr().String(), "unix:" + t.TempDir() + "/leader"}, WithRetryTimeout(timeout))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if _, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{{}}); err != nil {
+		t.Error(err)
 	}
 }
