@@ -14,8 +14,9 @@ import (
 )
 
 // readiness follows what a load balancer sees of every controller. One that does not answer within a fifth of a second
-// counts as unready.
+// counts as unready, and so does the one that was taken away: the guard of a paused one answers ok for a second.
 type readiness struct {
+	lost   atomic.Pointer[replica]
 	ready  []atomic.Bool
 	fewest atomic.Int32 // controllers that were ready at once
 	group  sync.WaitGroup
@@ -33,7 +34,7 @@ func (c *cluster) watchReadiness(ctx context.Context) *readiness {
 			client := http.Client{Timeout: 200 * time.Millisecond}
 			for waitFor(ctx, 5*time.Millisecond) {
 				response, err := client.Get("http://" + replica.probes + "/readyz")
-				r.ready[i].Store(err == nil && response.StatusCode == http.StatusOK)
+				r.ready[i].Store(err == nil && response.StatusCode == http.StatusOK && r.lost.Load() != replica)
 				if err == nil {
 					response.Body.Close()
 				}
@@ -73,6 +74,7 @@ func TestTimedSomeControllerStaysReady(t *testing.T) {
 			seen := c.watchReadiness(ctx)
 			for range 2 {
 				old := c.leader()
+				seen.lost.Store(old)
 				way.lose(old)
 				eventually(t, leaderLoss+leaderGrace, "another controller leads", func() bool {
 					for _, r := range c.replicas {
@@ -87,6 +89,8 @@ func TestTimedSomeControllerStaysReady(t *testing.T) {
 				}
 				way.restore(old)
 				eventually(t, hangTimeout, old.name+" is ready again", old.ready)
+				seen.lost.Store(nil)
+				eventually(t, hangTimeout, old.name+" is seen to be ready", seen.ready[c.indexOf(old)].Load)
 			}
 			cancel()
 			seen.group.Wait()
