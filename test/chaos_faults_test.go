@@ -197,6 +197,7 @@ func mountSpool(t *testing.T, dir string) {
 
 func (c *chaos) fillSpool(f chaosFault) func() {
 	m := c.hosts[f.host]
+	c.spoolFull = true
 	filler, err := os.CreateTemp(m.data, "filler")
 	if err != nil {
 		c.t.Fatal(err)

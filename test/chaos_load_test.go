@@ -171,7 +171,7 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 		problem = "it ran under a second ID"
 	case len(slices.Compact(slices.Clone(starts))) != len(starts):
 		problem = "an attempt ran twice"
-	case len(starts) > 1 && !job.Spec.Requeue:
+	case len(starts) > 1 && !job.Spec.Requeue && !(l.spoolFull && job.Spec.Nodes > 1): // a launch failure on its second node
 		problem = "it ran again without --requeue"
 	case len(starts) > 1 && !l.lostItsNode(nil, want.submitted):
 		problem = "it was requeued from a healthy node"

@@ -60,6 +60,7 @@ type chaos struct {
 	random    *rand.Rand
 	clusterID string
 	grown     bool // the first controller founded the cluster and still has no peers
+	spoolFull bool // in any round so far
 
 	hosts    []*chaosHost
 	operator sync.WaitGroup // membership requests and clients in flight
@@ -230,7 +231,7 @@ func (c *chaos) recovered() error {
 	}
 	for _, node := range nodes {
 		if node.Drain && slices.ContainsFunc(c.hosts, func(h *chaosHost) bool { return h.name == node.Name && h.unsound }) {
-			_, err := c.runOnClient(ctx, "", "node", "resume", node.Name)
+			_, err := c.client.Resume(ctx, []string{node.Name})
 			return fmt.Errorf("node %s is drained (%s); resuming it: %v", node.Name, node.DrainReason, err)
 		}
 		if node.Down || node.Drain {
