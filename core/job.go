@@ -63,10 +63,13 @@ type JobSpec struct {
 // role. The controller replaces it with that user's UID, or with 65534 if the user has no account there.
 const DelegatedUID = 1<<32 - 1
 
-// Origin is how a job was submitted. The client reports it, so it is for display only.
+// Origin is how a job was submitted. The client reports it, so its texts are for display only.
 type Origin struct {
 	Command string // the batch script's absolute path, or srun's program; empty for --wrap and standard input
 	Host    string // short name of the submit host
+
+	// Attached says that the job ends with its client, which calls Attend until then. It is kept from feature level 5.
+	Attached bool
 }
 
 // From returns how the job was submitted.

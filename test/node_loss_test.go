@@ -79,12 +79,12 @@ func TestOutsideStepEndsWithItsFirstNode(t *testing.T) {
 	c.awaitFile("out", "ready", 1)
 	ctx, cancel := timeout(t, hangTimeout)
 	defer cancel()
-	srun := exec.CommandContext(ctx, "sh", "-c", "exec "+rowel+" run --jobid="+id.String()+" "+endlessTask+" > step 2>&1")
+	srun := exec.CommandContext(ctx, "sh", "-c", "exec "+rowel+" run --jobid="+id.String()+" -N1 -n1 -w n1 "+endlessTask+" > step 2>&1")
 	srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+c.addresses()[0])
 	if err := srun.Start(); err != nil {
 		t.Fatal(err)
 	}
-	c.awaitFile("step", "began", 2)
+	c.awaitFile("step", "began", 1)
 	hangAgent(t, c.agents[0])
 	if err := srun.Wait(); srun.ProcessState.ExitCode() != core.ExitUnavailable {
 		t.Fatalf("srun ended with %v", err)

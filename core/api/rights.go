@@ -54,6 +54,7 @@ var rights = map[string]right{
 
 	wireconnect.JobServicePostStepsProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.JobServiceFollowStepsProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
+	wireconnect.StepLinkServiceAttendProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.StepLinkServiceOpenProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
 
 	wireconnect.StepServiceListProcedure:   {does: "list job steps", takes: core.RoleViewer, scope: shown},

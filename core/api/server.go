@@ -94,6 +94,8 @@ type Config struct {
 	AgentPaths *reach.Agents
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
+	// Attend serves StepLinkService.Attend; nil: no job needs it.
+	Attend func(ctx context.Context, job core.JobID, beat func() error) error
 	// Shadow says how the policy does that is tried beside the one that decides.
 	Shadow func() shadow.Report
 	// History has the jobs that the state has forgotten, Archive those of a database

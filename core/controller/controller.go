@@ -231,6 +231,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Agents:         c.dispatch,
 		AgentPaths:     &c.network.agents,
 		OpenStepLinks:  c.dispatch.OpenStepLinks,
+		Attend:         c.dispatch.Attend,
 		Plugins:        c.room,
 		Members:        members{c},
 		Snapshots:      snapshots{c},

@@ -112,6 +112,7 @@ func (d *Dispatch) Run(ctx context.Context) error {
 	var group errgroup.Group
 	group.Go(func() error { newRouter(t).run(ctx); return nil })
 	group.Go(func() error { t.reports.run(ctx); return nil })
+	group.Go(func() error { t.clients.run(ctx); return nil })
 	return group.Wait()
 }
 

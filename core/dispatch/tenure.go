@@ -24,6 +24,7 @@ type tenure struct {
 	reports *reports
 	routed  *routed
 	steps   *steps
+	clients *clients
 	users   users
 	began   time.Time
 	outage  time.Time // when the previous leader was last at work; zero: unknown
@@ -66,7 +67,7 @@ func newTenure(d *Dispatch, done <-chan struct{}) *tenure {
 	if d.config.Terms != nil {
 		t.outage = d.config.Terms.PreviousTermEnd()
 	}
-	t.steps = newSteps(t)
+	t.steps, t.clients = newSteps(t), newClients(t)
 	return t
 }
 

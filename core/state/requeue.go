@@ -103,6 +103,11 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 		ID: job.ID, Spec: job.Spec, State: core.JobPending, Priority: job.Priority, Attempt: job.Attempt,
 		ArrayID: job.ArrayID, ArrayIndex: job.ArrayIndex, SubmittedAt: job.SubmittedAt, ModifyIndex: job.ModifyIndex,
 	}
+	if origin := job.Spec.From(); origin.Attached { // its client has exited
+		spec := *job.Spec
+		origin.Attached = false
+		spec.Origin, job.Spec = &origin, &spec
+	}
 	e.account.take(e.queuedOf(job))
 	e.failures = nil
 	if job.Attempt == 0 { // its dependencies may never have been met

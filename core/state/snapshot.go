@@ -31,7 +31,7 @@ const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, snapshotVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, snapshotVersion, snapshotVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.

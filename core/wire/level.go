@@ -14,7 +14,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
-const FeatureLevel = 4
+const FeatureLevel = 5
 
 //go:embed levels/1.txt
 var level1 string
@@ -25,9 +25,16 @@ var level2 string
 //go:embed levels/3.txt
 var level3 string
 
+//go:embed levels/4.txt
+var level4 string
+
 // released has the schema of each level from 1, without the newest level.
 var released = sync.OnceValue(func() []*schema {
-	return []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3)}
+	schemas := []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3), parseSchema(level4)}
+	for i, s := range schemas {
+		s.level = i + 1
+	}
+	return schemas
 })
 
 // dispensable fields only add to what a command does. A cluster with controllers that do not know
@@ -39,6 +46,8 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobSpec.command":      true,
 	"rowel.v1.JobSpec.submit_host":  true,
 	"rowel.v1.RequeueJobs.finished": true, // only running jobs can be requeued
+
+	"rowel.v1.JobSpec.attached": true, // the job outlives its client
 
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
 
@@ -103,7 +112,7 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 	case name == "rowel.v1.ReplaceSpec.spec":
 		err = known.checkSpec(value.Bytes())
 	case name == "rowel.v1.ActivatePlugin.config":
-		err = checkConfigSize(len(value.String()))
+		err = known.checkConfigSize(len(value.String()))
 	case field.IsMap(): // no map of ours holds messages
 	case field.Message() == nil && field.Enum() == nil && known.values[name] == nil:
 	case field.IsList():
@@ -117,8 +126,8 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 }
 
 // checkConfigSize refuses a plugin configuration that is too large for feature levels below 4.
-func checkConfigSize(size int) error {
-	if size > core.MaxPluginConfigBytes {
+func (s *schema) checkConfigSize(size int) error {
+	if s.level < 4 && size > core.MaxPluginConfigBytes {
 		return notKnown("plugin files over 64 KiB")
 	}
 	return nil

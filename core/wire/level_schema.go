@@ -20,6 +20,7 @@ const specRoot = "spec"
 //	spec.plugins.config.*       a specification key with free-form content
 //	spec.partitions.state=down  one allowed value of a field or key
 type schema struct {
+	level  int
 	names  map[string]bool
 	values map[string][]string // by name; a name without an entry takes any value
 }
@@ -57,7 +58,7 @@ func (s *schema) checkSpec(text []byte) error {
 func (s *schema) checkSpecValue(path string, value any) error {
 	if s.names[path+".*"] { // a plugin's configuration
 		config, _ := json.Marshal(value) // it was just decoded
-		return checkConfigSize(len(config))
+		return s.checkConfigSize(len(config))
 	}
 	switch value := value.(type) {
 	case map[string]any:

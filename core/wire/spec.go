@@ -37,6 +37,7 @@ func FromSpec(s *core.JobSpec) *JobSpec {
 		Terms:            fromTerms(s.Terms),
 		Command:          s.From().Command,
 		SubmitHost:       s.From().Host,
+		Attached:         s.From().Attached,
 	}
 }
 
@@ -89,10 +90,10 @@ func ToSpec(m *JobSpec) (*core.JobSpec, error) {
 }
 
 func toOrigin(m *JobSpec) *core.Origin {
-	if m.Command == "" && m.SubmitHost == "" {
+	if m.Command == "" && m.SubmitHost == "" && !m.Attached {
 		return nil
 	}
-	return &core.Origin{Command: m.Command, Host: m.SubmitHost}
+	return &core.Origin{Command: m.Command, Host: m.SubmitHost, Attached: m.Attached}
 }
 
 // maxWireSeconds is what a time.Duration holds.

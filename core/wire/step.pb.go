@@ -85,7 +85,7 @@ type StepMessage struct {
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`                               // of the host
-	Caller        string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                           // a random name for one `rowel run`
+	Caller        string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                           // a random name for one `rowel run`; empty with final: the client that submitted the job
 	CallerNode    string                 `protobuf:"bytes,5,opt,name=caller_node,json=callerNode,proto3" json:"caller_node,omitempty"` // node whose agent delivers to the caller; empty: the caller streams from a controller
 	ToCaller      bool                   `protobuf:"varint,6,opt,name=to_caller,json=toCaller,proto3" json:"to_caller,omitempty"`      // otherwise the message is for the host
 	Number        uint64                 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`                          // sequence number in this direction, from 1; 0: the message is not sequenced

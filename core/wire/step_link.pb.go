@@ -79,6 +79,86 @@ func (StepJobPhase) EnumDescriptor() ([]byte, []int) {
 	return file_core_wire_step_link_proto_rawDescGZIP(), []int{0}
 }
 
+type AttendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttendRequest) Reset() {
+	*x = AttendRequest{}
+	mi := &file_core_wire_step_link_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttendRequest) ProtoMessage() {}
+
+func (x *AttendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_link_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttendRequest.ProtoReflect.Descriptor instead.
+func (*AttendRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *AttendRequest) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+type AttendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttendResponse) Reset() {
+	*x = AttendResponse{}
+	mi := &file_core_wire_step_link_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttendResponse) ProtoMessage() {}
+
+func (x *AttendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_link_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttendResponse.ProtoReflect.Descriptor instead.
+func (*AttendResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{1}
+}
+
 type OpenStepLinksRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -90,7 +170,7 @@ type OpenStepLinksRequest struct {
 
 func (x *OpenStepLinksRequest) Reset() {
 	*x = OpenStepLinksRequest{}
-	mi := &file_core_wire_step_link_proto_msgTypes[0]
+	mi := &file_core_wire_step_link_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -102,7 +182,7 @@ func (x *OpenStepLinksRequest) String() string {
 func (*OpenStepLinksRequest) ProtoMessage() {}
 
 func (x *OpenStepLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[0]
+	mi := &file_core_wire_step_link_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -115,7 +195,7 @@ func (x *OpenStepLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenStepLinksRequest.ProtoReflect.Descriptor instead.
 func (*OpenStepLinksRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *OpenStepLinksRequest) GetJob() uint64 {
@@ -150,7 +230,7 @@ type OpenStepLinksResponse struct {
 
 func (x *OpenStepLinksResponse) Reset() {
 	*x = OpenStepLinksResponse{}
-	mi := &file_core_wire_step_link_proto_msgTypes[1]
+	mi := &file_core_wire_step_link_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -162,7 +242,7 @@ func (x *OpenStepLinksResponse) String() string {
 func (*OpenStepLinksResponse) ProtoMessage() {}
 
 func (x *OpenStepLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[1]
+	mi := &file_core_wire_step_link_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -175,7 +255,7 @@ func (x *OpenStepLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenStepLinksResponse.ProtoReflect.Descriptor instead.
 func (*OpenStepLinksResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *OpenStepLinksResponse) GetManagedSteps() bool {
@@ -210,7 +290,7 @@ type LostNode struct {
 
 func (x *LostNode) Reset() {
 	*x = LostNode{}
-	mi := &file_core_wire_step_link_proto_msgTypes[2]
+	mi := &file_core_wire_step_link_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -222,7 +302,7 @@ func (x *LostNode) String() string {
 func (*LostNode) ProtoMessage() {}
 
 func (x *LostNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[2]
+	mi := &file_core_wire_step_link_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -235,7 +315,7 @@ func (x *LostNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostNode.ProtoReflect.Descriptor instead.
 func (*LostNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LostNode) GetNode() string {
@@ -264,7 +344,7 @@ type StepPeer struct {
 
 func (x *StepPeer) Reset() {
 	*x = StepPeer{}
-	mi := &file_core_wire_step_link_proto_msgTypes[3]
+	mi := &file_core_wire_step_link_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +356,7 @@ func (x *StepPeer) String() string {
 func (*StepPeer) ProtoMessage() {}
 
 func (x *StepPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[3]
+	mi := &file_core_wire_step_link_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +369,7 @@ func (x *StepPeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPeer.ProtoReflect.Descriptor instead.
 func (*StepPeer) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepPeer) GetNode() string {
@@ -326,7 +406,7 @@ type StepSupport struct {
 
 func (x *StepSupport) Reset() {
 	*x = StepSupport{}
-	mi := &file_core_wire_step_link_proto_msgTypes[4]
+	mi := &file_core_wire_step_link_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +418,7 @@ func (x *StepSupport) String() string {
 func (*StepSupport) ProtoMessage() {}
 
 func (x *StepSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[4]
+	mi := &file_core_wire_step_link_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +431,7 @@ func (x *StepSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepSupport.ProtoReflect.Descriptor instead.
 func (*StepSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StepSupport) GetManagedSteps() bool {
@@ -399,7 +479,7 @@ type StepJob struct {
 
 func (x *StepJob) Reset() {
 	*x = StepJob{}
-	mi := &file_core_wire_step_link_proto_msgTypes[5]
+	mi := &file_core_wire_step_link_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +491,7 @@ func (x *StepJob) String() string {
 func (*StepJob) ProtoMessage() {}
 
 func (x *StepJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[5]
+	mi := &file_core_wire_step_link_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +504,7 @@ func (x *StepJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepJob.ProtoReflect.Descriptor instead.
 func (*StepJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepJob) GetJob() uint64 {
@@ -487,7 +567,10 @@ var File_core_wire_step_link_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_link_proto_rawDesc = "" +
 	"\n" +
-	"\x19core/wire/step_link.proto\x12\browel.v1\x1a\x15core/wire/types.proto\"T\n" +
+	"\x19core/wire/step_link.proto\x12\browel.v1\x1a\x15core/wire/types.proto\"!\n" +
+	"\rAttendRequest\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\"\x10\n" +
+	"\x0eAttendResponse\"T\n" +
 	"\x14OpenStepLinksRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
@@ -523,9 +606,10 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x16STEP_JOB_PHASE_RUNNING\x10\x01\x12\x1c\n" +
 	"\x18STEP_JOB_PHASE_SUSPENDED\x10\x02\x12\x19\n" +
 	"\x15STEP_JOB_PHASE_ENDING\x10\x03\x12\x1b\n" +
-	"\x17STEP_JOB_PHASE_FINISHED\x10\x042Z\n" +
+	"\x17STEP_JOB_PHASE_FINISHED\x10\x042\x99\x01\n" +
 	"\x0fStepLinkService\x12G\n" +
-	"\x04Open\x12\x1e.rowel.v1.OpenStepLinksRequest\x1a\x1f.rowel.v1.OpenStepLinksResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x04Open\x12\x1e.rowel.v1.OpenStepLinksRequest\x1a\x1f.rowel.v1.OpenStepLinksResponse\x12=\n" +
+	"\x06Attend\x12\x17.rowel.v1.AttendRequest\x1a\x18.rowel.v1.AttendResponse0\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_step_link_proto_rawDescOnce sync.Once
@@ -541,31 +625,35 @@ func file_core_wire_step_link_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_link_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 6)
+	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 8)
 	file_core_wire_step_link_proto_goTypes   = []any{
 		StepJobPhase(0),               // 0: rowel.v1.StepJobPhase
-		(*OpenStepLinksRequest)(nil),  // 1: rowel.v1.OpenStepLinksRequest
-		(*OpenStepLinksResponse)(nil), // 2: rowel.v1.OpenStepLinksResponse
-		(*LostNode)(nil),              // 3: rowel.v1.LostNode
-		(*StepPeer)(nil),              // 4: rowel.v1.StepPeer
-		(*StepSupport)(nil),           // 5: rowel.v1.StepSupport
-		(*StepJob)(nil),               // 6: rowel.v1.StepJob
-		(*Job)(nil),                   // 7: rowel.v1.Job
+		(*AttendRequest)(nil),         // 1: rowel.v1.AttendRequest
+		(*AttendResponse)(nil),        // 2: rowel.v1.AttendResponse
+		(*OpenStepLinksRequest)(nil),  // 3: rowel.v1.OpenStepLinksRequest
+		(*OpenStepLinksResponse)(nil), // 4: rowel.v1.OpenStepLinksResponse
+		(*LostNode)(nil),              // 5: rowel.v1.LostNode
+		(*StepPeer)(nil),              // 6: rowel.v1.StepPeer
+		(*StepSupport)(nil),           // 7: rowel.v1.StepSupport
+		(*StepJob)(nil),               // 8: rowel.v1.StepJob
+		(*Job)(nil),                   // 9: rowel.v1.Job
 	}
 )
 
 var file_core_wire_step_link_proto_depIdxs = []int32{
-	4, // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
-	3, // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode
-	6, // 2: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
+	6, // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
+	5, // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode
+	8, // 2: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
 	0, // 3: rowel.v1.StepJob.phase:type_name -> rowel.v1.StepJobPhase
-	7, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
-	4, // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
-	3, // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
-	1, // 7: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
-	2, // 8: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
-	8, // [8:9] is the sub-list for method output_type
-	7, // [7:8] is the sub-list for method input_type
+	9, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
+	6, // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
+	5, // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
+	3, // 7: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
+	1, // 8: rowel.v1.StepLinkService.Attend:input_type -> rowel.v1.AttendRequest
+	4, // 9: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
+	2, // 10: rowel.v1.StepLinkService.Attend:output_type -> rowel.v1.AttendResponse
+	9, // [9:11] is the sub-list for method output_type
+	7, // [7:9] is the sub-list for method input_type
 	7, // [7:7] is the sub-list for extension type_name
 	7, // [7:7] is the sub-list for extension extendee
 	0, // [0:7] is the sub-list for field type_name
@@ -583,7 +671,7 @@ func file_core_wire_step_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_link_proto_rawDesc), len(file_core_wire_step_link_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

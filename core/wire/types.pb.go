@@ -323,6 +323,7 @@ type JobSpec struct {
 	Terms            *Terms                 `protobuf:"bytes,26,opt,name=terms,proto3" json:"terms,omitempty"`                             // not set: none
 	Command          string                 `protobuf:"bytes,27,opt,name=command,proto3" json:"command,omitempty"`                         // path of the batch script, or the program; for display only
 	SubmitHost       string                 `protobuf:"bytes,28,opt,name=submit_host,json=submitHost,proto3" json:"submit_host,omitempty"` // as the client reports it; for display only
+	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                      // the job is cancelled unless its client calls StepLinkService.Attend; from feature level 5
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -551,6 +552,13 @@ func (x *JobSpec) GetSubmitHost() string {
 		return x.SubmitHost
 	}
 	return ""
+}
+
+func (x *JobSpec) GetAttached() bool {
+	if x != nil {
+		return x.Attached
+	}
+	return false
 }
 
 // A job's optional scheduling constraints. Fields are those of core.Terms.
@@ -2513,7 +2521,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\x83\x06\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\x9f\x06\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -2546,7 +2554,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05terms\x18\x1a \x01(\v2\x0f.rowel.v1.TermsR\x05terms\x12\x18\n" +
 	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
-	"submitHost\"\x90\t\n" +
+	"submitHost\x12\x1a\n" +
+	"\battached\x18\x1d \x01(\bR\battached\"\x90\t\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +

@@ -104,6 +104,8 @@ func (h *Host) Take(m *wire.StepMessage) {
 		answer := steplink.Reply(m)
 		answer.Undelivered = "the step host on node " + m.GetNode() + " was lost, along with its tasks"
 		h.way.Post(answer)
+	case g == nil && m.GetCaller() == "" && m.GetFinal():
+		h.endUnlessHeld()
 	case g == nil:
 	case m.GetUndelivered() != "":
 		h.miss(g, time.Now(), m.GetFinal())
@@ -137,6 +139,22 @@ func (h *Host) end(code uint32) {
 	case h.over <- code:
 	default: // it ends already
 	}
+}
+
+// endUnlessHeld ends a job whose client has disconnected from the leader before it took hold of the job here.
+func (h *Host) endUnlessHeld() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, g := range h.guests {
+		g.mu.Lock()
+		holds := g.holds
+		g.mu.Unlock()
+		if holds {
+			return
+		}
+	}
+	h.logger.Warn("allocation holder never connected, ending the job")
+	h.end(core.ExitFailure)
 }
 
 // miss notes that a transport found no caller. It is given up after a while, or at once if it has exited.

@@ -235,3 +235,20 @@ func TestWhoMayNotReachTheAgentIsTold(t *testing.T) {
 		t.Errorf("error %v, want that it may not connect", err)
 	}
 }
+
+func TestHostEndsAnAllocationThatItsClientNeverReached(t *testing.T) {
+	for _, held := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			host := NewHost(&air{}, hclog.NewNullLogger())
+			if held {
+				host.Take(&wire.StepMessage{Number: 1, Caller: "c", Body: &wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}}})
+			}
+			host.Take(&wire.StepMessage{Undelivered: "the job's client has disconnected", Final: true})
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			if ended := host.Run(ctx) == core.ExitFailure; ended == held {
+				t.Errorf("held: %v, ended: %v", held, ended)
+			}
+		})
+	}
+}

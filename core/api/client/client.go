@@ -31,6 +31,7 @@ type Client struct {
 	endpoints    []endpoint
 	current      atomic.Uint32
 	retryTimeout time.Duration
+	attending    atomic.Int32 // jobs that Attend keeps; while there are any, calls retry without a limit
 
 	fallback    *Client // see WithAgentFallback; nil: none
 	useFallback atomic.Bool
@@ -140,7 +141,8 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 			err, unreachable, answer = answer, false, nil
 		}
 		delay := backoff.Next()
-		if waited := time.Since(started) + delay; waited > c.retryTimeout || (unreachable && waited > c.retryTimeout/5) {
+		waited := time.Since(started) + delay
+		if c.attending.Load() == 0 && (waited > c.retryTimeout || (unreachable && waited > c.retryTimeout/5)) {
 			return c.finalError(err, unreachable, maybeApplied)
 		}
 		if !retry.Sleep(ctx, delay) {

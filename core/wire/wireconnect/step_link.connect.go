@@ -37,12 +37,18 @@ const (
 const (
 	// StepLinkServiceOpenProcedure is the fully-qualified name of the StepLinkService's Open RPC.
 	StepLinkServiceOpenProcedure = "/rowel.v1.StepLinkService/Open"
+	// StepLinkServiceAttendProcedure is the fully-qualified name of the StepLinkService's Attend RPC.
+	StepLinkServiceAttendProcedure = "/rowel.v1.StepLinkService/Attend"
 )
 
 // StepLinkServiceClient is a client for the rowel.v1.StepLinkService service.
 type StepLinkServiceClient interface {
 	// Open tells the owner of a running job how to reach its nodes, and has their agents admit the owner's key.
 	Open(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*connect.Response[wire.OpenStepLinksResponse], error)
+	// Attend keeps an attached job while the call lasts. It sends a message every 3 s, and ends when the job has finished,
+	// or at once if the job is not attached. After 50 s without such a call the leader cancels the job, except a running
+	// allocation whose client has reached its first node. Use HTTP/1.1, where a stopped client keeps its connection.
+	Attend(context.Context, *connect.Request[wire.AttendRequest]) (*connect.ServerStreamForClient[wire.AttendResponse], error)
 }
 
 // NewStepLinkServiceClient constructs a client for the rowel.v1.StepLinkService service. By
@@ -62,12 +68,19 @@ func NewStepLinkServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(stepLinkServiceMethods.ByName("Open")),
 			connect.WithClientOptions(opts...),
 		),
+		attend: connect.NewClient[wire.AttendRequest, wire.AttendResponse](
+			httpClient,
+			baseURL+StepLinkServiceAttendProcedure,
+			connect.WithSchema(stepLinkServiceMethods.ByName("Attend")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // stepLinkServiceClient implements StepLinkServiceClient.
 type stepLinkServiceClient struct {
-	open *connect.Client[wire.OpenStepLinksRequest, wire.OpenStepLinksResponse]
+	open   *connect.Client[wire.OpenStepLinksRequest, wire.OpenStepLinksResponse]
+	attend *connect.Client[wire.AttendRequest, wire.AttendResponse]
 }
 
 // Open calls rowel.v1.StepLinkService.Open.
@@ -75,10 +88,19 @@ func (c *stepLinkServiceClient) Open(ctx context.Context, req *connect.Request[w
 	return c.open.CallUnary(ctx, req)
 }
 
+// Attend calls rowel.v1.StepLinkService.Attend.
+func (c *stepLinkServiceClient) Attend(ctx context.Context, req *connect.Request[wire.AttendRequest]) (*connect.ServerStreamForClient[wire.AttendResponse], error) {
+	return c.attend.CallServerStream(ctx, req)
+}
+
 // StepLinkServiceHandler is an implementation of the rowel.v1.StepLinkService service.
 type StepLinkServiceHandler interface {
 	// Open tells the owner of a running job how to reach its nodes, and has their agents admit the owner's key.
 	Open(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*connect.Response[wire.OpenStepLinksResponse], error)
+	// Attend keeps an attached job while the call lasts. It sends a message every 3 s, and ends when the job has finished,
+	// or at once if the job is not attached. After 50 s without such a call the leader cancels the job, except a running
+	// allocation whose client has reached its first node. Use HTTP/1.1, where a stopped client keeps its connection.
+	Attend(context.Context, *connect.Request[wire.AttendRequest], *connect.ServerStream[wire.AttendResponse]) error
 }
 
 // NewStepLinkServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -94,10 +116,18 @@ func NewStepLinkServiceHandler(svc StepLinkServiceHandler, opts ...connect.Handl
 		connect.WithSchema(stepLinkServiceMethods.ByName("Open")),
 		connect.WithHandlerOptions(opts...),
 	)
+	stepLinkServiceAttendHandler := connect.NewServerStreamHandler(
+		StepLinkServiceAttendProcedure,
+		svc.Attend,
+		connect.WithSchema(stepLinkServiceMethods.ByName("Attend")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/rowel.v1.StepLinkService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case StepLinkServiceOpenProcedure:
 			stepLinkServiceOpenHandler.ServeHTTP(w, r)
+		case StepLinkServiceAttendProcedure:
+			stepLinkServiceAttendHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -109,4 +139,8 @@ type UnimplementedStepLinkServiceHandler struct{}
 
 func (UnimplementedStepLinkServiceHandler) Open(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*connect.Response[wire.OpenStepLinksResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.StepLinkService.Open is not implemented"))
+}
+
+func (UnimplementedStepLinkServiceHandler) Attend(context.Context, *connect.Request[wire.AttendRequest], *connect.ServerStream[wire.AttendResponse]) error {
+	return connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.StepLinkService.Attend is not implemented"))
 }

@@ -39,6 +39,9 @@ func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *At
 	command.WarnAll(a.Stderr, submitted.Notes)
 	ref := core.JobRef{ID: submitted.Jobs[0]}
 	ids <- ref.ID
+	if job.Spec.From().Attached {
+		watching.Go(func() { attend(ctx, client, ref.ID, a.Stderr) })
+	}
 	watching.Go(func() { a.reportPendingReason(ctx, client, ref) })
 
 	streamErr := client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, true, a.writeOutput)

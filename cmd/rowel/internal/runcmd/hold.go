@@ -88,11 +88,13 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (*core.Job, *step.Hold, error) {
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
+	attach(submission)
 	ref, err := submitHold(c, client, r, submission)
 	if err != nil {
 		return nil, nil, err
 	}
-	var refused error // node error of the latest attempt
+	go attend(ctx, client, ref.ID, c.App.ErrWriter) // until the hold takes over
+	var refused error                               // node error of the latest attempt
 	var hold *step.Hold
 	for tried := uint32(0); ; {
 		running, err := awaitRunning(ctx, c, client, ref, r.Immediate())

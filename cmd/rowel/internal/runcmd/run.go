@@ -147,6 +147,7 @@ func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch
 		interrupts := make(chan os.Signal, 2)
 		signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
 		defer stopLater(interrupts)
+		attach(job)
 		return Follow(c.Context, client, job, &Attachment{
 			Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
 		})

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"net/http"
 	"strings"
 	"sync"
 
@@ -30,6 +31,10 @@ type LazyConn struct {
 	Spec         func() wireconnect.SpecServiceClient
 	Access       func() wireconnect.AccessServiceClient
 	Certificates func() wireconnect.CertificateServiceClient
+
+	// UnpingedStepLinks opens an HTTP/1.1 connection for each call. Controllers send no pings on it, so it stays open
+	// while this process is stopped.
+	UnpingedStepLinks func() wireconnect.StepLinkServiceClient
 }
 
 // NewLazyConn is like [NewConn].
@@ -63,6 +68,13 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		Access:    lazily(wireconnect.NewAccessServiceClient, e, options),
 
 		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
+
+		UnpingedStepLinks: sync.OnceValue(func() wireconnect.StepLinkServiceClient {
+			transport := &http.Transport{
+				DialContext: e.dial, DialTLSContext: e.dial.withTLS(e.tls, "http/1.1"), DisableKeepAlives: true,
+			}
+			return wireconnect.NewStepLinkServiceClient(&http.Client{Transport: transport}, e.baseURL, options)
+		}),
 	}, nil
 }
 
