@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/internal/wallclock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -252,11 +253,11 @@ func (a *Agent) awaitAcknowledgements() {
 
 // keepSwept removes old output, at once and then every sweepInterval.
 func (a *Agent) keepSwept(ctx context.Context) {
-	ticker := time.NewTicker(sweepInterval)
+	clock, ticker := wallclock.New(time.Minute), time.NewTicker(sweepInterval)
 	defer ticker.Stop()
 	for {
 		held := func(key spool.Attempt) bool { return a.registry.find(key) != nil || a.outbox.holds(key) }
-		if err := a.spool.Sweep(time.Now().Add(-outputRetention), a.cfg.MaxOutput, held); err != nil {
+		if err := a.spool.Sweep(clock.Now().Add(-outputRetention), a.cfg.MaxOutput, held); err != nil {
 			a.logger.Warn("old output not removed", "error", err)
 		}
 		select {

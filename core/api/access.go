@@ -50,7 +50,7 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 		life = enrolmentLife
 	}
 	made := rpc.NewToken(pki.Fingerprint(s.config.Credentials.Root()))
-	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), time.Now().Add(life).UTC().Truncate(time.Second)
+	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
 	if _, err := s.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
 	}

@@ -91,8 +91,8 @@ func (s *Server) chainToRenew(ctx context.Context, forwarded [][]byte) ([]*x509.
 }
 
 func (s *Server) renew(ctx context.Context, leaf *x509.Certificate, reportOnly bool) (*wire.RenewCertificateResponse, error) {
-	current, now := pki.Describe(leaf), time.Now()
-	s.checkIns.note(current.Name, now)
+	current, now := pki.Describe(leaf), s.config.SigningClock.Now()
+	s.checkIns.note(current.Name, time.Now())
 	answer := &wire.RenewCertificateResponse{Authorities: s.config.Credentials.Authorities()}
 	next := checkInInterval
 	if !s.connected(s.config.View().Node(current.Name)) {

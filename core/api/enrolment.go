@@ -74,8 +74,13 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "invalid certificate signing request: %w", err)
 	}
+	now := s.config.SigningClock.Now()
+	if now.Before(s.config.Credentials.Leaf().NotBefore) { // the token would buy a certificate that may have expired
+		return nil, core.Errorf(core.Unavailable, "cannot issue certificates: the clock of controller %s is behind; correct it",
+			s.config.Name)
+	}
 	terms := pki.Terms{Holder: holder, Life: cmp.Or(s.config.Fleet.Lifetime, pki.DefaultLifetime)}
-	signed, err := authority.Issue(terms, key.PublicKey, time.Now())
+	signed, err := authority.Issue(terms, key.PublicKey, now)
 	if err != nil {
 		return nil, err
 	}

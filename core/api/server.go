@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/reach"
+	"github.com/rowelhq/rowel/core/internal/wallclock"
 	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/shadow"
@@ -96,6 +97,8 @@ type Config struct {
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Attend serves StepLinkService.Attend; nil: no job needs it.
 	Attend func(ctx context.Context, job core.JobID, beat func() error) error
+	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.
+	TokenClock, SigningClock *wallclock.Clock
 	// Shadow says how the policy does that is tried beside the one that decides.
 	Shadow func() shadow.Report
 	// History has the jobs that the state has forgotten, Archive those of a database

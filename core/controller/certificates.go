@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -8,10 +9,54 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/probe"
 )
 
 // certificateInterval is the longest time between two looks at certificates.
 const certificateInterval = 10 * time.Second
+
+// watchOwnCertificate keeps a controller with an invalid certificate unready, and tries to replace the certificate, until
+// ctx is done.
+func (c *Controller) watchOwnCertificate(ctx context.Context) error {
+	for valid := true; ; {
+		if c.credentials.Check() != nil {
+			_ = c.recoverCertificate(c.credentials.Recover) // the next check says what is invalid
+		}
+		before, err := valid, c.checkOwnCertificate()
+		if valid = err == nil; valid {
+			c.certified.Set(probe.OK)
+		} else {
+			c.certified.Set(probe.InvalidCertificate)
+		}
+		if before && !valid {
+			c.log.Named("tls").Error("this controller's certificate is invalid", "error", err)
+		}
+		if !retry.Sleep(ctx, time.Second) {
+			return nil
+		}
+	}
+}
+
+func (c *Controller) checkOwnCertificate() error {
+	return cmp.Or(c.credentials.CheckRevoked(c.credentials.Leaf()), c.credentials.Check())
+}
+
+// recoverCertificate replaces a certificate that was issued by a wrong clock.
+func (c *Controller) recoverCertificate(replace func(*pki.Authority) (string, error)) error {
+	if c.config.TLS.ManualRenewal {
+		return nil
+	}
+	var authority *pki.Authority
+	if c.authority != nil {
+		authority, _ = c.authority() // the start and the renewal report an unusable key
+	}
+	path, err := replace(authority)
+	if path != "" {
+		c.log.Named("tls").Warn("certificate replaced: it was issued while the clock had another time", "file", path)
+	}
+	return err
+}
 
 // renewOwnCertificate keeps the certificate of a controller with the CA key valid, until ctx is done.
 func (c *Controller) renewOwnCertificate(ctx context.Context) error {
@@ -45,14 +90,15 @@ func (c *Controller) renewIfDue() (time.Duration, error) {
 	if err != nil {
 		return certificateInterval, err
 	}
-	if wait := time.Until(plan.Due); wait > 0 {
+	now := c.clocks.strict.Now()
+	if wait := plan.Due.Sub(now); wait > 0 {
 		return wait, nil
 	}
 	// A controller that is cut off may have been revoked by name, which would not cover a later renewal.
-	if c.probe.Ready() != "ok" {
+	if _, ready := c.member.Ready(); !ready {
 		return time.Second, nil
 	}
-	renewed, err := authority.Renew(c.credentials.Leaf(), plan.Lifetime, time.Now())
+	renewed, err := authority.Renew(c.credentials.Leaf(), plan.Lifetime, now)
 	if err != nil {
 		return certificateInterval, err
 	}

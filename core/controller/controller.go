@@ -47,6 +47,7 @@ type Controller struct {
 	version   string
 	log       hclog.Logger
 	startedAt time.Time
+	clocks    clocks
 
 	credentials *pki.Credentials               // nil: without TLS
 	authority   func() (*pki.Authority, error) // nil: no machine can join with a token
@@ -54,6 +55,7 @@ type Controller struct {
 	listeners *Listeners
 	probe     *probe.Probe
 	checks    checks
+	certified *probe.Check // its own certificate is valid; nil: without TLS
 	turns     turns
 	timings   *timings
 	store     *state.Store
@@ -85,7 +87,7 @@ type Controller struct {
 // listens to anybody before Run. The caller closes the controller.
 func New(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*Controller, error) {
 	ctl := &Controller{Exit: os.Exit, config: c, version: version, log: logger, startedAt: time.Now(), store: state.New(), timings: newTimings()}
-	ctl.memory = memory.New()
+	ctl.memory, ctl.clocks = memory.New(), newClocks()
 	if err := ctl.open(ctx); err != nil {
 		ctl.Close()
 		return nil, err
@@ -121,6 +123,9 @@ func (c *Controller) openProbe(context.Context) error {
 			c.turns.note(to)
 		}
 	})
+	if c.credentials != nil { // first, because an invalid certificate also fails the others
+		c.certified = c.probe.Check("certificate", probe.Joining)
+	}
 	c.checks = newChecks(c.probe)
 	return nil
 }
@@ -169,6 +174,7 @@ func (c *Controller) openMember(context.Context) (err error) {
 			SnapshotSize:      int64(raft.SnapshotSize),
 			TrailingLogs:      uint64(raft.TrailingLogs),
 		},
+		Now:      c.clocks.cluster.Now,
 		Short:    c.space.low,
 		Level:    wire.FeatureLevel,
 		Encode:   machine{c.store}.encode,
@@ -215,13 +221,15 @@ func (c *Controller) openRooms(context.Context) error {
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 		AwaitPolicies: c.awaitPolicies,
-	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, time.Now, c.log.Named("scheduler"))
+	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
 		Insecure:       c.config.Insecure,
 		Credentials:    c.credentials,
 		Authority:      c.authority,
 		Fleet:          api.FleetConfig{Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch},
+		TokenClock:     c.clocks.cluster,
+		SigningClock:   c.clocks.strict,
 		IDToken:        c.idToken(),
 		MaxScriptBytes: int(c.config.Jobs.MaxScript),
 		SendsMail:      c.config.Mail.Program != "",
@@ -283,6 +291,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	if c.credentials != nil {
 		parts.AddTask("certificates", func(ctx context.Context) error { return c.credentials.Follow(ctx, c.log.Named("tls")) })
 		parts.AddTask("peers", c.peers.run)
+		parts.AddTask("validity", c.watchOwnCertificate)
 	}
 	if c.authority != nil && !c.config.TLS.ManualRenewal {
 		parts.AddTask("renewal", c.renewOwnCertificate)
@@ -291,6 +300,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	defer stop()
 	parts.AddTask("membership", func(ctx context.Context) error { return c.leaveWhenRemoved(ctx, stop) })
 	parts.AddTask("reachability", c.watchReachability)
+	parts.AddTask("clock", c.watchClock)
 	parts.AddTask("space", c.space.run)
 	parts.AddTask("memory", c.watchMemory)
 	parts.AddTask("policies", c.loadPolicies)

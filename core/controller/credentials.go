@@ -16,12 +16,17 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 		return nil
 	}
 	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: filepath.Join(c.config.DataDir, "controller-tls")}
+	if files.CAKey != "" {
+		c.authority = func() (*pki.Authority, error) { return pki.OpenAuthority(files.CA, files.CAKey) }
+	}
+	if err := c.recoverCertificate(own.Recover); err != nil {
+		c.log.Named("tls").Warn("invalid certificate cannot be replaced", "error", err)
+	}
 	if c.credentials, err = pki.Open(own, c.config.Cluster, c.config.Name, pki.Controller); err != nil {
 		return err
 	}
 	c.credentials.RefuseRevoked(func(cert core.Certificate) error { return c.store.View().CheckCertificate(cert) })
-	if files.CAKey != "" {
-		c.authority = func() (*pki.Authority, error) { return pki.OpenAuthority(files.CA, files.CAKey) }
+	if c.authority != nil {
 		_, err = c.authority()
 	}
 	return err

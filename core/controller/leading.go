@@ -15,7 +15,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		view:      c.store.View,
 		history:   c.history.Index,
 		proposer:  c.door(),
-		clock:     time.Now,
+		clock:     c.clocks.strict.Now,
 		log:       c.log.Named("forget"),
 	}
 	tasks := supervisor.NewLeaderTasks(c.log.Named("leader"))

@@ -45,6 +45,7 @@ func (c *Controller) stepConfig() *api.StepConfig {
 // to have is not dropped before.
 func (c *Controller) retention() history.Retention {
 	keep := history.Retention{MaxAge: c.config.Accounting.MaxAge, MaxSize: int64(c.config.Accounting.MaxSize)}
+	keep.Now = c.pruningTime
 	if c.archive != nil {
 		keep.Kept = func(ctx context.Context) (history.Mark, error) {
 			return c.archive.Mark(ctx, c.member.Status().ClusterID)

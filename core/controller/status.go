@@ -52,12 +52,15 @@ func (c *Controller) status() *wire.StatusResponse {
 		status.Warnings = append(status.Warnings, raft.WaitsFor)
 	}
 	if c.credentials != nil {
-		if err := c.credentials.CheckRevoked(c.credentials.Leaf()); err != nil {
+		if err := c.checkOwnCertificate(); err != nil {
 			status.Warnings = append(status.Warnings, err.Error())
 		}
 		if warning := c.credentials.Expiring(time.Now()); warning != "" {
 			status.Warnings = append(status.Warnings, warning)
 		}
+	}
+	if warning := c.clockWarning(); warning != "" {
+		status.Warnings = append(status.Warnings, warning)
 	}
 	if err := c.history.Err(); err != nil {
 		status.Warnings = append(status.Warnings, err.Error())

@@ -17,6 +17,9 @@ type Retention struct {
 	// Kept returns up to which mark records are kept elsewhere too; only those are dropped. An
 	// error says that nobody knows, and nothing is dropped. nil: nobody else keeps them.
 	Kept func(ctx context.Context) (Mark, error)
+
+	// Now is the clock of Prune; nil: the system's.
+	Now func() time.Time
 }
 
 const (
@@ -31,8 +34,11 @@ const (
 func (h *History) Prune(ctx context.Context, keep Retention) error {
 	ticker := time.NewTicker(pruneEvery)
 	defer ticker.Stop()
+	if keep.Now == nil {
+		keep.Now = time.Now
+	}
 	for {
-		dropped, err := h.PruneOnce(ctx, keep, time.Now())
+		dropped, err := h.PruneOnce(ctx, keep, keep.Now())
 		if err != nil && ctx.Err() == nil {
 			h.logger.Warn("pruning job history failed, retrying", "error", err)
 		}
@@ -89,7 +95,7 @@ func dropOldest(tx *bolt.Tx, keep Retention, kept Mark, now time.Time, excess in
 	jobs, ended := tx.Bucket(bucketJobs), tx.Bucket(bucketEnded)
 	cursor := ended.Cursor()
 	for key, _ := cursor.First(); key != nil && dropped < maxPrune; key, _ = cursor.First() {
-		aged := keep.MaxAge > 0 && bytes.Compare(key, oldest) < 0
+		aged := keep.MaxAge > 0 && now.Add(-keep.MaxAge).Unix() > 0 && bytes.Compare(key, oldest) < 0
 		if !aged && excess <= 0 {
 			return dropped, nil
 		}

@@ -32,6 +32,11 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 		case <-ticker.C:
 		}
 		reminded = c.remind(log, time.Now(), reminded)
+		if c.Check() != nil {
+			if _, err := c.Recover(nil); err == nil {
+				log.Warn("invalid certificate replaced with a stored one", "expires", c.Expiry())
+			}
+		}
 		changed, err := c.Reload()
 		switch {
 		case err != nil && (asked || err.Error() != told):

@@ -19,6 +19,7 @@ import (
 // The files in Files.State.
 const (
 	renewedFile  = "renewed.pem"
+	previousFile = "previous.pem" // the certificate that the present one replaced
 	learnedFile  = "learned-ca.pem"
 	enrolledCert = "enrolled.pem"
 	enrolledKey  = "enrolled.key"
@@ -138,14 +139,22 @@ func (c *Credentials) Install(cert []byte) (path string, err error) {
 	} else if holder != c.holder {
 		return "", core.Errorf(core.Invalid, "invalid renewed certificate: it names %s, not %s", holder, c.holder)
 	}
-	path = c.files.Cert
-	if !c.files.trusts(m.own.Leaf) || !replace(path, cert) {
-		path = c.files.state(renewedFile)
-		if err := c.files.writeState(renewedFile, cert); err != nil {
-			return "", fmt.Errorf("store the renewed certificate: %w", err)
-		}
+	c.files.keepPrevious(c.current.Load().own)
+	if path, err = c.files.store(cert, m.own.Leaf); err != nil {
+		return "", err
 	}
 	return path, c.Reread()
+}
+
+// store writes a verified certificate to the configured file if it can, and returns the path.
+func (f Files) store(cert []byte, leaf *x509.Certificate) (path string, err error) {
+	if f.trusts(leaf) && replace(f.Cert, cert) {
+		return f.Cert, nil
+	}
+	if err := f.writeState(renewedFile, cert); err != nil {
+		return "", fmt.Errorf("store the renewed certificate: %w", err)
+	}
+	return f.state(renewedFile), nil
 }
 
 // trusts reports whether the configured files would be usable with this certificate and no learned CA.

@@ -24,12 +24,16 @@ const (
 	Stopping   Word = "stopping"    // asked to stop
 	SplitBrain Word = "split-brain" // out of service: it formed a second cluster by accident
 
-	Unreachable Word = "unreachable" // it cannot forward requests, or its own API cannot be reached
+	Unreachable        Word = "unreachable"         // it cannot forward requests, or its own API cannot be reached
+	InvalidCertificate Word = "invalid-certificate" // its own is expired, not yet valid, or revoked
 )
 
 // Words returns every word, OK first.
 func Words() []Word {
-	return []Word{OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain, Unreachable}
+	return []Word{
+		OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain, Unreachable,
+		InvalidCertificate,
+	}
 }
 
 // Endpoint is one of the two questions.

@@ -67,6 +67,9 @@ func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, err
 }
 
 func (k *Keeper) open() (err error) {
+	if path, _ := k.files.Recover(nil); path != "" { // after a failure, Open says what is invalid
+		k.log.Warn("invalid certificate replaced with a stored one", "file", path)
+	}
 	// A controller certificate is accepted too, so both daemons on a machine can share one.
 	k.Credentials, err = pki.Open(k.files, k.config.Cluster, k.config.Name, pki.Agent, pki.Controller)
 	return err
