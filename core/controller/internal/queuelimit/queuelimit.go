@@ -3,6 +3,7 @@
 package queuelimit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -35,6 +36,8 @@ type Limiter struct {
 	turns    *semaphore.Weighted // one unit for each call with submissions under way
 	mu       sync.Mutex
 	reserved amount // guarded by mu; by those calls
+
+	memoryFull *amount // guarded by mu; the queue when memory ran short; nil: it is not
 }
 
 const allTurns = math.MaxInt32
@@ -94,6 +97,7 @@ func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []co
 type request struct {
 	place int
 	key   string
+	user  string
 	amount
 }
 
@@ -108,6 +112,7 @@ func requestsOf(commands []core.Command) (requests []request) {
 		}
 		r := request{place: i, key: submit.RequestKey}
 		for j := range submit.Jobs {
+			r.user = submit.Jobs[j].Spec.User
 			elements := uint32(1)
 			if array := submit.Jobs[j].Spec.Array; array != nil {
 				elements = array.Indices.Len()
@@ -143,16 +148,27 @@ func (l *Limiter) judge(requests []request) (taken amount, refusals map[int]erro
 	defer l.mu.Unlock()
 	view, queued := l.view(), amount{}
 	queued.jobs, queued.bytes = view.Queued()
+	shortage, beyond := l.memory(), map[string]amount(nil) // beyond is what each user takes of the headroom
+	if shortage == "" {
+		l.memoryFull = nil
+	} else if l.memoryFull == nil {
+		l.memoryFull = new(queued)
+	}
 	for _, r := range requests {
 		if view.Requested(r.key) {
 			continue
 		}
-		problem := l.problem(queued.plus(l.reserved).plus(taken), r.amount)
+		problem := cmp.Or(l.problem(queued.plus(l.reserved).plus(taken), r.amount), shortage)
 		switch {
 		case problem == "":
 			taken = taken.plus(r.amount)
 		case l.reserved != amount{}:
 			return amount{}, nil, false
+		case l.fitsHeadroom(view, r, queued.plus(taken), beyond[r.user]):
+			if beyond == nil {
+				beyond = map[string]amount{}
+			}
+			taken, beyond[r.user] = taken.plus(r.amount), beyond[r.user].plus(r.amount)
 		default:
 			if refusals == nil {
 				refusals = map[int]error{}
@@ -181,5 +197,5 @@ func (l *Limiter) problem(queued, more amount) string {
 		return fmt.Sprintf("jobs.max_queued_bytes is %v, the scripts and environments of unfinished jobs have %d bytes and the submission adds %d; %s",
 			most, queued.bytes, more.bytes, remedy)
 	}
-	return l.memory()
+	return ""
 }

@@ -114,3 +114,38 @@ func TestConcurrentSubmissionsFillTheLimitExactly(t *testing.T) {
 		t.Errorf("%d jobs are queued and %d calls succeeded", jobs, accepted.Load())
 	}
 }
+
+func TestOneUserCannotFillTheQueueForOthers(t *testing.T) {
+	for name, limits := range map[string]config.Jobs{
+		"max_queued is": {MaxQueued: 200}, "max_queued_bytes is": {MaxQueuedBytes: 200 * 100}, "no memory": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var memory string
+			l, n := limiter(limits, &memory), 0
+			by := func(user string) core.SubmitJobs {
+				n++
+				command := submit(t, fmt.Sprint(n), "")
+				command.Jobs[0].Spec.User = user
+				return command
+			}
+			for range 200 {
+				expect(t, l, by("ann"), "")
+			}
+			if name == "no memory" {
+				memory = name
+			}
+			expect(t, l, by("ann"), name)
+			results := l.ProposeEach(t.Context(), []core.Command{by("bob"), by("bob"), by("bob")})
+			for i, result := range results {
+				if _, refused := result.(error); refused != (i == 2) {
+					t.Errorf("submission %d of a user who may have two jobs: %v", i+1, result)
+				}
+			}
+			expect(t, l, by("bob"), name)
+			for i := range 18 {
+				expect(t, l, by(fmt.Sprint("user", i)), "")
+			}
+			expect(t, l, by("last"), name)
+		})
+	}
+}
