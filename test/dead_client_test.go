@@ -17,6 +17,7 @@ func (c *cluster) startClient(name, command string, args ...string) (*exec.Cmd, 
 	c.t.Helper()
 	cmd := exec.CommandContext(c.t.Context(), rowel, append([]string{command, "--job-name=" + name}, args...)...)
 	cmd.Dir, cmd.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // an orphaned process group with a stopped member gets SIGHUP
 	if err := cmd.Start(); err != nil {
 		c.t.Fatal(err)
 	}
@@ -78,7 +79,7 @@ func TestJobsEndWithTheirClients(t *testing.T) {
 			c.finish(id, hangTimeout)
 		}
 	}
-	time.Sleep(time.Until(stopped.Add(time.Minute)))
+	time.Sleep(time.Until(stopped.Add(65 * time.Second)))
 	if state := c.rowel("squeue", "-h", "-o%T", "-j", killed["no-shell"].String()); state != "RUNNING\n" {
 		t.Errorf("the job of --no-shell is %q", state)
 	}
