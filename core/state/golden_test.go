@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 var update = flag.Bool("update", false, "write the golden file of the newest format anew; never for one that was released")
@@ -14,7 +16,7 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // TestSnapshotsReadAsTheyWereFirstWritten restores what each version wrote. A later
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
-	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), busyWithPluginData(t)} // by version, from 1
+	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), busyWithAttachedJob(t)} // by version, from 1
 	if len(written) != snapshotVersion {
 		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshotVersion)
 	}
@@ -42,4 +44,16 @@ func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
 			}
 		})
 	}
+}
+
+func atLevel(level uint32, r *replica) *replica {
+	r.Reach(level)
+	return r
+}
+
+func busyWithAttachedJob(t *testing.T) *replica {
+	r, spec := busyWithPluginData(t), job()
+	spec.Origin = &core.Origin{Attached: true}
+	r.submit(spec)
+	return r
 }

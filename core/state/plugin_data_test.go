@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func putFeed(name, content string) core.PutFeed {
@@ -47,7 +48,7 @@ func (r *random) dataCommand(v *View) core.Command {
 
 func busyWithPluginData(t testing.TB) *replica {
 	r := busyWithPromises(t)
-	r.Reach(levelOfRetiredPayloads)
+	r.Reach(wire.FeatureLevel)
 	r.cancel(whole(r.submit(job(func(s *core.JobSpec) {
 		s.Origin, s.Terms = &core.Origin{Command: "/home/ann/job.sh", Host: "login1"}, &core.Terms{ExclusiveUser: true}
 	}))[0]))

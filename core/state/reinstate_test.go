@@ -42,6 +42,7 @@ func (r *replica) restoreState(saved []byte, foreign bool) core.Restored {
 	if t, ok := r.t.(*testing.T); ok {
 		checkInvariants(t, r.View())
 		copied := New()
+		copied.Reach(r.level) // so that both write the same format
 		if err := copied.Restore(bytes.NewReader(snapshot(t, r.Store))); err != nil {
 			t.Fatal(err)
 		}

@@ -23,15 +23,15 @@ import (
 // against nodes, what attempts used, attempts whose jobs were queued again, bills, tokens and
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
 // Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
-// and stores payloads as deltas.
-const snapshotVersion = 8
+// and stores payloads as deltas. Version 9 added jobs that end with their client.
+const snapshotVersion = 9
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
 const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, snapshotVersion, snapshotVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, snapshotVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.

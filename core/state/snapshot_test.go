@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -97,7 +98,7 @@ func busyWithAttempts(t testing.TB) *replica {
 func busyWithJobs(t testing.TB) *replica {
 	r := newReplica(t)
 	r.Reach(levelOfRetiredPayloads - 1) // as the versions that wrote the older snapshots
-	defer r.Reach(levelOfRetiredPayloads)
+	defer r.Reach(wire.FeatureLevel)
 	r.accepted(core.AnnounceMember{Member: core.Member{ServerID: "a#1", Name: "a", APIAddress: "a:6817"}})
 	r.accepted(core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 8}, Labels: map[string]string{"b": "2", "a": "1", "c": "3"}})
 	r.addNode("n2", 8, 1000)
