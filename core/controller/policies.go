@@ -145,9 +145,9 @@ func (c *Controller) loadPolicies(ctx context.Context) error {
 	return nil
 }
 
-// awaitPolicies holds the scheduler back while a policy is loading: a start by another policy could not be undone.
-func (c *Controller) awaitPolicies(ctx context.Context) bool {
-	return c.room.Await(ctx, core.PluginPolicy)
+// AwaitPolicies holds the scheduler back while a policy is loading: a start by another policy could not be undone.
+func (p policies) AwaitPolicies(ctx context.Context) bool {
+	return p.room.Await(ctx, core.PluginPolicy)
 }
 
 // limits are what every guest gets.

@@ -29,7 +29,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	var decided time.Time // end of the last cycle that was not skipped as unchanged
 	for {
 		view, replaced := s.view(), s.policies.Changed()
-		if s.config.AwaitPolicies != nil && s.config.AwaitPolicies(ctx) {
+		if s.config.Loading != nil && s.config.Loading.AwaitPolicies(ctx) {
 			continue // with a newer view
 		}
 		out, err := s.cycle(ctx, view, force || s.reasonsIn() <= 0)

@@ -58,6 +58,12 @@ type Loads interface {
 	Load(node string) (average float64, measured bool)
 }
 
+// Loading knows whether a policy is being loaded.
+type Loading interface {
+	// AwaitPolicies blocks while one is, and reports whether it did.
+	AwaitPolicies(ctx context.Context) (waited bool)
+}
+
 // Config bounds the scheduler. The zero value of a field stands for its default.
 type Config struct {
 	// MaxJobs is how many pending records a policy is shown. A longer queue shares
@@ -86,9 +92,8 @@ type Config struct {
 	// Loads supplies abi.InputLoad. Nil: no node is measured.
 	Loads Loads
 
-	// AwaitPolicies blocks while a policy is loading, and reports whether it did. Run calls it before each cycle, so that
-	// no other policy decides in that one's place. Nil: none ever is.
-	AwaitPolicies func(context.Context) (waited bool)
+	// Loading holds back each cycle while a policy loads, so that no other decides in its place. Nil: none ever does.
+	Loading Loading
 
 	// WatchStranded enables the check behind Scheduler.Strandings.
 	WatchStranded bool
