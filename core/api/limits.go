@@ -10,7 +10,7 @@ import (
 // Unauthenticated clients share their limits per machine, and the lobby limits their connections.
 var (
 	anonymousLimits     = ratelimit.Limits{Rate: 100, Requests: 64, Bytes: 1 << 20}
-	authenticatedLimits = ratelimit.Limits{Rate: 1000, Requests: 4096, Connections: 1024, Bytes: 256 << 20}
+	authenticatedLimits = ratelimit.Limits{Rate: 1000, Requests: 4096, Connections: 2048, Bytes: 256 << 20}
 )
 
 // limit counts a request against its caller's limits, and returns an Exhausted error if it exceeds one.

@@ -52,10 +52,10 @@ var rights = map[string]right{
 	wireconnect.JobServiceResumeProcedure:     {does: "resume jobs", takes: core.RoleOperator},
 	wireconnect.JobServiceSignalProcedure:     {does: "send signals to jobs", takes: core.RoleUser, scope: owned},
 
-	wireconnect.JobServicePostStepsProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
-	wireconnect.JobServiceFollowStepsProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
-	wireconnect.StepLinkServiceAttendProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
-	wireconnect.StepLinkServiceOpenProcedure:   {does: "run tasks in their own jobs", takes: core.RoleUser},
+	wireconnect.JobServicePostStepsProcedure:      {does: "run tasks in their own jobs", takes: core.RoleUser},
+	wireconnect.JobServiceFollowStepsProcedure:    {does: "run tasks in their own jobs", takes: core.RoleUser},
+	wireconnect.AttachedJobServiceAttendProcedure: {does: "run tasks in their own jobs", takes: core.RoleUser},
+	wireconnect.StepLinkServiceOpenProcedure:      {does: "run tasks in their own jobs", takes: core.RoleUser},
 
 	wireconnect.StepServiceListProcedure:   {does: "list job steps", takes: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceEndedProcedure:  {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},

@@ -95,7 +95,7 @@ type Config struct {
 	AgentPaths *reach.Agents
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
-	// Attend serves StepLinkService.Attend; nil: no job needs it.
+	// Attend serves AttachedJobService.Attend; nil: no job needs it.
 	Attend func(ctx context.Context, job core.JobID, beat func() error) error
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.
 	TokenClock, SigningClock *wallclock.Clock
@@ -193,6 +193,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
 	mux.Handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))
 	mux.Handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
+	mux.Handle(wireconnect.NewAttachedJobServiceHandler(attachedJobService{s}, options...))
 	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
 	mux.Handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))

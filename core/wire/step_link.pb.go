@@ -606,9 +606,10 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x16STEP_JOB_PHASE_RUNNING\x10\x01\x12\x1c\n" +
 	"\x18STEP_JOB_PHASE_SUSPENDED\x10\x02\x12\x19\n" +
 	"\x15STEP_JOB_PHASE_ENDING\x10\x03\x12\x1b\n" +
-	"\x17STEP_JOB_PHASE_FINISHED\x10\x042\x99\x01\n" +
+	"\x17STEP_JOB_PHASE_FINISHED\x10\x042Z\n" +
 	"\x0fStepLinkService\x12G\n" +
-	"\x04Open\x12\x1e.rowel.v1.OpenStepLinksRequest\x1a\x1f.rowel.v1.OpenStepLinksResponse\x12=\n" +
+	"\x04Open\x12\x1e.rowel.v1.OpenStepLinksRequest\x1a\x1f.rowel.v1.OpenStepLinksResponse2S\n" +
+	"\x12AttachedJobService\x12=\n" +
 	"\x06Attend\x12\x17.rowel.v1.AttendRequest\x1a\x18.rowel.v1.AttendResponse0\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
@@ -649,9 +650,9 @@ var file_core_wire_step_link_proto_depIdxs = []int32{
 	6, // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
 	5, // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
 	3, // 7: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
-	1, // 8: rowel.v1.StepLinkService.Attend:input_type -> rowel.v1.AttendRequest
+	1, // 8: rowel.v1.AttachedJobService.Attend:input_type -> rowel.v1.AttendRequest
 	4, // 9: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
-	2, // 10: rowel.v1.StepLinkService.Attend:output_type -> rowel.v1.AttendResponse
+	2, // 10: rowel.v1.AttachedJobService.Attend:output_type -> rowel.v1.AttendResponse
 	9, // [9:11] is the sub-list for method output_type
 	7, // [7:9] is the sub-list for method input_type
 	7, // [7:7] is the sub-list for extension type_name
@@ -673,7 +674,7 @@ func file_core_wire_step_link_proto_init() {
 			NumEnums:      1,
 			NumMessages:   8,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_core_wire_step_link_proto_goTypes,
 		DependencyIndexes: file_core_wire_step_link_proto_depIdxs,

@@ -323,7 +323,7 @@ type JobSpec struct {
 	Terms            *Terms                 `protobuf:"bytes,26,opt,name=terms,proto3" json:"terms,omitempty"`                             // not set: none
 	Command          string                 `protobuf:"bytes,27,opt,name=command,proto3" json:"command,omitempty"`                         // path of the batch script, or the program; for display only
 	SubmitHost       string                 `protobuf:"bytes,28,opt,name=submit_host,json=submitHost,proto3" json:"submit_host,omitempty"` // as the client reports it; for display only
-	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                      // the job is cancelled unless its client calls StepLinkService.Attend; from feature level 5
+	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                      // the job is cancelled unless its client calls AttachedJobService.Attend; from feature level 5
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }

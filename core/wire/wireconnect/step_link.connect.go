@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// StepLinkServiceName is the fully-qualified name of the StepLinkService service.
 	StepLinkServiceName = "rowel.v1.StepLinkService"
+	// AttachedJobServiceName is the fully-qualified name of the AttachedJobService service.
+	AttachedJobServiceName = "rowel.v1.AttachedJobService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -37,18 +39,15 @@ const (
 const (
 	// StepLinkServiceOpenProcedure is the fully-qualified name of the StepLinkService's Open RPC.
 	StepLinkServiceOpenProcedure = "/rowel.v1.StepLinkService/Open"
-	// StepLinkServiceAttendProcedure is the fully-qualified name of the StepLinkService's Attend RPC.
-	StepLinkServiceAttendProcedure = "/rowel.v1.StepLinkService/Attend"
+	// AttachedJobServiceAttendProcedure is the fully-qualified name of the AttachedJobService's Attend
+	// RPC.
+	AttachedJobServiceAttendProcedure = "/rowel.v1.AttachedJobService/Attend"
 )
 
 // StepLinkServiceClient is a client for the rowel.v1.StepLinkService service.
 type StepLinkServiceClient interface {
 	// Open tells the owner of a running job how to reach its nodes, and has their agents admit the owner's key.
 	Open(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*connect.Response[wire.OpenStepLinksResponse], error)
-	// Attend keeps an attached job while the call lasts. It sends a message every 3 s, and ends when the job has finished,
-	// or at once if the job is not attached. After 50 s without such a call the leader cancels the job, except a running
-	// allocation whose client has reached its first node. Use HTTP/1.1, where a stopped client keeps its connection.
-	Attend(context.Context, *connect.Request[wire.AttendRequest]) (*connect.ServerStreamForClient[wire.AttendResponse], error)
 }
 
 // NewStepLinkServiceClient constructs a client for the rowel.v1.StepLinkService service. By
@@ -68,19 +67,12 @@ func NewStepLinkServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(stepLinkServiceMethods.ByName("Open")),
 			connect.WithClientOptions(opts...),
 		),
-		attend: connect.NewClient[wire.AttendRequest, wire.AttendResponse](
-			httpClient,
-			baseURL+StepLinkServiceAttendProcedure,
-			connect.WithSchema(stepLinkServiceMethods.ByName("Attend")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
 // stepLinkServiceClient implements StepLinkServiceClient.
 type stepLinkServiceClient struct {
-	open   *connect.Client[wire.OpenStepLinksRequest, wire.OpenStepLinksResponse]
-	attend *connect.Client[wire.AttendRequest, wire.AttendResponse]
+	open *connect.Client[wire.OpenStepLinksRequest, wire.OpenStepLinksResponse]
 }
 
 // Open calls rowel.v1.StepLinkService.Open.
@@ -88,19 +80,10 @@ func (c *stepLinkServiceClient) Open(ctx context.Context, req *connect.Request[w
 	return c.open.CallUnary(ctx, req)
 }
 
-// Attend calls rowel.v1.StepLinkService.Attend.
-func (c *stepLinkServiceClient) Attend(ctx context.Context, req *connect.Request[wire.AttendRequest]) (*connect.ServerStreamForClient[wire.AttendResponse], error) {
-	return c.attend.CallServerStream(ctx, req)
-}
-
 // StepLinkServiceHandler is an implementation of the rowel.v1.StepLinkService service.
 type StepLinkServiceHandler interface {
 	// Open tells the owner of a running job how to reach its nodes, and has their agents admit the owner's key.
 	Open(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*connect.Response[wire.OpenStepLinksResponse], error)
-	// Attend keeps an attached job while the call lasts. It sends a message every 3 s, and ends when the job has finished,
-	// or at once if the job is not attached. After 50 s without such a call the leader cancels the job, except a running
-	// allocation whose client has reached its first node. Use HTTP/1.1, where a stopped client keeps its connection.
-	Attend(context.Context, *connect.Request[wire.AttendRequest], *connect.ServerStream[wire.AttendResponse]) error
 }
 
 // NewStepLinkServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -116,18 +99,10 @@ func NewStepLinkServiceHandler(svc StepLinkServiceHandler, opts ...connect.Handl
 		connect.WithSchema(stepLinkServiceMethods.ByName("Open")),
 		connect.WithHandlerOptions(opts...),
 	)
-	stepLinkServiceAttendHandler := connect.NewServerStreamHandler(
-		StepLinkServiceAttendProcedure,
-		svc.Attend,
-		connect.WithSchema(stepLinkServiceMethods.ByName("Attend")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/rowel.v1.StepLinkService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case StepLinkServiceOpenProcedure:
 			stepLinkServiceOpenHandler.ServeHTTP(w, r)
-		case StepLinkServiceAttendProcedure:
-			stepLinkServiceAttendHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -141,6 +116,78 @@ func (UnimplementedStepLinkServiceHandler) Open(context.Context, *connect.Reques
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.StepLinkService.Open is not implemented"))
 }
 
-func (UnimplementedStepLinkServiceHandler) Attend(context.Context, *connect.Request[wire.AttendRequest], *connect.ServerStream[wire.AttendResponse]) error {
-	return connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.StepLinkService.Attend is not implemented"))
+// AttachedJobServiceClient is a client for the rowel.v1.AttachedJobService service.
+type AttachedJobServiceClient interface {
+	// Attend keeps an attached job while the call lasts. It sends a message every 3 s, and ends when the job has finished,
+	// or at once if the job is not attached. After 50 s without such a call the leader cancels the job, except a running
+	// allocation whose client has reached its first node. Use HTTP/1.1, where a stopped client keeps its connection.
+	Attend(context.Context, *connect.Request[wire.AttendRequest]) (*connect.ServerStreamForClient[wire.AttendResponse], error)
+}
+
+// NewAttachedJobServiceClient constructs a client for the rowel.v1.AttachedJobService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewAttachedJobServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) AttachedJobServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	attachedJobServiceMethods := wire.File_core_wire_step_link_proto.Services().ByName("AttachedJobService").Methods()
+	return &attachedJobServiceClient{
+		attend: connect.NewClient[wire.AttendRequest, wire.AttendResponse](
+			httpClient,
+			baseURL+AttachedJobServiceAttendProcedure,
+			connect.WithSchema(attachedJobServiceMethods.ByName("Attend")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// attachedJobServiceClient implements AttachedJobServiceClient.
+type attachedJobServiceClient struct {
+	attend *connect.Client[wire.AttendRequest, wire.AttendResponse]
+}
+
+// Attend calls rowel.v1.AttachedJobService.Attend.
+func (c *attachedJobServiceClient) Attend(ctx context.Context, req *connect.Request[wire.AttendRequest]) (*connect.ServerStreamForClient[wire.AttendResponse], error) {
+	return c.attend.CallServerStream(ctx, req)
+}
+
+// AttachedJobServiceHandler is an implementation of the rowel.v1.AttachedJobService service.
+type AttachedJobServiceHandler interface {
+	// Attend keeps an attached job while the call lasts. It sends a message every 3 s, and ends when the job has finished,
+	// or at once if the job is not attached. After 50 s without such a call the leader cancels the job, except a running
+	// allocation whose client has reached its first node. Use HTTP/1.1, where a stopped client keeps its connection.
+	Attend(context.Context, *connect.Request[wire.AttendRequest], *connect.ServerStream[wire.AttendResponse]) error
+}
+
+// NewAttachedJobServiceHandler builds an HTTP handler from the service implementation. It returns
+// the path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewAttachedJobServiceHandler(svc AttachedJobServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	attachedJobServiceMethods := wire.File_core_wire_step_link_proto.Services().ByName("AttachedJobService").Methods()
+	attachedJobServiceAttendHandler := connect.NewServerStreamHandler(
+		AttachedJobServiceAttendProcedure,
+		svc.Attend,
+		connect.WithSchema(attachedJobServiceMethods.ByName("Attend")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.AttachedJobService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case AttachedJobServiceAttendProcedure:
+			attachedJobServiceAttendHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedAttachedJobServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedAttachedJobServiceHandler struct{}
+
+func (UnimplementedAttachedJobServiceHandler) Attend(context.Context, *connect.Request[wire.AttendRequest], *connect.ServerStream[wire.AttendResponse]) error {
+	return connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.AttachedJobService.Attend is not implemented"))
 }

@@ -142,7 +142,7 @@ func (c *Client) keepalive(body []byte) {
 	if len(body) <= 4 || c.echoing.Swap(true) {
 		return
 	}
-	limitUnacknowledged(c.conn, c.patience)
+	rpc.LimitUnacknowledged(c.conn, c.patience)
 	go func() { // ends with the connection
 		defer c.echoing.Store(false)
 		_, _ = c.conn.Write(encodeFrame(keepaliveFrame, body)) // Receive fails too

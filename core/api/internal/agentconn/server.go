@@ -12,8 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -61,7 +60,7 @@ func Accept(w http.ResponseWriter, r *http.Request, nodes func() int) (*Server, 
 		_ = closeNow(conn)
 		return nil, errors.New("the agent sent data before the upgrade")
 	}
-	limitUnacknowledged(conn, s.announced)
+	rpc.LimitUnacknowledged(conn, s.announced)
 	response := "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + Protocol + "\r\n\r\n"
 	_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if _, err := conn.Write(append([]byte(response), encodeKeepalive(s.announced, true)...)); err != nil {
@@ -143,29 +142,10 @@ func (s *Server) End(cause error) {
 	_ = closeNow(s.conn)
 }
 
-type wrapper interface{ NetConn() net.Conn }
-
 // closeNow closes a connection without TLS's closing alert, which can block. Frames delimit themselves.
 func closeNow(conn net.Conn) error {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
 	}
 	return conn.Close()
-}
-
-// limitUnacknowledged makes the kernel end a TCP connection whose data is unacknowledged for that long. With
-// keepalives, this detects a node that lost power or its network, and a busy process cannot cause a false alarm.
-func limitUnacknowledged(conn net.Conn, limit time.Duration) {
-	for outer, ok := conn.(wrapper); ok; outer, ok = conn.(wrapper) {
-		conn = outer.NetConn()
-	}
-	tcp, ok := conn.(*net.TCPConn)
-	if !ok {
-		return
-	}
-	if raw, err := tcp.SyscallConn(); err == nil { // without the option, missing heartbeats end the session later
-		_ = raw.Control(func(fd uintptr) {
-			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(limit.Milliseconds()))
-		})
-	}
 }

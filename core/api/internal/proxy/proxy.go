@@ -48,7 +48,7 @@ func New(config Config) *Proxy {
 	return &Proxy{
 		config:   config,
 		upstream: &upstream{config: config, current: config.Controllers[0]},
-		limits:   ratelimit.Limits{Rate: 1000, Requests: 2048, Connections: 1024, Bytes: 64 << 20},
+		limits:   ratelimit.Limits{Rate: 1000, Requests: 4096, Connections: 2048, Bytes: 64 << 20},
 	}
 }
 

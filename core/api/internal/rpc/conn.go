@@ -25,6 +25,7 @@ type Conn struct {
 	Access    wireconnect.AccessServiceClient
 
 	Certificates wireconnect.CertificateServiceClient
+	AttachedJobs wireconnect.AttachedJobServiceClient // on the shared connection, unlike LazyConn's
 }
 
 // NewConn returns a Conn that connects on first use. The address is "host:port", "unix:/path", or
@@ -51,6 +52,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 		Spec:         c.Spec(),
 		Access:       c.Access(),
 		Certificates: c.Certificates(),
+		AttachedJobs: wireconnect.NewAttachedJobServiceClient(c.client, c.baseURL, c.options()),
 	}, nil
 }
 

@@ -32,9 +32,9 @@ type LazyConn struct {
 	Access       func() wireconnect.AccessServiceClient
 	Certificates func() wireconnect.CertificateServiceClient
 
-	// UnpingedStepLinks opens an HTTP/1.1 connection for each call. Controllers send no pings on it, so it stays open
+	// AttachedJobs opens an HTTP/1.1 connection for each call. Controllers send no pings on it, so it stays open
 	// while this process is stopped.
-	UnpingedStepLinks func() wireconnect.StepLinkServiceClient
+	AttachedJobs func() wireconnect.AttachedJobServiceClient
 }
 
 // NewLazyConn is like [NewConn].
@@ -43,11 +43,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := connect.WithClientOptions(
-		connect.WithInterceptors(newCredentials(e.token)),
-		connect.WithReadMaxBytes(MaxMessageBytes),
-		connect.WithSendMaxBytes(MaxMessageBytes),
-	)
+	options := e.options()
 	// Compressing recorded cycles would take CPU time from the leader's scheduler.
 	uncompressed := connect.WithAcceptCompression("gzip", nil, nil)
 	return &LazyConn{
@@ -69,13 +65,21 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 
 		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
 
-		UnpingedStepLinks: sync.OnceValue(func() wireconnect.StepLinkServiceClient {
+		AttachedJobs: sync.OnceValue(func() wireconnect.AttachedJobServiceClient {
 			transport := &http.Transport{
 				DialContext: e.dial, DialTLSContext: e.dial.withTLS(e.tls, "http/1.1"), DisableKeepAlives: true,
 			}
-			return wireconnect.NewStepLinkServiceClient(&http.Client{Transport: transport}, e.baseURL, options)
+			return wireconnect.NewAttachedJobServiceClient(&http.Client{Transport: transport}, e.baseURL, options)
 		}),
 	}, nil
+}
+
+func (e *endpoint) options() connect.ClientOption {
+	return connect.WithClientOptions(
+		connect.WithInterceptors(newCredentials(e.token)),
+		connect.WithReadMaxBytes(MaxMessageBytes),
+		connect.WithSendMaxBytes(MaxMessageBytes),
+	)
 }
 
 func lazily[C any](
