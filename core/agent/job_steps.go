@@ -59,7 +59,7 @@ func (j *job) setLostNodes(lost []*wire.LostNode) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.steps.lost = lost; j.shim != nil && j.steps.managed {
-		_ = j.shim.SetLostNodes(j.attempt, lost) // whoever awaits the shim notices its death
+		_ = j.shim.SetLostNodes(j.attempt, lost) // the goroutine that waits for the shim notices its exit
 	}
 }
 

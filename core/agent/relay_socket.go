@@ -17,10 +17,10 @@ import (
 
 // Limits on the processes that connect to the agent's socket, which every user of the node can.
 const (
-	maxStrangers  = 256  // connections of one user that have not sent their hello
-	maxEnds       = 1024 // of one user
-	helloTimeout  = 10 * time.Second
-	maxCallerName = 128 // bytes
+	maxPendingHellos = 256  // connections of one user that have not sent their hello
+	maxEnds          = 1024 // of one user
+	helloTimeout     = 10 * time.Second
+	maxCallerName    = 128 // bytes
 )
 
 // endName names a caller, or without one the host of a job.
@@ -44,7 +44,7 @@ func newEnd(uid uint32) *end {
 // serve takes in callers and hosts until ctx is done.
 func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
 	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
-	var strangers strangers
+	var pending pendingHellos
 	var connections sync.WaitGroup
 	defer connections.Wait()
 	for {
@@ -60,18 +60,18 @@ func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
 		connections.Go(func() {
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			defer conn.Close()
-			r.converse(conn, &strangers)
+			r.converse(conn, &pending)
 		})
 	}
 }
 
-// strangers counts each user's connections that have not sent their hello.
-type strangers struct {
+// pendingHellos counts each user's connections that have not sent their hello.
+type pendingHellos struct {
 	mu    sync.Mutex
 	count map[uint32]int // guarded by mu
 }
 
-func (s *strangers) add(uid uint32, n int) (count int) {
+func (s *pendingHellos) add(uid uint32, n int) (count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count == nil {
@@ -82,9 +82,9 @@ func (s *strangers) add(uid uint32, n int) (count int) {
 }
 
 // readHello returns nil if a connection sends no valid hello in time, or its user has too many that have sent none.
-func (s *strangers) readHello(conn net.Conn, in *bufio.Reader, uid uint32) *wire.StepMessage {
+func (s *pendingHellos) readHello(conn net.Conn, in *bufio.Reader, uid uint32) *wire.StepMessage {
 	defer s.add(uid, -1)
-	if s.add(uid, 1) > maxStrangers {
+	if s.add(uid, 1) > maxPendingHellos {
 		return nil
 	}
 	_ = conn.SetReadDeadline(time.Now().Add(helloTimeout)) // a closed connection fails below
@@ -96,13 +96,13 @@ func (s *strangers) readHello(conn net.Conn, in *bufio.Reader, uid uint32) *wire
 }
 
 // converse passes on the messages from and to one process, until it disconnects.
-func (r *relay) converse(conn *net.UnixConn, strangers *strangers) {
+func (r *relay) converse(conn *net.UnixConn, pending *pendingHellos) {
 	in := bufio.NewReaderSize(conn, 16<<10)
 	uid, err := step.UserOf(conn)
 	if err != nil {
 		return
 	}
-	hello := strangers.readHello(conn, in, uid)
+	hello := pending.readHello(conn, in, uid)
 	if hello == nil {
 		return
 	}

@@ -55,7 +55,7 @@ func TestApplyThatSpinsStopsAdvancing(t *testing.T) {
 			}
 		}
 	}
-	if p.advanced(limit) || p.advanced(limit) {
+	if first, second := p.advanced(limit), p.advanced(limit); first || second {
 		t.Error("it advanced without running")
 	}
 	if spin(minRunTime); !p.advanced(limit) {
