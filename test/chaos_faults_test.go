@@ -198,6 +198,7 @@ func mountSpool(t *testing.T, dir string) {
 func (c *chaos) fillSpool(f chaosFault) func() {
 	m := c.hosts[f.host]
 	c.spoolFull = true
+	c.fillers.Add(1)
 	filler, err := os.CreateTemp(m.data, "filler")
 	if err != nil {
 		c.t.Fatal(err)
@@ -208,6 +209,7 @@ func (c *chaos) fillSpool(f chaosFault) func() {
 	_ = filler.Close()
 	return func() {
 		_ = os.Remove(filler.Name()) // a reboot may have done so
+		c.fillers.Add(-1)
 		m.outages = append(m.outages, time.Now())
 	}
 }

@@ -51,7 +51,24 @@ func (c *chaos) startLoad(seed uint64) *chaosLoad {
 		group.Go(func() { l.submitThrough(ctx, i, client, rand.New(rand.NewPCG(seed, uint64(i+1)))) })
 		group.Go(func() { l.watch(ctx, i, client) })
 	}
+	var operator sync.WaitGroup
+	operator.Go(func() { l.resumeNodes(c.t.Context()) }) // also after stop, since an agent may report late
+	c.t.Cleanup(operator.Wait)
 	return l
+}
+
+// resumeNodes is an operator who resumes the nodes that a full spool has drained, once it has room again.
+func (l *chaosLoad) resumeNodes(ctx context.Context) {
+	for waitFor(ctx, time.Second) {
+		ask, cancel := context.WithTimeout(ctx, 3*time.Second)
+		nodes, _ := l.client.Nodes(ask, false)
+		for _, node := range nodes {
+			if l.fillers.Load() == 0 && strings.Contains(node.DrainReason, "no space left on device") {
+				_, _ = l.client.Resume(ask, []string{node.Name}) // repeated if it fails
+			}
+		}
+		cancel()
+	}
 }
 
 // submitThrough submits one job after another, and retries each with its idempotency key until it is acknowledged.

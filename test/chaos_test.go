@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -63,7 +64,8 @@ type chaos struct {
 	spoolFull bool // in any round so far
 
 	hosts    []*chaosHost
-	operator sync.WaitGroup // membership requests and clients in flight
+	operator sync.WaitGroup // membership requests in flight
+	fillers  atomic.Int32   // spools that are full now
 }
 
 // chaosHost is what the faults have done to a machine.
@@ -111,7 +113,7 @@ func (m *chaosHost) exited() bool {
 }
 
 // supervise restarts daemons that exit, as a service manager would, and replaces a store that does not open, as
-// the manual says. Only deleted files justify an exit.
+// the manual says. Only deleted files or a full disk justify an exit.
 func (c *chaos) supervise() {
 	for host, m := range c.hosts {
 		if m.down > 0 || !m.exited() {
@@ -119,6 +121,10 @@ func (c *chaos) supervise() {
 		}
 		code := m.cmd.ProcessState.ExitCode()
 		c.logf("%s exited %d: %s", m.name, code, m.log.tail(1))
+		if host >= lanControllers && m.unsound && code == core.ExitCannotOpen { // a new spool on a full disk
+			c.onHost(host, m.start)
+			continue
+		}
 		if !m.damaged || (code != core.ExitCoreDied && code != core.ExitCannotOpen) {
 			c.t.Fatalf("%s had no reason to exit %d", m.name, code)
 		}
@@ -199,8 +205,7 @@ func (c *chaos) awaitRecovery() {
 	}
 }
 
-// recovered returns what is still missing. It takes back the operator's membership changes, and resumes a node whose
-// spool was full.
+// recovered returns what is still missing, and takes back the operator's membership changes.
 func (c *chaos) recovered() error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()
@@ -230,10 +235,6 @@ func (c *chaos) recovered() error {
 		return fmt.Errorf("%d nodes: %v", len(nodes), err)
 	}
 	for _, node := range nodes {
-		if node.Drain && slices.ContainsFunc(c.hosts, func(h *chaosHost) bool { return h.name == node.Name && h.unsound }) {
-			_, err := c.client.Resume(ctx, []string{node.Name})
-			return fmt.Errorf("node %s is drained (%s); resuming it: %v", node.Name, node.DrainReason, err)
-		}
 		if node.Down || node.Drain {
 			return fmt.Errorf("node %s is %s: %s%s", node.Name, node.State(), node.DownReason, node.DrainReason)
 		}
