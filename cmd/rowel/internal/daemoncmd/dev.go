@@ -20,7 +20,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
@@ -92,11 +91,6 @@ func runDev(c *cli.Context) error {
 	}
 	if len(argv) > 0 && !c.IsSet("config") {
 		loaded.Log.Level = "error" // keep logs out of the job's output
-	}
-	if c.Bool("wasm") {
-		if _, err := shipped.Module(c, plugin.DefaultPolicy); err != nil {
-			return err
-		}
 	}
 	return devCluster(c, loaded, argv)
 }
@@ -174,7 +168,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 		return node.Run(ctx)
 	})
 	if c.Bool("wasm") {
-		err = replica.AwaitDefaultPolicy(ctx)
+		err = awaitWasm(ctx, replica, c.App.ErrWriter)
 	}
 	if err == nil {
 		err = devSession(ctx, c, client, loaded, argv)
@@ -183,6 +177,23 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 	}
 	stop()
 	return errors.Join(group.Wait(), err)
+}
+
+// awaitWasm waits until the default policy runs as WebAssembly, and says so if that takes noticeable time.
+func awaitWasm(ctx context.Context, replica *controller.Controller, to io.Writer) error {
+	interruptible, stop := command.SignalContext(ctx) // Ctrl-C does not reach the compiler's process group
+	defer stop()
+	brief, cancel := context.WithTimeout(interruptible, time.Second)
+	defer cancel()
+	err := replica.AwaitDefaultPolicy(brief)
+	if errors.Is(err, context.DeadlineExceeded) {
+		fmt.Fprintf(to, "Waiting for the policy %s to compile\n", plugin.DefaultPolicy)
+		err = replica.AwaitDefaultPolicy(interruptible)
+	}
+	if interruptible.Err() != nil {
+		return command.ExitWith(128 + int(unix.SIGINT))
+	}
+	return err
 }
 
 // devSession runs argv as a job. Without argv it prints instructions and waits for ctx.
