@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"time"
+	"unsafe"
 
 	"github.com/tidwall/btree"
 )
@@ -13,10 +14,13 @@ import (
 //
 // A copy costs nothing and shares all that neither side changes afterwards. An index that
 // belongs to a view is not changed any more, so that any goroutine may read it.
-type index[K, R any] struct{ tree orderedSet[keyed[K, R]] }
+type index[K, R any] struct {
+	tree  orderedSet[keyed[K]]
+	clone func(orderedSet[keyed[K]]) orderedSet[keyed[K]]
+}
 
-// orderedSet hides the B-tree's type. Were it visible through View, the compiler would instantiate all of its
-// methods, for each index, in every package that imports this one.
+// orderedSet hides the B-tree's type. Were it visible through View, or named in a method of index, the compiler would
+// instantiate all of its methods in every package that imports this one.
 type orderedSet[T any] interface {
 	Get(key T) (T, bool)
 	Set(item T) (T, bool)
@@ -25,53 +29,48 @@ type orderedSet[T any] interface {
 	Scan(yield func(T) bool)
 	Reverse(yield func(T) bool)
 	Len() int
-	clone() orderedSet[T]
 }
 
-type bTree[T any] struct{ *btree.BTreeG[T] }
-
-func (t bTree[T]) clone() orderedSet[T] {
-	shared := *t.BTreeG // Copy writes into the tree that it is called on
-	return bTree[T]{shared.Copy()}
-}
-
-type keyed[K, R any] struct {
+// keyed omits the record's type, so that the B-tree is compiled once per key type. An interface would add 8 bytes.
+type keyed[K any] struct {
 	key    K
-	record *R
+	record unsafe.Pointer // the *R of its index
 }
 
 func newIndex[K, R any](less func(a, b K) bool) index[K, R] {
-	return index[K, R]{bTree[keyed[K, R]]{btree.NewBTreeGOptions(
-		func(a, b keyed[K, R]) bool { return less(a.key, b.key) },
-		btree.Options{NoLocks: true})}}
+	tree := btree.NewBTreeGOptions(func(a, b keyed[K]) bool { return less(a.key, b.key) }, btree.Options{NoLocks: true})
+	return index[K, R]{tree, func(tree orderedSet[keyed[K]]) orderedSet[keyed[K]] {
+		shared := *tree.(*btree.BTreeG[keyed[K]]) // Copy writes into the tree that it is called on
+		return shared.Copy()
+	}}
 }
 
 // copied returns an index to change. This one must not be changed any more: many may copy it at a time.
-func (x index[K, R]) copied() index[K, R] { return index[K, R]{x.tree.clone()} }
+func (x index[K, R]) copied() index[K, R] { return index[K, R]{x.clone(x.tree), x.clone} }
 
 // get returns the record with a key, or nil.
 func (x index[K, R]) get(key K) *R {
-	found, _ := x.tree.Get(keyed[K, R]{key: key})
-	return found.record
+	found, _ := x.tree.Get(keyed[K]{key: key})
+	return (*R)(found.record)
 }
 
 // set puts a record under a key and returns the one that it replaces, or nil.
 func (x index[K, R]) set(key K, record *R) *R {
-	before, _ := x.tree.Set(keyed[K, R]{key, record})
-	return before.record
+	before, _ := x.tree.Set(keyed[K]{key, unsafe.Pointer(record)})
+	return (*R)(before.record)
 }
 
 // remove returns the record that it takes out, or nil.
 func (x index[K, R]) remove(key K) *R {
-	before, _ := x.tree.Delete(keyed[K, R]{key: key})
-	return before.record
+	before, _ := x.tree.Delete(keyed[K]{key: key})
+	return (*R)(before.record)
 }
 
 // from yields the records whose keys are not below a key, with their keys, in order. The
 // index must not be changed meanwhile.
 func (x index[K, R]) from(key K) iter.Seq2[K, *R] {
 	return func(yield func(K, *R) bool) {
-		x.tree.Ascend(keyed[K, R]{key: key}, func(found keyed[K, R]) bool { return yield(found.key, found.record) })
+		x.tree.Ascend(keyed[K]{key: key}, func(found keyed[K]) bool { return yield(found.key, (*R)(found.record)) })
 	}
 }
 
@@ -119,7 +118,14 @@ func (a named) less(b named) bool {
 // records yields all records of an index in order.
 func records[K, R any](x index[K, R]) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
-		x.tree.Scan(func(found keyed[K, R]) bool { return yield(found.record) })
+		x.tree.Scan(func(found keyed[K]) bool { return yield((*R)(found.record)) })
+	}
+}
+
+// reversed yields all records of an index in descending order.
+func reversed[K, R any](x index[K, R]) iter.Seq[*R] {
+	return func(yield func(*R) bool) {
+		x.tree.Reverse(func(found keyed[K]) bool { return yield((*R)(found.record)) })
 	}
 }
 

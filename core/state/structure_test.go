@@ -34,6 +34,7 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		allowed["unsafe"] = name == "index.go" // it converts pointers, and never reads an address
 		for _, imported := range file.Imports {
 			if path := strings.Trim(imported.Path.Value, `"`); !allowed[path] {
 				t.Errorf("%s imports %s: is it deterministic?", name, path)

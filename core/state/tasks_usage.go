@@ -51,12 +51,14 @@ func usageWith(first core.Usage, others []core.Placement) core.Usage {
 // addToAttempt is addUsage for an attempt whose job was queued again.
 func (e *entry) addToAttempt(on core.NodeUsage) {
 	var found *attempt
-	e.tables.attempts.tree.Reverse(func(kept keyed[triple, attempt]) bool {
-		if ended := kept.record; ended.ID == on.Job && ended.Attempt == on.Attempt {
+	for ended := range reversed(e.tables.attempts) {
+		if ended.ID == on.Job && ended.Attempt == on.Attempt {
 			found = ended
 		}
-		return found == nil && kept.record.EndedAt.Add(usageKept).After(e.at)
-	})
+		if found != nil || !ended.EndedAt.Add(usageKept).After(e.at) {
+			break
+		}
+	}
 	if found == nil || placeOf(&found.Job, on.Node) <= 0 {
 		return
 	}
