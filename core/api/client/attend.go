@@ -26,7 +26,7 @@ func (c *Client) Attend(ctx context.Context, job core.JobID, outage func()) {
 	a := &attendance{client: c, request: &wire.AttendRequest{Job: uint64(job)}, outage: outage}
 	defer a.setAttending(false)
 	for {
-		err := c.call(ctx, true, a.follow)
+		err := call(ctx, c, true, a.follow)
 		if err == nil || core.KindOf(err) == core.Invalid { // Invalid: an older controller
 			return
 		}

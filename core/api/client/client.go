@@ -28,7 +28,7 @@ const maxRetryDelay = 150 * time.Millisecond
 // Client calls a cluster through any of its controllers. When the current one is unreachable or cannot serve a call,
 // it fails over to the others in turn. It is safe for concurrent use.
 type Client struct {
-	endpoints    []endpoint
+	endpoints    []opaqueEndpoint
 	current      atomic.Uint32
 	retryTimeout time.Duration
 	attending    atomic.Int32 // jobs that Attend keeps; while there are any, calls retry without a limit
@@ -40,13 +40,22 @@ type Client struct {
 // Remote reports whether any address uses TLS. Such a controller takes the owner of submitted jobs from the caller's
 // certificate or token.
 func (c *Client) Remote() bool {
-	return slices.ContainsFunc(c.endpoints, endpoint.TLS)
+	return slices.ContainsFunc(c.endpoints, opaqueEndpoint.TLS)
 }
 
 // endpoint is the connection to one controller, with its submission queue.
 type endpoint struct {
 	*rpc.LazyConn
 	batcher *batcher
+}
+
+// opaqueEndpoint is an *endpoint. No field or method of Client may name that type: the compiler would instantiate
+// Connect's generic types for every RPC again in each package that uses a Client.
+type opaqueEndpoint interface {
+	Address() string
+	TLS() bool
+	RequiresTLS(context.Context) bool
+	Close()
 }
 
 // New returns a client for the controllers at the given addresses, which it tries in order. An address is
@@ -66,7 +75,7 @@ func New(addresses []string, options ...Option) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.endpoints = append(c.endpoints, endpoint{conn, &batcher{jobs: conn.Jobs}})
+		c.endpoints = append(c.endpoints, &endpoint{conn, &batcher{jobs: conn.Jobs}})
 	}
 	if o.Fallback == "" {
 		return c, nil
@@ -92,9 +101,9 @@ func (c *Client) Close() {
 // call runs do on the current controller. It fails over to the next ones while the error says that the request was
 // not applied or, for an idempotent request, that the outcome is unknown. If no controller accepts a connection, it
 // gives up after a fifth of the retry timeout.
-func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Context, *endpoint) error) error {
+func call(ctx context.Context, c *Client, idempotent bool, do func(context.Context, *endpoint) error) error {
 	if c.useFallback.Load() {
-		return c.fallback.call(ctx, idempotent, do)
+		return call(ctx, c.fallback, idempotent, do)
 	}
 	started := time.Now()
 	backoff := retry.New(20*time.Millisecond, maxRetryDelay, retry.NoJitter)
@@ -105,7 +114,7 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 	tlsOnly := ""         // an address that closed a plaintext connection because it requires TLS
 	for attempt := 1; ; attempt++ {
 		at := c.current.Load() % uint32(len(c.endpoints))
-		err := do(ctx, &c.endpoints[at])
+		err := do(ctx, c.endpoints[at].(*endpoint))
 		if err == nil {
 			return nil
 		}
@@ -135,7 +144,7 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 			continue
 		}
 		if tlsOnly != "" && !reached {
-			return c.withoutCredential(ctx, tlsOnly, idempotent, do)
+			return withoutCredential(ctx, c, tlsOnly, idempotent, do)
 		}
 		if answer != nil { // a leader that cannot be reached is about to be replaced
 			err, unreachable, answer = answer, false, nil
@@ -152,15 +161,15 @@ func (c *Client) call(ctx context.Context, idempotent bool, do func(context.Cont
 }
 
 // withoutCredential completes a call for which the address requires TLS.
-func (c *Client) withoutCredential(
-	ctx context.Context, address string, idempotent bool, do func(context.Context, *endpoint) error,
+func withoutCredential(
+	ctx context.Context, c *Client, address string, idempotent bool, do func(context.Context, *endpoint) error,
 ) error {
 	if c.fallback == nil {
 		return core.Errorf(core.Denied, `not authenticated: %s requires TLS and a credential; run "rowel login", `+
 			`or use a login node without --address and ROWEL_ADDR`, address)
 	}
 	c.useFallback.Store(true)
-	return c.fallback.call(ctx, idempotent, do)
+	return call(ctx, c.fallback, idempotent, do)
 }
 
 // finalError returns the error of a call that ran out of retries. If any attempt had an unknown outcome, so has the

@@ -18,7 +18,7 @@ func (c *Client) Cancel(ctx context.Context, jobs core.JobSelection) (core.Contr
 		return core.Controlled{}, err
 	}
 	request := &wire.CancelRequest{Refs: wire.FromJobRefs(jobs.Refs), Filter: filter}
-	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		response, err := e.Jobs().Cancel(ctx, connect.NewRequest(request))
 		if err != nil {
 			return nil, err
@@ -35,7 +35,7 @@ func (c *Client) Hold(ctx context.Context, jobs core.JobSelection, releasable bo
 		return core.Controlled{}, err
 	}
 	request := &wire.HoldRequest{Jobs: selection, Releasable: releasable}
-	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Hold(ctx, connect.NewRequest(request)))
 	})
 }
@@ -47,7 +47,7 @@ func (c *Client) Release(ctx context.Context, jobs core.JobSelection) (core.Cont
 		return core.Controlled{}, err
 	}
 	request := &wire.ReleaseRequest{Jobs: selection}
-	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Release(ctx, connect.NewRequest(request)))
 	})
 }
@@ -60,7 +60,7 @@ func (c *Client) Requeue(ctx context.Context, jobs core.JobSelection, hold bool)
 		return core.Controlled{}, err
 	}
 	request := &wire.RequeueRequest{Jobs: selection, Hold: hold}
-	return c.control(ctx, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Requeue(ctx, connect.NewRequest(request)))
 	})
 }
@@ -72,7 +72,7 @@ func (c *Client) SuspendJobs(ctx context.Context, jobs core.JobSelection) (core.
 		return core.Controlled{}, err
 	}
 	request := &wire.SuspendJobsRequest{Jobs: selection}
-	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Suspend(ctx, connect.NewRequest(request)))
 	})
 }
@@ -84,7 +84,7 @@ func (c *Client) ResumeJobs(ctx context.Context, jobs core.JobSelection) (core.C
 		return core.Controlled{}, err
 	}
 	request := &wire.ResumeJobsRequest{Jobs: selection}
-	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Resume(ctx, connect.NewRequest(request)))
 	})
 }
@@ -96,7 +96,7 @@ func (c *Client) Signal(ctx context.Context, jobs core.JobSelection, signal int3
 		return core.Controlled{}, err
 	}
 	request := &wire.SignalJobsRequest{Jobs: selection, Signal: signal, Scope: scope}
-	return c.control(ctx, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Signal(ctx, connect.NewRequest(request)))
 	})
 }
@@ -111,15 +111,15 @@ func (c *Client) Update(ctx context.Context, jobs core.JobSelection, changes cor
 	if request.Changes, err = wire.FromJobChanges(&changes); err != nil {
 		return core.Controlled{}, err
 	}
-	return c.control(ctx, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
+	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		return message(e.Jobs().Update(ctx, connect.NewRequest(request)))
 	})
 }
 
 // control sends a request about a selection of jobs and decodes the outcome for each.
-func (c *Client) control(ctx context.Context, idempotent bool, send func(context.Context, *endpoint) (*wire.ControlResponse, error)) (core.Controlled, error) {
+func control(ctx context.Context, c *Client, idempotent bool, send func(context.Context, *endpoint) (*wire.ControlResponse, error)) (core.Controlled, error) {
 	var controlled core.Controlled
-	err := c.call(ctx, idempotent, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, idempotent, func(ctx context.Context, e *endpoint) error {
 		response, err := send(ctx, e)
 		if err != nil {
 			return err

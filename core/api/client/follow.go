@@ -18,7 +18,7 @@ func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error)
 	request := &wire.WaitRequest{Ref: wire.FromJobRef(ref), TimeoutSeconds: 30}
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		var response *connect.Response[wire.WaitResponse]
-		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
+		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
 			response, err = e.Jobs().Wait(ctx, connect.NewRequest(request))
 			return err
 		})
@@ -39,7 +39,7 @@ func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStr
 	var callbackErr error // never retried
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		progressed := false
-		err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 			stream, err := e.Jobs().Logs(ctx, connect.NewRequest(request))
 			if err != nil {
 				return err

@@ -19,7 +19,7 @@ func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 // NodesByName returns those of the named nodes that exist.
 func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*core.Node, error) {
 	var nodes []*core.Node
-	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Names: names}))
 		if err == nil {
 			nodes, err = toNodes(response.Msg.GetNodes())
@@ -50,7 +50,7 @@ func (c *Client) NodesAndCertificates(
 func (c *Client) listNodes(
 	ctx context.Context, request *wire.ListNodesRequest,
 ) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
-	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
@@ -77,7 +77,7 @@ type NodeDetail struct {
 // Node returns one node.
 func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail, error) {
 	var detail *NodeDetail
-	err := c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
 		if err != nil {
 			return err
@@ -105,7 +105,7 @@ func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail
 
 // Drain stops new jobs from starting on the named nodes. Running jobs continue.
 func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
-	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
 		return err
 	})
@@ -113,7 +113,7 @@ func (c *Client) Drain(ctx context.Context, names []string, reason string) error
 
 // Resume returns drained nodes to service. The notes are messages for the operator.
 func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
-	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
 		if err == nil {
 			notes = response.Msg.GetNotes()
@@ -126,7 +126,7 @@ func (c *Client) Resume(ctx context.Context, names []string) (notes []string, er
 // RemoveNodes deletes nodes, all or none. Without force, a node with jobs or a connected agent is a Conflict error.
 // The notes are messages for the operator.
 func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (notes []string, err error) {
-	err = c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.NodeAdmin().Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
 		notes = response.GetNotes()
 		return err

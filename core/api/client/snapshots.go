@@ -14,7 +14,7 @@ import (
 // SaveSnapshot downloads a snapshot of the cluster's state. It calls begin with the size in bytes and writes to the
 // writer that begin returns. A retry calls begin again and starts at the first byte.
 func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size int64) (io.Writer, error)) error {
-	return c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		from, err := e.Snapshots().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
@@ -65,7 +65,7 @@ type RestoreOptions struct {
 func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o RestoreOptions, progress func(int)) (core.Restored, error) {
 	var restored core.Restored
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
-	err := c.call(ctx, false, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := rpc.SnapshotUpload.Send(e.Snapshots().Restore(ctx), header, snapshot, progress)
 		if err != nil {
 			return err

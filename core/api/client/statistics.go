@@ -11,7 +11,7 @@ import (
 // Statistics returns the leader's status with its counters. A controller that is too old to have counters returns its
 // own status without them.
 func (c *Client) Statistics(ctx context.Context) (status *wire.StatusResponse, err error) {
-	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) (err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
 		status, err = message(e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{Statistics: true})))
 		return err
 	})
@@ -20,7 +20,7 @@ func (c *Client) Statistics(ctx context.Context) (status *wire.StatusResponse, e
 
 // NodeLoads returns the CPU load and free memory of the nodes that have sent the leader a heartbeat, by name.
 func (c *Client) NodeLoads(ctx context.Context) (loads map[string]*wire.NodeLoad, err error) {
-	err = c.call(ctx, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Loads: true})))
 		loads = response.GetLoads()
 		return err
