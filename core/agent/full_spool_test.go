@@ -172,8 +172,8 @@ func TestOutputThatDoesNotFitIsAnErrorAndLeavesRoomForOthers(t *testing.T) {
 		t.Errorf("got %q, error %q, want hello", got, problem)
 	}
 	makePipe(t, big.Spec.WorkDir+"/go")
-	if report := s.report(); !strings.Contains(report.Message, "no space left") {
-		t.Errorf("report %+v, want a message about the output", report)
+	if report := s.report(); report.State != core.JobFailed || report.ExitCode != 1 || !strings.Contains(report.Message, "no space left") {
+		t.Errorf("report %+v, want FAILED with 1 and a message about the output", report)
 	}
 	s.read(&wire.ReadOutput{Request: 2}, big)
 	if got, problem := s.rest(2, 0); len(got) < 1<<20 || !strings.Contains(problem, "incomplete") {

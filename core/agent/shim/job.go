@@ -160,6 +160,9 @@ func (j *job) work(acc account) core.JobReport {
 	if lostOutput != nil && report.Message == "" {
 		report.Message = fmt.Sprintf("output is incomplete on %s: %v", j.node, lostOutput)
 	}
+	if lostOutput != nil && report.State == core.JobCompleted { // the pipe hid the write error from the job
+		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
+	}
 	report.Usage, report.SystemTime = j.family.takeUsage()
 	report.Usage.MaxRSS = max(report.Usage.MaxRSS, <-held)
 	if report.State == core.JobFailed && report.Message == "" {

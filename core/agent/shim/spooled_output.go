@@ -147,8 +147,10 @@ func (s *spooler) store(data []byte) error {
 		switch {
 		case err == nil:
 			return limit
-		case !spool.IsFull(err) || closed(s.over) || time.Since(began) > fullSpoolWait:
+		case !spool.IsFull(err):
 			return err
+		case closed(s.over) || time.Since(began) > fullSpoolWait:
+			return fmt.Errorf("no space left for the output file: %w", err)
 		}
 		select {
 		case <-s.over:
@@ -157,7 +159,7 @@ func (s *spooler) store(data []byte) error {
 	}
 }
 
-// lose marks the file for its readers. Only max_output ends the job: a full spool need not be its fault.
+// lose marks the file for its readers. Only max_output ends the job early: a full spool need not be its fault.
 func (s *spooler) lose(why error) {
 	j := s.job
 	s.lost = why
