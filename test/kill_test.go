@@ -125,6 +125,9 @@ func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
 		t.Run(log, func(t *testing.T) {
 			t.Parallel()
 			c := newClusterWith(t, 1, fmt.Sprintf("  log_store = %q\n", log), "")
+			if text := c.replicas[0].log.String(); strings.Contains(text, "lose up to 1,024") != (log == config.LogStoreRaftWAL) {
+				t.Errorf("want a warning about lost entries for raft-wal only:\n%s", text)
+			}
 			c.addAgent("n1", 4)
 			marks, random := marksDir(t, c), seeded(t)
 			got := &acknowledged{names: make(map[core.JobID]string)}

@@ -61,7 +61,10 @@ func configCheck(c *cli.Context) error {
 		return command.UsageErrorf("%s: invalid --role %.80q: use controller or agent", command.Name(c), role)
 	}
 	file := c.Args().First()
-	err := checkConfig(file, role)
+	warnings, err := checkConfig(file, role)
+	for _, warning := range warnings {
+		command.Warn(c.App.ErrWriter, "warning: "+warning)
+	}
 	if c.Bool("json") {
 		if err := view.WriteJSON(c.App.Writer, toConfigCheckOutput(file, err)); err != nil {
 			return err
@@ -77,17 +80,17 @@ func configCheck(c *cli.Context) error {
 	return nil
 }
 
-func checkConfig(file, role string) error {
+func checkConfig(file, role string) (warnings []string, err error) {
 	loaded, err := config.Load(file)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case role == "controller":
-		return loaded.CheckController()
+		return loaded.ControllerWarnings(), loaded.CheckController()
 	case role == "agent":
-		return loaded.CheckAgent()
+		return nil, loaded.CheckAgent()
 	}
-	return nil
+	return loaded.ControllerWarnings(), nil
 }
 
 func toConfigCheckOutput(file string, err error) configCheckOutput {
