@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -183,25 +183,12 @@ func (b *logBuffer) tail(lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
-// usedPorts has every address that freePorts has returned, so that parallel tests share none.
-var usedPorts sync.Map
-
-// freePorts returns addresses that nothing listened on a moment ago. They are of a part of the loopback that is this process's own, so
-// that no other test takes a port while its controller is down.
+// freePorts is testenv.FreeAddresses for a test.
 func freePorts(t testing.TB, n int) []string {
 	t.Helper()
-	var addresses []string
-	pid := os.Getpid()
-	own := fmt.Sprintf("127.%d.%d.%d:0", 1+pid>>16, pid>>8&0xff, pid&0xff)
-	for len(addresses) < n {
-		l, err := net.Listen("tcp", own)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		if _, taken := usedPorts.LoadOrStore(l.Addr().String(), true); !taken {
-			addresses = append(addresses, l.Addr().String())
-		}
+	addresses, err := testenv.FreeAddresses(n)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return addresses
 }
