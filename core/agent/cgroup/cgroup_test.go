@@ -1,6 +1,7 @@
 package cgroup
 
 import (
+	"crypto/rand"
 	"errors"
 	"os"
 	"os/exec"
@@ -17,14 +18,13 @@ import (
 func hosts(t *testing.T) map[string]*Host {
 	t.Helper()
 	testenv.Root(t, "create cgroups")
-	found := map[string]*Host{}
+	found, prefix := map[string]*Host{}, "rowel-test-"+rand.Text()+"-"
 	if legacy, err := openLegacy(); err == nil {
-		found["version 1"] = &Host{legacy, "rowel-test-"}
+		found["version 1"] = &Host{legacy, prefix}
 	}
 	for _, mount := range []string{unifiedMount, unifiedMount + "/unified"} {
 		if unified, err := openUnified(mount); err == nil {
-			found["version 2"] = &Host{unified, "rowel-test-"}
-			t.Cleanup(func() { _ = os.Remove(mount + "/" + unifiedParent) }) // unless an agent uses it
+			found["version 2"] = &Host{unified, prefix} // the parent cgroup stays: another run may be about to use it
 		}
 	}
 	for _, h := range found {
