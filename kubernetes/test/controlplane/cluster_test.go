@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -119,11 +118,11 @@ func (c *cluster) startKubernetes() (err error) {
 }
 
 func (c *cluster) startController() error {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	addresses, err := testenv.FreeAddresses(1)
 	if err != nil {
 		return err
 	}
-	c.address = listener.Addr().String()
+	c.address = addresses[0]
 	config := fmt.Sprintf(`name = "rowel-0"
 cluster  = "rowel"
 data_dir = "data"
@@ -146,7 +145,7 @@ tls {
 			_, err = c.run(args...)
 		}
 	}
-	if err := errors.Join(err, listener.Close()); err != nil {
+	if err != nil {
 		return err
 	}
 	controller, err := plane.StartProcess(filepath.Join(c.dir, "controller.log"), c.command(c.binary, "controller", "--config", "config.hcl"))

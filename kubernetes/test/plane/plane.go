@@ -6,6 +6,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"net"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +17,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // Requirement describes what Start needs, for the message of a skipped test.
@@ -60,7 +64,14 @@ func Start(dir string, options Options) (_ *Plane, err error) {
 			p.Stop()
 		}
 	}()
+	addresses, err := testenv.FreeAddresses(3) // envtest's own choice can be taken before the programs listen
+	if err != nil {
+		return nil, err
+	}
+	p.server.ControlPlane.Etcd = &envtest.Etcd{URL: &url.URL{Scheme: "http", Host: addresses[0]}}
+	p.server.ControlPlane.Etcd.Configure().Set("listen-peer-urls", "http://"+addresses[1])
 	api := p.server.ControlPlane.GetAPIServer()
+	api.Address, api.Port, _ = net.SplitHostPort(addresses[2])
 	arguments := api.Configure()
 	arguments.Disable("disable-admission-plugins") // envtest turns off the ServiceAccount plugin
 	arguments.Set("enable-admission-plugins", "OwnerReferencesPermissionEnforcement")
