@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/network"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -60,6 +61,27 @@ func TestDevOnATakenPortNamesItAndTheRemedy(t *testing.T) {
 	_, stderr, code := dev(t, "--port", strconv.Itoa(port), "--", "true")
 	if code != core.ExitUnavailable || !strings.Contains(stderr, strconv.Itoa(port)) || !strings.Contains(stderr, "--port") {
 		t.Errorf("exit %d: %s", code, stderr)
+	}
+}
+
+func TestDevListensOnTheDefaultPortsAgainAfterAKill(t *testing.T) {
+	t.Parallel()
+	host, data := network.New(t, 1).Hosts[0], t.TempDir()
+	lendMachineCode(t, data)
+	for range 2 {
+		var p *process
+		if err := host.Run(func() error { p = start(t, "dev", "dev", "--data", data); return nil }); err != nil {
+			t.Fatal(err)
+		}
+		p.awaitLogged("is running")
+		for _, port := range []string{"6817", "6821", "6822", "6823"} {
+			conn, err := host.Dial(t.Context(), "tcp", "127.0.0.1:"+port)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+		}
+		p.kill()
 	}
 }
 

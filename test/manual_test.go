@@ -50,6 +50,9 @@ func TestQuickstartCanBeFollowed(t *testing.T) {
 	}
 }
 
+// besideOtherRuns changes a page's commands so that several test runs can follow it at once, also in one checkout.
+var besideOtherRuns = strings.NewReplacer("rowel dev ", "rowel dev --port 0 ", "make\n", "flock Makefile make\n")
+
 // follow does what a page says in a directory, and returns what that printed.
 func follow(t *testing.T, page, directory string, environment ...string) string {
 	t.Helper()
@@ -57,7 +60,7 @@ func follow(t *testing.T, page, directory string, environment ...string) string 
 	if err != nil {
 		t.Fatal(err)
 	}
-	typing := exec.Command("bash", "-euo", "pipefail", "-c", typed(string(text)))
+	typing := exec.Command("bash", "-euo", "pipefail", "-c", besideOtherRuns.Replace(typed(string(text))))
 	typing.Dir, typing.Env = directory, append(os.Environ(), environment...)
 	typing.Env = append(typing.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 	typing.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
