@@ -53,8 +53,7 @@ func testStepsDuringUpgrade(t *testing.T, release testenv.Version) {
 		}
 		daemon := daemons[upgraded]
 		daemon.stop()
-		daemon.binary = rowel
-		daemon.start()
+		daemon.startUpgraded()
 		eventually(t, hangTimeout, "the controller is ready", c.replicas[0].ready)
 	}
 

@@ -48,6 +48,17 @@ func TestDataOfTheFirstVersionIsTakenOver(t *testing.T) {
 	}
 }
 
+// startUpgraded starts a stopped daemon of a release with the binary under test. An agent of 0.1.0 gets the key that
+// keeps it off the machine's default socket.
+func (p *process) startUpgraded() {
+	p.t.Helper()
+	if p.args[0] == "agent" && p.binary == testenv.ReleaseBinary(p.t) {
+		edit(p.t, p.args[2], "agent {\n", "agent {\nsocket = \"none\"\n")
+	}
+	p.binary = rowel
+	p.start()
+}
+
 // TestClusterIsUpgradedWhileItWorks does what docs/upgrading.md says, starting from each release: the controllers one
 // after the other, the leader last, then the agent, whose job runs on.
 func TestClusterIsUpgradedWhileItWorks(t *testing.T) {
@@ -69,8 +80,7 @@ func testRollingUpgrade(t *testing.T, release testenv.Version) {
 		if code := p.stop(); code != 0 {
 			t.Errorf("the old version ends with %d", code)
 		}
-		p.binary = rowel
-		p.start()
+		p.startUpgraded()
 	}
 	works := func() {
 		t.Helper()

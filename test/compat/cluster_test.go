@@ -48,6 +48,7 @@ agent {
   controllers    = [%q]
   cpus           = 4
   control_groups = "off"
+  %s
 }
 `
 
@@ -57,7 +58,6 @@ func newCluster(t *testing.T, binary, logStore string) *cluster {
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	c := &cluster{t: t, dir: dir, logStore: logStore, binary: binary}
 	c.configure("1s", "")
-	writeFile(t, dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(dir, "agent"), c.address()))
 	return c
 }
 
@@ -77,6 +77,11 @@ func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 
 // start runs the daemon "controller" or "agent", and returns the function that kills it.
 func (c *cluster) start(daemon string) (kill func()) {
+	socket := `socket = "none"` // the default is one path for the whole machine
+	if c.binary == testenv.ReleaseBinary(c.t) {
+		socket = "" // 0.1.0 has neither the key nor the socket
+	}
+	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address(), socket))
 	log, err := os.CreateTemp(c.dir, daemon+"-*.log")
 	check(c.t, err)
 	defer log.Close()
