@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -23,13 +24,22 @@ func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 	}
 }
 
+var (
+	connectionOptions = regexp.MustCompile(` +--address LIST .*\n +--patience TIME .*\n`)
+	emptySection      = regexp.MustCompile(`\n(EXIT STATUS|OPTIONS)\n(\n|$)`)
+)
+
 func commandsManual(t *testing.T) string {
 	app := newApp(nil)
 	var list, help strings.Builder
+	options := connectionOptions.FindString(rowel(t, "--help", "queue").ok(t))
 	list.WriteString(`# Commands
 
 The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](cli.md) covers addresses and exit codes, and
-[json.md](json.md) the output of ` + "`--json`" + `.
+[json.md](json.md) the output of ` + "`--json`" + `. This page omits the common exit statuses 0, success, and 64, usage error.
+Commands with the status "no controller is reachable or ready" also take these options, unless they list one of them:
+
+` + "```text\n" + options + "```" + `
 
 | command | purpose |
 | --- | --- |
@@ -50,8 +60,9 @@ The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](cli.m
 		name := "rowel " + strings.Join(words, " ")
 		fmt.Fprintf(&list, "| [%s](#%s) | %s |\n", strings.TrimPrefix(name, "rowel "), strings.ReplaceAll(name, " ", "-"), c.Usage)
 		fmt.Fprintf(&help, "\n## %s\n\n```text\n", name)
-		help.WriteString(rowel(t, append([]string{"--help"}, words...)...).ok(t))
-		help.WriteString("```\n")
+		text := rowel(t, append([]string{"--help"}, words...)...).ok(t)
+		text = strings.NewReplacer(options, "", "  0    success\n", "", "  64   usage error\n", "").Replace(text)
+		help.WriteString(emptySection.ReplaceAllString(text, "$2") + "```\n")
 	}
 	for _, c := range app.Commands {
 		add([]*cli.Command{c})
