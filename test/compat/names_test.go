@@ -49,6 +49,11 @@ func loadInventory(t *testing.T, tree, version string) inventory {
 		filepath.Join(root, "test/compat/testdata/inventory.go"), parser))
 	load, _ := inventories.LoadOrStore(version, sync.OnceValues(func() (v inventory, err error) {
 		binary := filepath.Join(root, "bin", "test", "inventory-"+version)
+		unlock, err := testenv.Lock(binary)
+		if err != nil {
+			return v, err
+		}
+		defer unlock()
 		build := exec.Command("go", "build", "-C", tree, "-buildvcs=false", "-ldflags=-s", "-overlay", overlay, "-o", binary, "./cmd/rowel")
 		if _, err := output(build); err != nil {
 			return v, err
