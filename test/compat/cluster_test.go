@@ -136,7 +136,8 @@ func (c *cluster) await(pattern string, args ...string) {
 // submit queues a shell line and returns the job's ID.
 func (c *cluster) submit(line string, options ...string) string {
 	c.t.Helper()
-	return strings.TrimSpace(c.rowel(append([]string{"submit", "--parsable", "--wrap", line}, options...)...))
+	args := []string{"submit", "--parsable", "--patience=55s", "--wrap", line} // an admission rule may still be compiling
+	return strings.TrimSpace(c.rowel(append(args, options...)...))
 }
 
 // activateReleased builds a shipped plugin from the release's source and SDK, then installs and activates it.
