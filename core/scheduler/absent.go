@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -49,19 +50,21 @@ func (a *absentNodes) hiddenNodes() map[string]bool {
 }
 
 // deferStarts returns the starts whose nodes are all connected, and asks for a cycle at the end of the grace.
-func (a *absentNodes) deferStarts(p *picture, starts []core.Start, now time.Time) []core.Start {
+func (a *absentNodes) deferStarts(q *eligible.Queue, starts []core.Start, now time.Time) []core.Start {
 	needsAbsent := func(start core.Start) bool {
-		return slices.ContainsFunc(start.Nodes, func(name string) bool { return !a.agents.Connected(p.nodes[p.rows[name]]) })
+		return slices.ContainsFunc(start.Nodes, func(name string) bool {
+			return !a.agents.Connected(q.Nodes.List[q.Nodes.Rows[name]])
+		})
 	}
 	if a.agents != nil && slices.ContainsFunc(starts, needsAbsent) {
-		a.noteAll(p.nodes, now)
+		a.noteAll(q.Nodes.List, now)
 		starts = slices.DeleteFunc(slices.Clone(starts), func(start core.Start) bool {
 			return slices.ContainsFunc(start.Nodes, func(name string) bool { return !a.since[name].IsZero() })
 		})
 	}
 	for _, since := range a.since {
 		if end := since.Add(reconnectGrace); end.After(now) {
-			p.wake(end)
+			q.WakeAt(end)
 		}
 	}
 	return starts
@@ -77,10 +80,4 @@ func (a *absentNodes) noteAll(nodes []*core.Node, now time.Time) {
 			a.since[node.Name] = now
 		}
 	}
-}
-
-// asDown returns a hidden node as policies and pending reasons see it.
-func asDown(node core.Node) *core.Node {
-	node.Down, node.DownReason = true, "its agent is not connected"
-	return &node
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -23,12 +24,16 @@ func BenchmarkDraw(b *testing.B) {
 	} {
 		b.Run(fmt.Sprintf("nodes=%d/pending=%d/weighed=%v", size.nodes, size.pending, size.weights.Age > 0), func(b *testing.B) {
 			views := benchViews(b, size.nodes, size.running, size.pending, size.weights)
-			var p picture
-			p.draw(views[1], 1, time.UnixMilli(0), 10_000)
+			var p pipeline
+			build := func(view *state.View) {
+				p.selectJobs(eligible.Scope{Source: view, Now: time.UnixMilli(0)}, 10_000)
+				p.input.Build(&p.window, 1)
+			}
+			build(views[1])
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				p.draw(views[i%2], 1, time.UnixMilli(0), 10_000)
-				p.fingerprint()
+				build(views[i%2])
+				p.input.Fingerprint()
 			}
 		})
 	}

@@ -1,15 +1,16 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/plugindata"
+	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // Cycle runs one whole cycle on the newest view and returns when its plan is applied.
@@ -20,148 +21,123 @@ func (s *Scheduler) Cycle(ctx context.Context) (Outcome, error) {
 	return s.cycle(ctx, s.view(), true)
 }
 
-// answer has a policy decide about what it is shown of a view. It returns the fingerprint of
-// the picture as well.
-func (s *Scheduler) answer(ctx context.Context, view *state.View, of scene, policy Policy, force bool) (Outcome, uint64, error) {
-	now := s.clock()
-	at := latest(now, view)
-	// Numbers grow in one leadership, and past those of earlier ones, as indexes do.
-	s.number = max(s.number+1, view.Index())
-	s.picture = s.pictureOf(policy)
-	if w := &s.picture.window; force || now.Sub(w.turned).Abs() >= s.config.SafetyInterval {
-		w.turn, w.turned = w.turn+1, now
+// cycle runs one policy after another, so each sees the starts of the earlier ones.
+func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (total Outcome, _ error) {
+	assignments, release := s.assign(view)
+	defer release()
+	if s.reserved.byPolicy == nil {
+		s.reserved.byPolicy, s.reserved.all = map[Policy][]core.ExpectedStart{}, s.reserved.stored.Load(view, s.clock())
 	}
-	s.picture.hidden = s.absent.hiddenNodes()
-	s.declareInputs(s.picture, policy)
-	s.picture.recall(s.promisedBy(policy))
-	s.picture.draw(of, s.number, at, s.config.MaxJobs)
-	s.picture.readData(view, policy)
-	out := Outcome{
-		Cycle: s.number, Nodes: len(s.picture.nodes), Jobs: len(s.picture.jobs), Running: s.picture.Running.Len(),
-	}
-	mark := s.picture.fingerprint()
-	last, asked := s.settled[policy]
-	out.Unchanged = !force && asked && mark == last
-	out.Durations.Picture = s.clock().Sub(now)
-
-	var decided decision
-	var failed error
-	if !out.Unchanged && len(s.picture.jobs)+s.picture.inputs.finished.unseen > 0 {
-		decided, failed = s.decide(ctx, policy, &out)
-		if failed == nil && s.disappointed() {
-			s.number++
-			s.picture.promises.firm = true
-			s.picture.draw(of, s.number, at, s.config.MaxJobs)
-			s.picture.readData(view, policy)
-			mark = s.picture.fingerprint()
-			decided, failed = s.decide(ctx, policy, &out)
+	force = s.absent.refresh(view, s.clock()) || force
+	due := s.throttle.Due(s.clock(), force)
+	fingerprints := make(map[Policy]uint64, len(assignments))
+	for i, a := range assignments {
+		out, fingerprint, err := s.schedule(ctx, view, a, force)
+		if fingerprints[a.policy] = fingerprint; i == 0 {
+			total = out
+		} else {
+			total.add(out)
 		}
-		if failed == nil && !out.FellBack { // who stands in for a policy promises nothing in its name
-			s.told[policy] = s.ledger.expected
+		if err != nil || ctx.Err() != nil {
+			return total, err
 		}
+		view = s.view()
 	}
-	used := s.picture.gate.taken
-	if len(decided.starts) > 0 {
-		used = s.ledger.taken
-	}
-	if s.picture.backlogWaits(used) {
-		s.picture.wake(now.Add(backlogInterval))
-	}
-	decided.starts = s.absent.deferStarts(s.picture, decided.starts, now)
-	if ctx.Err() == nil {
-		changes := plugindata.Changes(view, pluginName(policy), decided.writes)
-		failed = errors.Join(failed, s.apply(ctx, decided, changes, s.reasonsDue(force), &out))
-	}
-	if failed == nil && out.Policy != "" && !out.FellBack {
-		s.picture.inputs.finished.unseen = 0
-	}
-	s.record(out, failed)
-	return out, mark, failed
+	s.fingerprints = fingerprints
+	maps.DeleteFunc(s.pipelines, func(policy Policy, _ *pipeline) bool {
+		_, active := fingerprints[policy]
+		return !active
+	})
+	s.reserved.keepOnly(assignments)
+	s.publishStrandings()
+	return total, s.storeReservations(ctx, view, due, &total)
 }
 
-// latest returns now, or the time of the state if this controller's clock is behind an earlier leader's.
-func latest(now time.Time, view *state.View) time.Time {
-	if now.Before(view.Time()) {
-		return view.Time()
+// assignment is a policy with the partitions that it schedules.
+type assignment struct {
+	policy     Policy
+	partitions []string // nil: all
+}
+
+// assign returns the active policies, ordered by their partitions' highest tier, and a function that releases them.
+func (s *Scheduler) assign(view *state.View) (assignments []assignment, release func()) {
+	var releases []func()
+	partitions := slices.Clone(view.Rules().Spec().Partitions)
+	slices.SortStableFunc(partitions, func(a, b core.Partition) int { return cmp.Compare(b.Tier, a.Tier) })
+	for _, partition := range partitions {
+		policy, done := s.policies.Take(partition.Name)
+		releases = append(releases, done)
+		at := slices.IndexFunc(assignments, func(a assignment) bool { return a.policy == policy })
+		if at < 0 {
+			at, assignments = len(assignments), append(assignments, assignment{policy: policy})
+		}
+		assignments[at].partitions = append(assignments[at].partitions, partition.Name)
 	}
-	return now
-}
-
-func (s *Scheduler) pictureOf(policy Policy) *picture {
-	if s.pictures[policy] == nil {
-		s.pictures[policy] = &picture{}
+	if len(assignments) == 1 {
+		assignments[0].partitions = nil
 	}
-	return s.pictures[policy]
-}
-
-// decision is what of a policy's plan may be done.
-type decision struct {
-	starts   []core.Start
-	preempts []core.Preempt
-	writes   []abi.Entry // to the policy's state
-}
-
-// decide asks the policy, or else the fallback, and returns what may start. Why the
-// others wait is in the picture.
-func (s *Scheduler) decide(ctx context.Context, policy Policy, out *Outcome) (decision, error) {
-	began := s.clock()
-	defer func() { out.Durations.Policy = s.clock().Sub(began) }()
-	if !policy.Open() {
-		decided, err := s.ask(ctx, policy, out)
-		if err == nil || ctx.Err() != nil {
-			return decided, err
+	return assignments, func() {
+		for _, done := range releases {
+			done()
 		}
 	}
-	out.FellBack = true
-	decided, err := s.ask(ctx, s.fallback, out)
-	if err != nil {
-		return decision{}, fmt.Errorf("no policy could place jobs: fallback policy %s: %w", s.fallback.Name(), err)
-	}
-	decided.writes = nil // the state is not the fallback's
-	return decided, nil
 }
 
-// kinded is an error of a policy that says of which kind it is.
-type kinded interface {
-	error
-	FaultKind() string
+func (a assignment) scope(view *state.View, now time.Time, hidden map[string]bool) eligible.Scope {
+	if now.Before(view.Time()) { // this controller's clock is behind an earlier leader's
+		now = view.Time()
+	}
+	return eligible.Scope{Source: view, Now: now, Partitions: a.partitions, Hidden: hidden}
 }
 
-// ask calls one policy and checks its whole plan. Its fault ends here, in the log and
-// in the outcome, and is returned so that the caller asks another.
-func (s *Scheduler) ask(ctx context.Context, policy Policy, out *Outcome) (decision, error) {
-	plan, err := policy.Cycle(ctx, &s.picture.Picture)
-	if ctx.Err() != nil {
-		return decision{}, ctx.Err()
+func (s *Scheduler) pipelineOf(policy Policy) *pipeline {
+	if s.pipelines[policy] == nil {
+		s.pipelines[policy] = &pipeline{}
 	}
-	fault := Fault{Policy: policy.Name(), Time: s.clock()}
-	if known := kinded(nil); errors.As(err, &known) {
-		fault.Kind = known.FaultKind()
+	return s.pipelines[policy]
+}
+
+// reservations are the backfill reservations of the last plans.
+type reservations struct {
+	byPolicy map[Policy][]core.ExpectedStart // nil until a new leader has loaded the stored ones
+	all      []core.ExpectedStart
+	stored   commit.Reservations
+}
+
+// of returns a policy's own reservations, or all of them for its first cycle.
+func (r *reservations) of(policy Policy) []core.ExpectedStart {
+	if own, known := r.byPolicy[policy]; known {
+		return own
 	}
-	if err == nil {
-		s.ledger.open(s.picture)
-		wrong := s.ledger.admit(plan)
-		if wrong == nil {
-			out.Policy = policy.Name()
-			s.ledger.deferOvertakers(plan)
-			s.ledger.packOwnedNodes()
-			if s.config.WatchStranded {
-				s.picture.findStranded(plan, policy.Name())
-			}
-			if !s.config.SkipReasons {
-				s.ledger.waits(plan, policy.Name())
-			}
-			s.ledger.stretch(s.ledger.starts)
-			decided := s.ledger.decision
-			decided.writes = plan.State
-			return decided, nil
+	return r.all
+}
+
+func (r *reservations) keepOnly(assignments []assignment) {
+	old := r.byPolicy
+	r.byPolicy, r.all = make(map[Policy][]core.ExpectedStart, len(assignments)), nil
+	for _, a := range assignments {
+		r.byPolicy[a.policy], r.all = old[a.policy], append(r.all, old[a.policy]...)
+	}
+}
+
+// storeReservations commits the reservations and then publishes them, so that users see none that a failover would lose.
+func (s *Scheduler) storeReservations(ctx context.Context, view *state.View, due bool, out *Outcome) error {
+	if !due {
+		s.throttle.Deferred = s.throttle.Deferred || !slices.EqualFunc(s.reserved.all, s.Expected(), sameStart)
+		return nil
+	}
+	if changes := s.reserved.stored.Changes(view, s.reserved.all); len(changes) > 0 {
+		s.throttle.Written = s.clock()
+		if err := s.commit(ctx, core.Plan{Promises: changes}, out); err != nil {
+			return err
 		}
-		fault.Kind, err = wrong.kind, wrong.cause
-		policy.Strike(wrong.kind, wrong.cause)
 	}
-	fault.Text = err.Error()
-	out.Fault = &fault
-	s.log.Warn("policy failed, its plan for this cycle is discarded",
-		"plugin", fault.Policy, "cycle", out.Cycle, "kind", fault.Kind, "error", err)
-	return decision{}, err
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.expected = s.reserved.all
+	return nil
+}
+
+func sameStart(a, b core.ExpectedStart) bool {
+	return a.Job == b.Job && a.At.Equal(b.At) && a.Partition == b.Partition && slices.Equal(a.Nodes, b.Nodes)
 }

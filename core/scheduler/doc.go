@@ -1,11 +1,11 @@
-// Package scheduler decides which pending jobs start on which nodes. It builds the scheduling input from the
-// newest state, calls a policy, validates each proposal, and proposes the resulting plan to the replicated
-// state, which validates it again.
+// Package scheduler decides which pending jobs start on which nodes. A cycle has six stages, each an internal package:
 //
-// The policy orders jobs and chooses nodes. The scheduler evaluates static constraints and passes the
-// eligible nodes as node sets. A job that no node can satisfy gets its pending reason here, and never reaches
-// a policy. If a policy fails or returns an invalid plan, the whole plan is discarded, and the fallback
-// policy gets the same input in the same cycle.
+//  1. eligible finds the jobs that only busy resources keep from starting, and the nodes that each may use.
+//  2. window selects those that the policy sees.
+//  3. input builds the scheduling input.
+//  4. call calls the policy, which orders jobs and chooses nodes, or else the fallback policy.
+//  5. validate checks the plan, and discards all of it for one invalid proposal.
+//  6. commit proposes the plan to the replicated state, which validates it again.
 //
 // The loop runs only on the leader and is level-triggered: work left undone by a leader change or a timeout
 // shows up in the next view.

@@ -17,12 +17,11 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	s.active.Lock()
 	defer s.active.Unlock()
 	force := true // a new leader does not know what was decided last
-	s.resumed = false
-	defer func() { // who does not lead any more keeps no old records
-		clear(s.pictures)
+	s.reserved.byPolicy = nil
+	defer func() { // a follower must not keep old job records alive
+		clear(s.pipelines)
 		s.publishStrandings()
 		clear(s.absent.since)
-		s.picture, s.ledger = nil, ledger{}
 	}()
 	failures := retries{backoff: retry.New(s.config.RetryInterval, s.config.RetryMost, retry.QuarterJitter)}
 	var pace pace
@@ -32,7 +31,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		if s.config.Loading != nil && s.config.Loading.AwaitPolicies(ctx) {
 			continue // with a newer view
 		}
-		out, err := s.cycle(ctx, view, force || s.reasonsIn() <= 0)
+		out, err := s.cycle(ctx, view, force || s.throttle.Remaining(s.clock()) <= 0)
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -52,7 +51,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		if least, most := pace.rest(s.clock(), took, out.Started); most > 0 && !s.rest(ctx, view, least, most) {
 			return nil
 		}
-		if force, err = s.idle(ctx, view.Changed(), replaced, s.patience(out.Jobs > 0 || s.timed, decided)); err != nil {
+		if force, err = s.idle(ctx, view.Changed(), replaced, s.idleTimeout(out.Jobs > 0, decided)); err != nil {
 			return nil
 		}
 	}
@@ -89,26 +88,29 @@ func allocated(view *state.View) (n uint64) {
 	return n
 }
 
-// patience returns how long to wait for news before a cycle is forced: because time alone
-// may have made room for one of the jobs that wait, or because reasons that were held back,
-// or a job's time, are due. Entries that change nothing for a policy, such as commit probes, do not postpone it.
-func (s *Scheduler) patience(waiting bool, decided time.Time) time.Duration {
-	patience := s.reasonsIn()
-	if waiting || s.owed {
-		patience = min(patience, s.config.SafetyInterval-time.Since(decided))
+// idleTimeout returns how long to wait for a change before a cycle is forced: because time alone may have made room for
+// a pending job, or because deferred reasons or a job's begin time are due. Entries that change nothing for a policy,
+// such as commit probes, do not postpone it.
+func (s *Scheduler) idleTimeout(waiting bool, decided time.Time) time.Duration {
+	timeout := s.throttle.Remaining(s.clock())
+	for _, p := range s.pipelines {
+		waiting = waiting || p.queue.Timed
+		if !p.queue.Next.IsZero() {
+			timeout = min(timeout, max(p.queue.Next.Sub(s.clock()), time.Millisecond))
+		}
 	}
-	if !s.next.IsZero() {
-		patience = min(patience, max(s.next.Sub(s.clock()), time.Millisecond))
+	if waiting || s.throttle.Deferred {
+		timeout = min(timeout, s.config.SafetyInterval-time.Since(decided))
 	}
-	return patience
+	return timeout
 }
 
-// idle waits for the next view, for another policy, or until patience is out and the next
+// idle waits for the next view, for another policy, or until the timeout, after which the next
 // cycle is to be forced. An error means that ctx is done.
-func (s *Scheduler) idle(ctx context.Context, changed, replaced <-chan struct{}, patience time.Duration) (force bool, _ error) {
+func (s *Scheduler) idle(ctx context.Context, changed, replaced <-chan struct{}, timeout time.Duration) (force bool, _ error) {
 	var due <-chan time.Time
-	if patience < math.MaxInt64 {
-		timer := time.NewTimer(patience)
+	if timeout < math.MaxInt64 {
+		timer := time.NewTimer(timeout)
 		defer timer.Stop()
 		due = timer.C
 	}

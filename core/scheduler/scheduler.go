@@ -8,6 +8,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/call"
+	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
+	"github.com/rowelhq/rowel/core/scheduler/internal/validate"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -35,6 +38,15 @@ type Policy interface {
 	// not to be called.
 	Open() bool
 }
+
+// InputReader is a Policy that reads optional inputs. Other policies get none.
+type InputReader interface {
+	// Inputs returns the inputs to build for the next call, such as abi.InputLabels.
+	Inputs() []string
+}
+
+// StrikeKinds returns the kinds of invalid proposal.
+func StrikeKinds() []string { return validate.Kinds() }
 
 // Policies says which policy decides. It may be another one in the next cycle.
 type Policies interface {
@@ -127,36 +139,27 @@ func (c Config) withDefaults() Config {
 // Scheduler runs scheduling cycles. Run and Cycle are for one goroutine at a time;
 // Stats may be called from any.
 type Scheduler struct {
-	config   Config
-	view     func() *state.View
-	proposer Proposer
-	policies Policies
-	fallback Policy
-	clock    func() time.Time
-	log      hclog.Logger
-	absent   absentNodes
+	config    Config
+	view      func() *state.View
+	policies  Policies
+	clock     func() time.Time
+	log       hclog.Logger
+	absent    absentNodes
+	caller    call.Caller
+	committer commit.Committer
 
-	active sync.Mutex // held throughout Run, and by Standby while it fills the pictures
+	active sync.Mutex // held throughout Run, and by Standby while it fills the caches
 
 	// Only the goroutine in Run or Cycle, or the holder of active.
-	picture  *picture            // that was drawn last
-	pictures map[Policy]*picture // what was found of a picture's jobs makes the next one cheap
-	ledger   ledger
-	number   uint64                          // of the last cycle
-	settled  map[Policy]uint64               // fingerprints of the pictures that were decided about last, or were to be
-	told     map[Policy][]core.ExpectedStart // by its last plan
-	last     []core.ExpectedStart            // by all of them, or by those of an earlier leader
-	resumed  bool                            // last has what the state knows of those
-	sent     []core.Promise                  // that were last written
-	written  time.Time                       // when reasons and promises were last written
-	owed     bool                            // some have been held back since
-	timed    bool                            // time alone may let a job start that waits
-	next     time.Time                       // when it will certainly let one start, or end; zero: none
+	pipelines    map[Policy]*pipeline
+	fingerprints map[Policy]uint64 // of the inputs of the last complete cycle
+	number       uint64            // of the last cycle
+	reserved     reservations
+	throttle     commit.Throttle
 
-	mu    sync.Mutex
-	stats Stats // guarded by mu
-
-	expected   []core.ExpectedStart // by the last plans; guarded by mu, and replaced whole
+	mu         sync.Mutex
+	stats      Stats                // guarded by mu
+	expected   []core.ExpectedStart // guarded by mu, and replaced whole
 	strandings []Stranding          // guarded by mu
 }
 
@@ -167,16 +170,17 @@ func New(
 	config Config, view func() *state.View, proposer Proposer, policies Policies, fallback Policy,
 	clock func() time.Time, log hclog.Logger,
 ) *Scheduler {
+	config = config.withDefaults()
 	return &Scheduler{
-		config:   config.withDefaults(),
-		view:     view,
-		proposer: proposer,
-		policies: policies,
-		fallback: fallback,
-		clock:    clock,
-		log:      log,
-		absent:   absentNodes{agents: config.Agents},
-		told:     map[Policy][]core.ExpectedStart{},
-		pictures: map[Policy]*picture{},
+		config:    config,
+		view:      view,
+		policies:  policies,
+		clock:     clock,
+		log:       log,
+		absent:    absentNodes{agents: config.Agents},
+		caller:    call.Caller{Fallback: fallback, Clock: clock, Log: log},
+		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log},
+		pipelines: map[Policy]*pipeline{},
+		throttle:  commit.Throttle{Interval: config.ReasonInterval, Disabled: config.SkipReasons},
 	}
 }

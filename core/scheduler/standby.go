@@ -26,16 +26,15 @@ func (s *Scheduler) Standby(ctx context.Context) error {
 
 func (s *Scheduler) warm(view *state.View) {
 	if view.Counts().Of(core.JobPending) <= uint64(s.config.MaxJobs) {
-		clear(s.pictures)
+		clear(s.pipelines)
 		return
 	}
-	desks, done := s.takeDesks(view)
-	defer done()
-	pictures := make(map[Policy]*picture, len(desks))
-	for _, d := range desks {
-		p := s.pictureOf(d.policy)
-		p.survey(sceneOf(view, d, desks), latest(s.clock(), view), s.config.MaxJobs)
-		pictures[d.policy] = p
+	assignments, release := s.assign(view)
+	defer release()
+	pipelines := make(map[Policy]*pipeline, len(assignments))
+	for _, a := range assignments {
+		pipelines[a.policy] = s.pipelineOf(a.policy)
+		pipelines[a.policy].selectJobs(a.scope(view, s.clock(), nil), s.config.MaxJobs)
 	}
-	s.pictures = pictures
+	s.pipelines = pipelines
 }

@@ -41,31 +41,25 @@ type strandedJobs struct {
 	checked time.Time
 }
 
-func (s *strandedJobs) has(row int) bool {
-	_, found := slices.BinarySearch(s.rows, uint32(row))
-	return found
-}
-
-// findStranded checks an admitted plan.
-func (p *picture) findStranded(plan *abi.Plan, policy string) {
-	s := &p.stranded
-	if s.Jobs == 0 && p.now.Sub(s.checked).Abs() < strandedInterval {
+// update checks a valid plan.
+func (s *strandedJobs) update(input *abi.Picture, plan *abi.Plan, policy string, now time.Time) {
+	if s.Jobs == 0 && now.Sub(s.checked).Abs() < strandedInterval {
 		return
 	}
 	if s.Jobs == 0 {
-		s.Since = p.now
+		s.Since = now
 	}
-	s.rows, s.checked, s.Policy = plancheck.Stranded(&p.Picture, plan), p.now, policy
+	s.rows, s.checked, s.Policy = plancheck.Stranded(input, plan), now, policy
 	if s.Jobs = len(s.rows); s.Jobs > 0 {
-		s.First = p.jobs[s.rows[0]].id
+		s.First = core.JobID(input.Jobs.ID[s.rows[0]])
 	}
 }
 
 // publishStrandings updates the result of Strandings from the policies in use.
 func (s *Scheduler) publishStrandings() {
 	var all []Stranding
-	for _, p := range s.pictures {
-		if len(p.jobs) == 0 {
+	for _, p := range s.pipelines {
+		if len(p.window.Jobs) == 0 {
 			p.stranded = strandedJobs{checked: p.stranded.checked}
 		}
 		if p.stranded.Jobs > 0 {

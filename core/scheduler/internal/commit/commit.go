@@ -1,0 +1,93 @@
+// Package commit is the last stage of a scheduling cycle. It proposes a plan to the replicated state in log entries of
+// bounded size, stores backfill reservations for the next leader, and limits how often pending reasons are written.
+package commit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// The bounds on one log entry, so that no plan holds up other commands.
+const (
+	maxWeight       = 4096 // a reason or an expiry weighs 1, a start 1 plus its nodes
+	maxPreempts     = 64   // each examines all jobs on its nodes
+	maxReservations = 256  // each names its nodes
+)
+
+// Proposer is scheduler.Proposer.
+type Proposer interface {
+	Propose(ctx context.Context, command core.Command) (core.Result, error)
+}
+
+// Committer proposes plans.
+type Committer struct {
+	Proposer Proposer
+	Timeout  time.Duration // for one entry
+	Log      hclog.Logger
+}
+
+// Counts is the effect of the entries that were applied.
+type Counts struct{ Started, Preempted, Refused, Waits int }
+
+// Commit proposes a plan's parts in order. It stops at the first entry that was not, or perhaps not, applied.
+func (c Committer) Commit(ctx context.Context, plan core.Plan) (counts Counts, _ error) {
+	for _, part := range split(plan) {
+		part.Policy, part.Cycle = plan.Policy, plan.Cycle
+		if err := c.propose(ctx, part, &counts); err != nil {
+			return counts, err
+		}
+	}
+	return counts, nil
+}
+
+// split cuts a plan into log entries. Starts precede reasons, and the policy's state goes with the first starts.
+func split(plan core.Plan) (parts []core.Plan) {
+	for some := range slices.Chunk(plan.Expired, maxWeight) {
+		parts = append(parts, core.Plan{Expired: some})
+	}
+	for starts, waits, changes := plan.Starts, plan.Waits, plan.State; len(starts)+len(waits)+len(changes) > 0; {
+		weight, n, m := 0, 0, 0
+		for ; n < len(starts) && (n == 0 || weight+1+len(starts[n].Nodes) <= maxWeight); n++ {
+			weight += 1 + len(starts[n].Nodes)
+		}
+		if n == len(starts) {
+			m = min(len(waits), max(maxWeight-weight, 0))
+		}
+		parts = append(parts, core.Plan{Starts: starts[:n], Waits: waits[:m], State: changes})
+		starts, waits, changes = starts[n:], waits[m:], nil
+	}
+	for some := range slices.Chunk(plan.Preempts, maxPreempts) {
+		parts = append(parts, core.Plan{Preempts: some})
+	}
+	for some := range slices.Chunk(plan.Promises, maxReservations) {
+		parts = append(parts, core.Plan{Promises: some})
+	}
+	return parts
+}
+
+func (c Committer) propose(ctx context.Context, plan core.Plan, counts *Counts) error {
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	result, err := c.Proposer.Propose(ctx, core.ApplyPlan{Plan: plan})
+	if err != nil {
+		return fmt.Errorf("propose plan: %w", err)
+	}
+	planned, ok := result.(core.Planned)
+	if !ok {
+		return core.Errorf(core.Internal, "unexpected result %T for a plan", result)
+	}
+	counts.Started += len(planned.Started)
+	counts.Preempted += len(planned.Preempted)
+	counts.Refused += len(planned.Refused)
+	counts.Waits += len(plan.Waits)
+	for _, why := range planned.Refused {
+		c.Log.Debug("job start refused because the state has changed", "cycle", plan.Cycle, "error", why)
+	}
+	return nil
+}

@@ -1,0 +1,148 @@
+package eligible
+
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
+)
+
+// Assessor decides on which nodes and how often a request may start. Apply would refuse any other start.
+type Assessor struct {
+	Scope
+	Nodes  inventory.Table
+	Match  match.Matcher
+	Limits Limits
+
+	// Timed reports that the passage of time alone may let an assessed job start.
+	Timed bool
+
+	volatile  bool // set while assessing: the result depends on the time or on running jobs
+	variants  variants
+	available map[availableKey]int64
+}
+
+// begin starts a cycle. If the nodes were rebuilt, the caller must reset the caches.
+func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
+	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
+		!scope.Now.Before(a.Now)
+	a.Scope, a.Timed, a.available = scope, false, map[availableKey]int64{}
+	a.Limits.update(scope.Source)
+	a.Match.NextCycle()
+	a.variants.nextCycle()
+	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, !sameRules)
+}
+
+func (a *Assessor) resetCaches() {
+	a.Match.Reset(&a.Nodes, a.Limits.Rules)
+	a.Limits.classes = cluster.Classes{Unbounded: true}
+}
+
+// assessVariant assesses one variant of a submitted request. A Count of 0 comes with a reason or a reached limit.
+func (a *Assessor) assessVariant(submitted, variant *core.JobSpec) (Request, cluster.Verdict) {
+	region, reason := a.region(variant)
+	if refused(reason) {
+		return Request{}, reason
+	}
+	shape := a.shape(variant, region)
+	if !shape.Possible() {
+		return Request{}, a.Match.WhyImpossible(shape)
+	}
+	return a.applyLimits(submitted, variant, shape)
+}
+
+func refused(reason cluster.Verdict) bool { return reason != cluster.Verdict{} }
+
+// region returns where the rules let a job run, or why it may not start at all.
+func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {
+	class := a.Limits.class(spec)
+	if reason := class.Standing(spec, spec.Nodes); refused(reason) {
+		return 0, reason
+	}
+	ground, reason := a.Limits.Rules.Ground(spec, a.Now)
+	a.volatile = a.volatile || a.Limits.Rules.Reserves()
+	a.Timed = a.Timed || ground != (cluster.Ground{}) || reason.Reason == core.ReasonReservation
+	return a.Match.Region(class.Partition, ground, spec.On()), reason
+}
+
+// shape decides a job's node count: the fewest that can hold it, or with --spread-job as many as have room now.
+func (a *Assessor) shape(spec *core.JobSpec, region uint32) match.Shape {
+	a.volatile = a.volatile || a.Match.DependsOnLoad(spec, region)
+	shape := a.Match.Narrowest(spec, region)
+	if !spec.On().Spread || !shape.Possible() {
+		return shape
+	}
+	nodes := uint32(0)
+	for row := range a.Match.Sets.Nodes(shape.Set).All() {
+		if a.Nodes.AvailableAt(row, shape.Need, match.NeedsIdleNodes(spec)) == 0 {
+			nodes++
+		}
+	}
+	for nodes = min(nodes, a.Match.MaxNodes(spec)); nodes > shape.Nodes; nodes-- {
+		if !refused(a.Limits.class(spec).Standing(spec, nodes)) {
+			return a.Match.OnCount(spec, region, nodes)
+		}
+	}
+	return shape
+}
+
+// applyLimits checks the limits that depend on where a job runs: on its node count, its nodes and its partition.
+func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Shape) (r Request, reason cluster.Verdict) {
+	class := a.Limits.class(variant)
+	if shape.Nodes != variant.Nodes {
+		reason = class.Standing(variant, shape.Nodes)
+	}
+	if !refused(reason) && class.DependsOnNodes(variant) {
+		shape, reason = a.nodesWithinLimits(class, variant, shape)
+	}
+	if refused(reason) {
+		return Request{}, reason
+	}
+	if r = a.newRequest(variant, shape); variant.Partition != submitted.Partition {
+		r.Count, reason = class.RoomFrom(a.Limits.class(submitted), r.Count, a.currentUsage)
+	}
+	if refused(reason) {
+		return Request{}, reason
+	}
+	return r, reason
+}
+
+// nodesWithinLimits removes from a shape the nodes on which the job would exceed a limit.
+func (a *Assessor) nodesWithinLimits(class *cluster.Class, spec *core.JobSpec, s match.Shape) (match.Shape, cluster.Verdict) {
+	nodes := make([]*core.Node, 0, s.Size)
+	for row := range a.Match.Sets.Nodes(s.Set).All() {
+		nodes = append(nodes, a.Nodes.List[row])
+	}
+	kept, reason := class.WithinLimits(spec, s.Nodes, nodes, a.currentUsage)
+	if !refused(reason) && len(kept) < len(nodes) {
+		rows := make([]int, len(kept))
+		for i, node := range kept {
+			rows[i] = int(a.Nodes.Rows[node.Name])
+		}
+		s.Set, s.Size = a.Match.Sets.AddRows(rows), uint32(len(rows))
+	}
+	return s, reason
+}
+
+func (a *Assessor) currentUsage(count *cluster.Count) uint64 {
+	a.volatile = true
+	return a.Source.Used(count)
+}
+
+func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
+	r := Request{
+		Shape: shape, Spec: spec, Whole: match.NeedsIdleNodes(spec), Tier: a.Match.Tier(shape.Region),
+		TimeLimit: Seconds(spec.LimitAt(a.Now)),
+	}
+	if r.Whole {
+		r.Need.CPUs = max(shape.Need.CPUs, a.Match.Sets.MinCPUs(shape.Set))
+	}
+	if !spec.Exclusive {
+		r.spareCPUs = r.Need.CPUs - shape.Need.CPUs
+	}
+	r.Takes = a.Limits.takesOf(&r)
+	r.Count, r.reached = a.Limits.room(r.Takes)
+	return r
+}

@@ -1,0 +1,97 @@
+package eligible
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// retryInterval is how long a job stays with its reservation after other nodes did not help it.
+const retryInterval = 5 * time.Second
+
+// Backfill holds the backfill reservations of a policy's last plan.
+//
+// A policy sees only one variant of a job. So that it can honour a reservation, the job keeps the reserved nodes, unless
+// others would have room earlier. Then those are offered. If the job does not gain by them, the cycle is repeated with
+// the reserved nodes.
+type Backfill struct {
+	Starts []core.ExpectedStart // in the plan's order
+
+	byJob  map[core.JobID]*core.ExpectedStart
+	failed map[core.JobID]time.Time // when other nodes last did not help
+	firm   bool                     // no job is offered other nodes
+}
+
+// Load sets the reservations for the next cycle.
+func (b *Backfill) Load(starts []core.ExpectedStart) {
+	b.Starts, b.firm, b.byJob = starts, false, make(map[core.JobID]*core.ExpectedStart, len(starts))
+	for i := range starts {
+		if first := &starts[i]; b.byJob[first.Job] == nil && !first.At.IsZero() { // of an array only the first
+			b.byJob[first.Job] = first
+		}
+	}
+	maps.DeleteFunc(b.failed, func(id core.JobID, _ time.Time) bool { return b.byJob[id] == nil })
+}
+
+// Of returns a job's reservation, which is an element of Starts, or nil.
+func (b *Backfill) Of(id core.JobID) *core.ExpectedStart { return b.byJob[id] }
+
+// Revert records that other nodes did not help a job. Until the next Load, all jobs keep their reserved nodes.
+func (b *Backfill) Revert(id core.JobID, now time.Time) {
+	if b.failed == nil {
+		b.failed = map[core.JobID]time.Time{}
+	}
+	b.failed[id], b.firm = now, true
+}
+
+// honour moves a candidate to its reserved nodes, or notes that it forgoes them.
+func (b *Backfill) honour(a *Assessor, c *Candidate, variants []*core.JobSpec) {
+	reserved := b.byJob[c.ID]
+	if len(variants) == 1 && !a.Match.DependsOnLoad(c.Spec, c.Region) || a.covers(c, reserved) {
+		return
+	}
+	request, possible := a.onReservedNodes(c.Job.Spec, variants, reserved)
+	if !possible {
+		return
+	}
+	failed, tried := b.failed[c.ID]
+	if !b.firm && (!tried || a.Now.Sub(failed) >= retryInterval) && a.availableAt(&c.Request) < reserved.At.UnixMilli() {
+		c.Forgoes = reserved
+		return
+	}
+	c.Request = request
+}
+
+// covers reports whether a policy can honour a reservation with the candidate as it is.
+func (a *Assessor) covers(c *Candidate, reserved *core.ExpectedStart) bool {
+	outside := func(name string) bool {
+		row, known := a.Nodes.Rows[name]
+		return !known || !a.Match.Sets.Nodes(c.Set).Has(int(row))
+	}
+	return c.OtherPartition() == reserved.Partition && int(c.Nodes) == len(reserved.Nodes) &&
+		!slices.ContainsFunc(reserved.Nodes, outside)
+}
+
+// onReservedNodes returns a request for exactly the reserved nodes, if the job can still run on them.
+func (a *Assessor) onReservedNodes(
+	submitted *core.JobSpec, variants []*core.JobSpec, reserved *core.ExpectedStart,
+) (r Request, possible bool) {
+	partition, count := cmp.Or(reserved.Partition, submitted.Partition), uint32(len(reserved.Nodes))
+	at := slices.IndexFunc(variants, func(s *core.JobSpec) bool {
+		return s.Partition == partition && s.On().Prefer == submitted.On().Prefer
+	})
+	if at < 0 || count < variants[at].Nodes || count > variants[at].MostNodes() {
+		return r, false
+	}
+	region, reason := a.region(variants[at])
+	if refused(reason) {
+		return r, false
+	}
+	if shape, possible := a.Match.OnNodes(variants[at], region, reserved.Nodes); possible {
+		r, _ = a.applyLimits(submitted, variants[at], shape)
+	}
+	return r, r.Count > 0
+}

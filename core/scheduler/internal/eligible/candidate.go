@@ -1,0 +1,65 @@
+package eligible
+
+import (
+	"math"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// Request is a job's request as a policy sees it. For whole nodes, Need has all CPUs of the smallest node in the set.
+type Request struct {
+	match.Shape
+	Spec        *core.JobSpec  // the chosen variant; may belong to another job of the cohort
+	Takes       []cluster.Take // of limits, by each start
+	Count       uint32         // how many times it may start; 0: it is not eligible
+	Tier        uint32
+	TimeLimit   uint32 // seconds, or abi.NoLimit
+	Association uint32
+	Whole       bool // it needs idle nodes
+
+	spareCPUs uint32         // the part of Need that only keeps other users away
+	reached   *cluster.Limit // the limit that makes Count 0
+}
+
+// Allocation returns the resources that the job is allocated on each node.
+func (r *Request) Allocation() core.Resources {
+	need := r.Need
+	need.CPUs -= r.spareCPUs
+	return need
+}
+
+// Candidate is an eligible job. It repeats some of the job's fields, because job records are far apart in memory.
+type Candidate struct {
+	Request
+	Job       *core.Job
+	ID        core.JobID
+	Submitted int64 // Unix milliseconds
+	Priority  uint32
+	Record    uint32 // as in Entry
+
+	// Forgoes is the job's backfill reservation, if this cycle offers it other nodes.
+	Forgoes *core.ExpectedStart
+}
+
+// OtherPartition returns the chosen partition, or "" if it is the job's own.
+func (c *Candidate) OtherPartition() string {
+	if c.Spec.Partition == c.Job.Spec.Partition {
+		return ""
+	}
+	return c.Spec.Partition
+}
+
+// MiB fits an amount of memory into a column; 4 PiB is more than any node has.
+func MiB(amount uint64) uint32 { return uint32(min(amount, math.MaxUint32)) }
+
+// Seconds fits a time limit into a column.
+func Seconds(limit time.Duration) uint32 {
+	if limit == core.Unlimited {
+		return abi.NoLimit
+	}
+	return uint32(min(limit/time.Second, math.MaxUint32-1))
+}

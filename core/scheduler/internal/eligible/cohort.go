@@ -1,0 +1,135 @@
+package eligible
+
+import (
+	"hash/maphash"
+	"maps"
+	"reflect"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// cohort holds the assessment shared by pending jobs with the same owner and request.
+type cohort struct {
+	// A pass over the queue reads only these, which share a cache line.
+	update      uint64 // the last Queue.Updates that refreshed it
+	entry       Entry  // without Record and Priority
+	association uint32 // of the request as submitted, which decides its priority
+	eligible    bool   // request.Count is not 0
+
+	generation uint64 // of the caches that its numbers refer to
+	version    uint32 // changes with the reason; never 0 once assessed
+	volatile   bool   // depends on the time or on running jobs, so every cycle assesses it again
+
+	submitted *core.JobSpec
+	request   Request
+	refusal   cluster.Verdict
+}
+
+// reason returns why the cohort's jobs cannot start.
+func (c *cohort) reason() cluster.Verdict {
+	if c.request.reached != nil {
+		return c.request.reached.Verdict()
+	}
+	return c.refusal
+}
+
+// cohorts finds the cohort of a request.
+type cohorts struct {
+	seed  maphash.Seed
+	known map[uint64]*cohort
+	live  int // refreshed in this cycle
+}
+
+func (cs *cohorts) of(spec *core.JobSpec) *cohort {
+	if cs.known == nil {
+		cs.seed, cs.known = maphash.MakeSeed(), map[uint64]*cohort{}
+	}
+	hash := cs.hash(spec)
+	c := cs.known[hash]
+	if c == nil || !sameRequest(c.submitted, spec) {
+		c = &cohort{submitted: spec}
+		cs.known[hash] = c
+	}
+	return c
+}
+
+// hash covers the fields in which requests commonly differ. A collision only costs an extra cohort.
+func (cs *cohorts) hash(s *core.JobSpec) uint64 {
+	type fields struct {
+		numbers [6]uint64
+		texts   [12]string
+	}
+	on := s.On()
+	return maphash.Comparable(cs.seed, fields{
+		[...]uint64{uint64(s.Nodes), uint64(s.Tasks), uint64(s.CPUsPerTask), s.MemoryMiB, s.MemPerCPU, uint64(s.TimeLimit)},
+		[...]string{
+			s.Partition, s.Account, s.QOS, s.User, string(s.Gres), string(on.Licenses), on.Constraint, on.NodeList,
+			on.Exclude, on.Prefer, on.Partitions, on.Reservation,
+		},
+	})
+}
+
+// prune drops the cohorts that a cycle did not use, once they are the majority.
+func (cs *cohorts) prune(update uint64) {
+	if len(cs.known) > 2*cs.live+64 {
+		maps.DeleteFunc(cs.known, func(_ uint64, c *cohort) bool { return c.update != update })
+	}
+	cs.live = 0
+}
+
+// sameRequest compares all fields except those known not to affect Assessor.assess.
+func sameRequest(a, b *core.JobSpec) bool {
+	spec := func(s core.JobSpec) core.JobSpec {
+		s.Name, s.Comment, s.WorkDir, s.Output, s.Error = "", "", "", "", ""
+		s.Nice, s.Hold, s.Array, s.Terms, s.Origin = 0, false, nil, nil, nil
+		return s
+	}
+	terms := func(t core.Terms) core.Terms {
+		t.Begin, t.Dependencies, t.Input, t.Priority = time.Time{}, nil, "", 0
+		return t
+	}
+	return a == b || spec(*a) == spec(*b) && (a.Terms == b.Terms || reflect.DeepEqual(terms(*a.On()), terms(*b.On())))
+}
+
+// refresh brings a cohort up to date with this cycle.
+func (q *Queue) refresh(c *cohort) {
+	c.update = q.Updates
+	q.cohorts.live++
+	r := &c.request
+	reached := r.reached
+	if c.volatile || c.generation != q.generation {
+		q.reassess(c)
+	} else if len(r.Takes) > 0 {
+		r.Count, r.reached = q.Limits.room(r.Takes)
+	}
+	c.eligible = r.Count > 0
+	if r.reached != reached {
+		c.version++
+	}
+}
+
+func (q *Queue) reassess(c *cohort) {
+	q.volatile = !c.submitted.On().End.IsZero() // a deadline shortens the time limit
+	next, refusal := q.assess(c.submitted)
+	old, fresh := &c.request, c.generation != q.generation
+	if fresh {
+		c.association = q.associations.of(c.submitted, q.Priorities)
+	}
+	if fresh || refusal != c.refusal {
+		c.version++
+	}
+	if next.Spec != nil {
+		if next.Association = c.association; next.Spec.Partition != c.submitted.Partition {
+			next.Association = q.associations.of(next.Spec, q.Priorities)
+		}
+		e := &c.entry
+		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.TimeLimit != old.TimeLimit {
+			e.Footprint, e.Bucket = q.Groups.of(&next, q.Limits.Level(next.Spec))
+		}
+		e.Tier, e.Set, e.Association = next.Tier, next.Set, next.Association
+		e.Memory, e.TimeLimit = MiB(next.Need.MemoryMiB), next.TimeLimit
+	}
+	c.request, c.refusal, c.volatile, c.generation = next, refusal, q.volatile, q.generation
+}

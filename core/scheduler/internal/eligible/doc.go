@@ -1,0 +1,8 @@
+// Package eligible is the first stage of a scheduling cycle. It finds the pending jobs that only busy resources or other
+// jobs can keep from starting, and gives the others their pending reason: a hold, a dependency, a begin time, a limit,
+// or too few suitable nodes. Package window takes its Queue.
+//
+// Few jobs of a long queue change between two cycles, so the Queue caches at three levels. A record holds the facts
+// about one job, a cohort those about all jobs with the same owner and request, and an association the priority shared
+// by one user in one account, partition and QOS.
+package eligible

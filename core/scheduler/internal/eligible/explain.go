@@ -1,0 +1,80 @@
+package eligible
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// Explain assesses one job without any cache. With forecast, it also says when and where an eligible job could start if
+// every running job runs to its limit and no pending job takes the room.
+func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
+	var a Assessor
+	a.begin(scope)
+	a.resetCaches()
+	e := core.Explanation{
+		Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message, Ahead: jobsAhead(scope, job),
+	}
+	var assessed cohort
+	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
+	if assessed.refusal = ready.reason; ready.starts > 0 {
+		assessed.request, assessed.refusal = a.assess(job.Spec)
+	}
+	r := &assessed.request
+	if reason := assessed.reason(); r.Count == 0 && refused(reason) {
+		e.Reason, e.Message = reason.Reason, reason.Message
+	}
+	if partition := a.Limits.class(job.Spec).Partition; partition != nil {
+		ground, _ := a.Limits.Rules.Ground(job.Spec, scope.Now)
+		region := a.Match.Region(partition, ground, job.Spec.On())
+		if r.Count == 0 {
+			r.Shape = a.shape(job.Spec, region)
+		}
+		e.Nodes, e.Need = r.Nodes, r.Need
+		a.Match.CountNodes(&e, region)
+	}
+	if forecast && r.Count > 0 {
+		e.Expected = a.forecast(job.ID, r)
+	}
+	return e
+}
+
+// jobsAhead counts the jobs of the same partition that precede a job and wait only for resources or their turn.
+func jobsAhead(scope Scope, job *core.Job) (ahead uint32) {
+	priorities := scope.Source.Priorities(scope.Now)
+	own := priorities.Of(job)
+	for other := range scope.Source.Pending() {
+		competes := other.Reason == core.ReasonNone || other.Reason == core.ReasonPriority || other.Reason == core.ReasonResources
+		if !competes || other.Spec.Partition != job.Spec.Partition {
+			continue
+		}
+		if priority := priorities.Of(other); priority > own || priority == own && other.ID < job.ID {
+			ahead += other.Startable()
+		}
+	}
+	return ahead
+}
+
+// forecast returns the first nodes to have room for a request. It has no time if they wait for a job without a limit.
+func (a *Assessor) forecast(id core.JobID, r *Request) core.ExpectedStart {
+	type room struct {
+		at   int64
+		node string
+	}
+	var rooms []room
+	for row := range a.Match.Sets.Nodes(r.Set).All() {
+		rooms = append(rooms, room{a.Nodes.AvailableAt(row, r.Need, r.Whole), a.Nodes.List[row].Name})
+	}
+	slices.SortStableFunc(rooms, func(x, y room) int { return cmp.Compare(x.at, y.at) })
+	start := core.ExpectedStart{Job: id}
+	if at := rooms[r.Nodes-1].at; at != inventory.Never {
+		start.At = time.UnixMilli(max(at, a.Now.UnixMilli())).UTC()
+		for _, room := range rooms[:r.Nodes] {
+			start.Nodes = append(start.Nodes, room.node)
+		}
+	}
+	return start
+}

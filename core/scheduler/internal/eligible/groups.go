@@ -1,0 +1,74 @@
+package eligible
+
+import (
+	"math/bits"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
+)
+
+// Footprint is a request without its memory and time limit, which take too many distinct values.
+type Footprint struct {
+	Set, Nodes, CPUs uint32
+	Gres             core.Gres
+	Whole            bool
+	Level            cluster.Level
+}
+
+// Groups numbers similar requests. A bucket is one footprint, with memory and time limit within a factor of two.
+type Groups struct {
+	Footprints []Footprint
+
+	footprints map[Footprint]uint32
+	buckets    map[[3]uint32]uint32
+}
+
+// Buckets returns the number of buckets.
+func (g *Groups) Buckets() int { return len(g.buckets) }
+
+func (g *Groups) reset() {
+	*g = Groups{footprints: map[Footprint]uint32{}, buckets: map[[3]uint32]uint32{}}
+}
+
+func (g *Groups) of(r *Request, level cluster.Level) (footprint, bucket uint32) {
+	f := Footprint{r.Set, r.Nodes, r.Need.CPUs, r.Need.Gres, r.Whole, level}
+	footprint, isNew := buffer.Number(g.footprints, f)
+	if isNew {
+		g.Footprints = append(g.Footprints, f)
+	}
+	key := [3]uint32{footprint, uint32(bits.Len64(r.Need.MemoryMiB)), uint32(bits.Len32(r.TimeLimit))}
+	bucket, _ = buffer.Number(g.buckets, key)
+	return footprint, bucket
+}
+
+// association is the jobs of one user in one account, partition and QOS.
+type association struct {
+	spec     *core.JobSpec // of one of them
+	priority uint64        // the part that they share
+}
+
+type associations struct {
+	numbers map[cluster.Key]uint32
+	all     []association
+}
+
+func (as *associations) reset() { *as = associations{numbers: map[cluster.Key]uint32{}} }
+
+func (as *associations) of(spec *core.JobSpec, priorities *cluster.Priorities) uint32 {
+	number, isNew := buffer.Number(as.numbers, cluster.KeyOf(spec))
+	if isNew {
+		as.all = append(as.all, association{spec, priorities.OfClass(spec)})
+	}
+	return number
+}
+
+// updatePriorities applies the current fair share. The other factors change only with the rules.
+func (as *associations) updatePriorities(priorities *cluster.Priorities) {
+	if priorities.Weights().FairShare == 0 {
+		return
+	}
+	for i := range as.all {
+		as.all[i].priority = priorities.OfClass(as.all[i].spec)
+	}
+}

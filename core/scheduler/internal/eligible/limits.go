@@ -1,0 +1,106 @@
+package eligible
+
+import (
+	"math"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// Limits evaluates the cluster's limits and preemption levels for requests. It reads each limit's usage once per cycle.
+type Limits struct {
+	Rules     *cluster.Rules
+	Usage     Usage // before the cycle's starts; valid for the limits of all candidates
+	HasLevels bool  // jobs may differ in preemption level
+
+	source  Source
+	classes cluster.Classes
+	loaded  []bool // by number of the limit: Usage is current
+}
+
+func (l *Limits) update(source Source) {
+	if l.Rules != source.Rules() {
+		l.Rules, l.HasLevels = source.Rules(), source.Rules().Levelled()
+	}
+	l.source = source
+	clear(l.loaded)
+}
+
+func (l *Limits) class(spec *core.JobSpec) *cluster.Class { return l.classes.Of(l.Rules, spec) }
+
+// takesOf returns the amounts by which one start of a request uses each limit.
+func (l *Limits) takesOf(c *Request) []cluster.Take {
+	class := l.class(c.Spec)
+	if !class.Limited(c.Spec) {
+		return nil
+	}
+	demand := cluster.Asked(c.Spec, c.Nodes)
+	if c.Spec.On().Layout.ThreadsPerCore > 0 {
+		demand.CPUs = uint64(c.Nodes) * uint64(c.Allocation().CPUs)
+	}
+	return class.Takes(nil, &demand)
+}
+
+// Level returns a job's preemption level.
+func (l *Limits) Level(spec *core.JobSpec) cluster.Level {
+	if !l.HasLevels {
+		return cluster.Level{}
+	}
+	return l.class(spec).Level
+}
+
+// VictimGroup returns the peer group whose jobs may preempt a running job, or 0.
+func (l *Limits) VictimGroup(job *core.Job) uint32 {
+	if l.Rules.PeerGroup(job.Spec.Partition) == 0 {
+		return 0
+	}
+	return l.Rules.VictimGroup(job, l.class(job.Spec).Level)
+}
+
+// room loads the usage of the limits in takes, and calls Usage.Room.
+func (l *Limits) room(takes []cluster.Take) (uint32, *cluster.Limit) {
+	for i := range takes {
+		limit := takes[i].Limit
+		for int(limit.Number) >= len(l.loaded) {
+			l.loaded, l.Usage = append(l.loaded, false), append(l.Usage, 0)
+		}
+		if !l.loaded[limit.Number] {
+			l.loaded[limit.Number], l.Usage[limit.Number] = true, l.source.Used(&limit.Count)
+		}
+	}
+	return l.Usage.Room(takes)
+}
+
+// Usage is the used amount of each limit, by the limit's number.
+type Usage []uint64
+
+// Left returns the unused amount of a limit.
+func (u Usage) Left(limit *cluster.Limit) uint64 {
+	return limit.Most - min(limit.Most, u[limit.Number])
+}
+
+// Room returns how many equal starts the limits allow, and the limit that allows none.
+func (u Usage) Room(takes []cluster.Take) (starts uint32, reached *cluster.Limit) {
+	starts = math.MaxUint32
+	for i := range takes {
+		left := u.Left(takes[i].Limit)
+		if left < takes[i].Amount {
+			return 0, takes[i].Limit
+		}
+		starts = uint32(min(uint64(starts), left/takes[i].Amount))
+	}
+	return starts, nil
+}
+
+// Allows reports whether the limits allow one start.
+func (u Usage) Allows(takes []cluster.Take) bool {
+	starts, _ := u.Room(takes)
+	return starts > 0
+}
+
+// Add counts one start.
+func (u Usage) Add(takes []cluster.Take) {
+	for i := range takes {
+		u[takes[i].Number] += takes[i].Amount
+	}
+}

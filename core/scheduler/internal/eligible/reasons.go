@@ -1,0 +1,52 @@
+package eligible
+
+import (
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
+)
+
+// maxBacklogReasons bounds the reasons that one cycle sets for jobs outside the window, so that a change of reason for a
+// very long queue does not delay the next start.
+const maxBacklogReasons = 16_384
+
+// SetReason adds a job's pending reason to Waits, unless the job has it already or belongs to another policy.
+func (q *Queue) SetReason(job *core.Job, reason cluster.Verdict) (added bool) {
+	if !q.hasPartition(job.Spec.Partition) || job.Reason == reason.Reason && job.Message == reason.Message {
+		return false
+	}
+	q.Waits = append(q.Waits, core.Wait{Job: job.ID, Reason: reason.Reason, Message: reason.Message})
+	return true
+}
+
+// HasQueueReason reports whether a job's reason is one that an eligible job can have.
+func HasQueueReason(job *core.Job) bool {
+	return job.Reason == core.ReasonPriority ||
+		job.Reason == core.ReasonResources && !strings.HasPrefix(job.Message, match.NoNodes)
+}
+
+// SetBacklogReasons sets the reasons of ready jobs outside the window, newest first, and reports whether it stopped
+// early. inWindow is indexed by Entry.Record and 0 for these jobs. usage includes the cycle's starts.
+func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
+	end := len(q.Waits) + maxBacklogReasons
+	for i := len(q.records.list) - 1; i >= 0; i-- {
+		r := &q.records.list[i]
+		if r.starts == 0 || r.eligible && r.queued || inWindow[i] != 0 {
+			continue
+		}
+		if len(q.Waits) >= end {
+			return true
+		}
+		switch c := r.cohort; {
+		case c.request.Count == 0:
+			if r.reported != c.version && !q.SetReason(r.job, c.reason()) {
+				r.reported = c.version
+			}
+		case !r.queued && (r.unexplained || usage.Allows(c.request.Takes)): // else it is at its limit again
+			q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
+		}
+	}
+	return false
+}

@@ -1,0 +1,83 @@
+package eligible
+
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// record caches the facts about one pending job.
+type record struct {
+	job       *core.Job
+	cohort    *cohort // nil until the job is first ready
+	id        core.JobID
+	submitted int64
+	until     *time.Time // when the record expires; nil: never
+	weight    cluster.Weight
+	starts    uint32 // how often the job may start if its cohort can; 0: not ready
+	reported  uint32 // the version of the cohort whose reason the job has
+
+	valid       bool
+	queued      bool // see HasQueueReason
+	unexplained bool // the job has no reason
+	eligible    bool // in this cycle; only set if starts is not 0
+}
+
+// records holds those of all pending jobs, by ID. A pass merges the pending jobs into the list, in place if it can.
+type records struct {
+	list []record
+
+	// During a pass.
+	before int      // the length of the list at its start
+	old    []record // the list at its start
+	next   int      // in old
+	moved  []record // backs old once an insertion would overwrite it
+}
+
+func (r *records) beginPass() { r.before, r.old, r.next, r.list = len(r.list), r.list, 0, r.list[:0] }
+
+// advance returns the record of the next pending job. It is not valid if the job is new or has changed.
+func (r *records) advance(job *core.Job) *record {
+	for r.next < len(r.old) && r.old[r.next].job != job && r.old[r.next].id < job.ID {
+		r.next++
+	}
+	if r.next < len(r.old) && r.old[r.next].job != job && r.old[r.next].id == job.ID {
+		changed := &r.old[r.next]
+		if changed.job.Spec != job.Spec {
+			changed.cohort = nil
+		}
+		changed.job, changed.valid = job, false
+	}
+	here := len(r.list)
+	switch {
+	case r.next == len(r.old) || r.old[r.next].job != job:
+		if here == r.next && r.next < len(r.old) && len(r.moved) == 0 {
+			r.moved = append(r.moved, r.old[r.next:]...)
+			r.old, r.next = r.moved, 0
+		}
+		r.list = append(r.list, record{job: job, id: job.ID})
+		return &r.list[here]
+	case here == r.next && len(r.moved) == 0:
+		r.list = r.list[:here+1] // already in place
+	default:
+		r.list = append(r.list, r.old[r.next])
+	}
+	r.next++
+	return &r.list[here]
+}
+
+// endPass releases the jobs that are no longer pending.
+func (r *records) endPass() {
+	if len(r.list) < r.before {
+		clear(r.list[len(r.list):r.before])
+	}
+	clear(r.moved)
+	r.old, r.moved = nil, r.moved[:0]
+}
+
+func (r *records) invalidate() {
+	for i := range r.list {
+		r.list[i].valid = false
+	}
+}

@@ -1,0 +1,43 @@
+package eligible
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// Source is the state that a cycle reads: a state.View or a synthetic cluster.
+type Source interface {
+	inventory.Source
+	Pending() iter.Seq[*core.Job] // by ID
+	Used(*cluster.Count) uint64   // the usage of a limit
+	Priorities(now time.Time) *cluster.Priorities
+}
+
+// Scope is the subject of one policy's cycle.
+type Scope struct {
+	Source     Source
+	Now        time.Time
+	Partitions []string        // those that the policy schedules; nil: all
+	Hidden     map[string]bool // nodes to treat as down
+}
+
+func (s *Scope) hasPartition(name string) bool {
+	return s.Partitions == nil || slices.Contains(s.Partitions, name)
+}
+
+// hasJob reports whether a job may run in a partition of the scope.
+func (s *Scope) hasJob(spec *core.JobSpec) bool {
+	for partition := range strings.SplitSeq(cmp.Or(spec.On().Partitions, spec.Partition), ",") {
+		if s.hasPartition(partition) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,121 @@
+package eligible
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// A job may leave choices open: one of several partitions, preferred features, or a shorter time limit. A policy sees one
+// variant: in the partition where the job would start first, on preferred nodes unless that is later, and with the
+// shortest time limit. Package validate extends the limit afterwards.
+
+// variantKey is a request with its choices made.
+type variantKey struct {
+	of        *core.JobSpec
+	partition string
+	preferred bool   // only on nodes with the preferred features
+	threads   uint32 // only on nodes with this many per core; 0: any
+}
+
+// variants keeps the specs of variants for as long as each cycle uses them.
+type variants struct {
+	current, previous map[variantKey]*core.JobSpec
+	single            [1]*core.JobSpec
+}
+
+func (v *variants) nextCycle() { v.previous, v.current = v.current, map[variantKey]*core.JobSpec{} }
+
+func (v *variants) spec(key variantKey) *core.JobSpec {
+	if known := v.previous[key]; known != nil {
+		v.current[key] = known
+		return known
+	}
+	spec, on := *key.of, key.of.On()
+	spec.Partition = key.partition
+	if on.MinTime > 0 && (spec.TimeLimit == core.Unlimited || on.MinTime < spec.TimeLimit) {
+		spec.TimeLimit = on.MinTime
+	}
+	if key.preferred {
+		spec.Terms = on.Preferred()
+	}
+	if key.threads > 0 {
+		terms := *spec.On()
+		terms.Constraint = core.JoinConstraints(terms.Constraint, fmt.Sprintf("%s=%d", core.LabelThreads, key.threads))
+		spec.Terms = &terms
+	}
+	v.current[key] = &spec
+	return &spec
+}
+
+// variantsOf returns the specs with which a job could run, until the next call. Most jobs have only their own.
+func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
+	on := spec.On()
+	threadCounts := a.Match.ThreadVariants(on.Layout)
+	if on.Partitions == "" && on.MinTime == 0 && on.Prefer == "" && len(threadCounts) == 0 {
+		a.variants.single[0] = spec
+		return a.variants.single[:]
+	}
+	for _, partition := range spec.Partitions() {
+		if !a.hasPartition(partition) {
+			continue
+		}
+		add := func(preferred bool) {
+			specs = append(specs, a.variants.spec(variantKey{spec, partition, preferred, 0}))
+			for _, threads := range threadCounts {
+				specs = append(specs, a.variants.spec(variantKey{spec, partition, preferred, threads}))
+			}
+		}
+		if on.Prefer != "" {
+			add(true)
+		}
+		add(false)
+	}
+	return specs
+}
+
+// assess is assessVariant for the variant that has room first.
+func (a *Assessor) assess(submitted *core.JobSpec) (best Request, reason cluster.Verdict) {
+	specs := a.variantsOf(submitted)
+	if len(specs) == 1 {
+		return a.assessVariant(submitted, specs[0])
+	}
+	a.volatile = true
+	earliest := int64(math.MaxInt64)
+	for _, spec := range specs {
+		r, why := a.assessVariant(submitted, spec)
+		if r.Count > 0 {
+			if at := a.availableAt(&r); best.Count == 0 || at < earliest {
+				best, reason, earliest = r, cluster.Verdict{}, at
+			}
+		} else if best.Spec == nil && !refused(reason) && spec.On().Prefer == submitted.On().Prefer {
+			best, reason = r, why // a preference is never the reason
+		}
+	}
+	return best, reason
+}
+
+type availableKey struct {
+	need          core.Resources
+	region, nodes uint32
+	whole         bool
+}
+
+// availableAt returns when enough nodes have room for a request, as inventory.Table.AvailableAt does for one.
+func (a *Assessor) availableAt(r *Request) int64 {
+	key := availableKey{r.Need, r.Region, r.Nodes, r.Whole}
+	at, known := a.available[key]
+	if !known {
+		var times []int64
+		for row := range a.Match.Sets.Nodes(r.Set).All() {
+			times = append(times, a.Nodes.AvailableAt(row, r.Need, r.Whole))
+		}
+		slices.Sort(times)
+		at = times[r.Nodes-1]
+		a.available[key] = at
+	}
+	return at
+}

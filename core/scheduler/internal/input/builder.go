@@ -1,0 +1,178 @@
+// Package input is the third stage of a scheduling cycle. It writes the nodes, the window's jobs and the running jobs into
+// the columns of an abi.Picture, adds the optional inputs that the policy declares, and computes the fingerprint that
+// tells whether the policy must be called again. It decides nothing.
+package input
+
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/core/scheduler/internal/window"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// overdue is the remaining time shown for a job that has passed its time limit or is being terminated.
+const overdue = time.Second
+
+// Builder builds one policy's input. The zero value is ready for Build, which reuses its buffers.
+type Builder struct {
+	Picture  abi.Picture
+	Optional Optional
+
+	strings dictionary
+	gres    gresTable
+	levels  levelTable
+	limits  limitTable
+
+	nodes        []*core.Node // the records that the node columns show
+	nodesVersion uint64       // of their inventory.Table
+
+	sets         []uint32 // by node set: 1 + its number in the picture
+	associations []associationColumns
+	timeLimits   uint64 // a hash of those of the running jobs
+}
+
+// associationColumns caches the values that the jobs of an association share.
+type associationColumns struct {
+	known       bool
+	user, level uint32
+}
+
+// Build fills Picture.
+func (b *Builder) Build(w *window.Window, cycle uint64) {
+	p, q := &b.Picture, w.Queue
+	p.Cycle, p.Now, p.Seed = cycle, q.Now.UnixMilli(), seedOf(cycle)
+	b.levels.reset()
+	b.addNodes(&q.Nodes)
+	b.addJobs(w)
+	b.addRunning(q)
+	b.levels.write(&p.Levels, q.Limits.Rules)
+	b.addReservations(w)
+	b.Optional.add(p, &b.strings, w)
+}
+
+// addNodes rewrites the rows whose records have changed, and all rows if the table was rebuilt.
+func (b *Builder) addNodes(t *inventory.Table) {
+	c, n := &b.Picture.Nodes, len(t.List)
+	if b.nodesVersion != t.Version {
+		b.nodesVersion, b.nodes = t.Version, buffer.Zeroed(b.nodes, n)
+		for _, column := range []*[]uint32{&c.CPUs, &c.Memory, &c.CPUsFree, &c.MemoryFree, &c.Name} {
+			*column = buffer.Resize(*column, n)
+		}
+		c.Weight = append(c.Weight[:0], t.Weights...)
+		b.strings.reset(&b.Picture)
+		for row, node := range t.List {
+			c.Name[row] = b.strings.addPermanent(node.Name)
+		}
+		b.gres.setKinds(&b.Picture.Gres, t.List, &b.strings)
+	}
+	b.strings.nextCycle()
+	b.gres.resetDemands(&b.Picture.Demands)
+	for row, node := range t.List {
+		if b.nodes[row] != node {
+			b.nodes[row] = node
+			c.CPUs[row], c.Memory[row] = node.Capacity.CPUs, eligible.MiB(node.Capacity.MemoryMiB)
+			c.CPUsFree[row], c.MemoryFree[row] = t.Free[row].CPUs, eligible.MiB(t.Free[row].MemoryMiB)
+			b.gres.setNode(&b.Picture.Gres, row, node.Capacity.Gres, t.Free[row].Gres)
+		}
+	}
+}
+
+func (b *Builder) addJobs(w *window.Window) {
+	p, c, q, n := &b.Picture, &b.Picture.Jobs, w.Queue, len(w.Jobs)
+	c.ID, c.Submitted = buffer.Resize(c.ID, n), buffer.Resize(c.Submitted, n)
+	for _, column := range []*[]uint32{
+		&c.Priority, &c.Nodes, &c.CPUs, &c.Memory, &c.Limit, &c.Set, &c.Count, &c.User, &c.Demand, &c.Takes, &c.Level,
+	} {
+		*column = buffer.Resize(*column, n)
+	}
+	p.Sets, b.sets = p.Sets[:0], buffer.Zeroed(b.sets, q.Match.Sets.Len())
+	b.associations = buffer.Zeroed(b.associations, q.Associations())
+	b.limits.reset(&p.Limits)
+	for i, job := range w.Jobs {
+		shared := &b.associations[job.Association]
+		if !shared.known {
+			*shared = associationColumns{true, b.strings.add(job.Spec.User), b.levels.row(q.Limits.Level(job.Spec))}
+		}
+		if b.sets[job.Set] == 0 {
+			p.Sets = append(p.Sets, q.Match.Sets.Nodes(job.Set)...)
+			b.sets[job.Set] = uint32(len(p.Sets) / p.SetWords())
+		}
+		c.ID[i], c.Priority[i], c.Submitted[i] = uint64(job.ID), job.Priority, job.Submitted
+		c.Nodes[i], c.CPUs[i], c.Memory[i] = job.Nodes, job.Need.CPUs, eligible.MiB(job.Need.MemoryMiB)
+		c.Limit[i], c.Set[i], c.Count[i] = job.TimeLimit, b.sets[job.Set]-1, job.Count
+		c.User[i], c.Level[i] = shared.user, shared.level
+		c.Demand[i] = b.gres.demandRow(&p.Demands, demand{job.Need.Gres, job.Whole})
+		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
+	}
+}
+
+func (b *Builder) addRunning(q *eligible.Queue) {
+	c, soon := &b.Picture.Running, q.Now.Add(overdue).UnixMilli()
+	c.Job, c.Node, c.CPUs = c.Job[:0], c.Node[:0], c.CPUs[:0]
+	c.Memory, c.End, c.Priority = c.Memory[:0], c.End[:0], c.Priority[:0]
+	c.Demand, c.Level, c.Ending = c.Demand[:0], c.Level[:0], c.Ending[:0]
+	b.timeLimits = 0
+	for job := range q.Source.Allocated() {
+		b.timeLimits = mix(b.timeLimits, uint64(job.Spec.TimeLimit))
+		level, ending := b.levels.row(q.Limits.Level(job.Spec)), uint8(0)
+		end, priority := abi.Never, q.Priorities.Of(job)
+		if at, limited := job.ExpectedEnd(); limited {
+			if since := job.Paused().Since; !since.IsZero() {
+				at = at.Add(q.Now.Sub(since))
+			}
+			end = max(at.UnixMilli(), soon)
+		}
+		if job.State == core.JobCompleting {
+			end, ending = soon, 1
+		}
+		for i := range job.Placements {
+			row, known := q.Nodes.Rows[job.Placements[i].Node]
+			if !known {
+				continue
+			}
+			held := q.Nodes.Owners.Held(job, job.Placements[i])
+			c.Job, c.Node = append(c.Job, uint64(job.ID)), append(c.Node, row)
+			c.CPUs, c.Memory = append(c.CPUs, held.CPUs), append(c.Memory, eligible.MiB(held.MemoryMiB))
+			c.End, c.Priority = append(c.End, end), append(c.Priority, priority)
+			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, demand{gres: held.Gres}))
+			c.Level, c.Ending = append(c.Level, level), append(c.Ending, ending)
+		}
+	}
+}
+
+// addReservations lists the backfill reservations of the window's jobs, in the order of the plan that made them.
+func (b *Builder) addReservations(w *window.Window) {
+	c, backfill := &b.Picture.Promises, &w.Queue.Backfill
+	c.Job, c.At, c.End, c.Node = c.Job[:0], c.At[:0], c.End[:0], c.Node[:0]
+	rows := make(map[*core.ExpectedStart]uint32, len(backfill.Starts))
+	for row, job := range w.Jobs {
+		if start := backfill.Of(job.ID); start != nil {
+			rows[start] = uint32(row)
+		}
+	}
+	for i := range backfill.Starts {
+		start := &backfill.Starts[i]
+		row, visible := rows[start]
+		if !visible {
+			continue
+		}
+		for _, name := range start.Nodes {
+			if node, known := w.Queue.Nodes.Rows[name]; known {
+				c.Node = append(c.Node, node)
+			}
+		}
+		c.Job, c.At, c.End = append(c.Job, row), append(c.At, start.At.UnixMilli()), append(c.End, uint32(len(c.Node)))
+	}
+}
+
+// seedOf derives a policy's randomness from the cycle's number (splitmix64), so that a cycle can be replayed.
+func seedOf(cycle uint64) uint64 {
+	z := cycle + 0x9e3779b97f4a7c15
+	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
+	z = (z ^ z>>27) * 0x94d049bb133111eb
+	return z ^ z>>31
+}

@@ -1,0 +1,59 @@
+package inventory
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Never is the end of a job without a time limit.
+const Never = math.MaxInt64
+
+// release is the resources that become free on a node when a job ends.
+type release struct {
+	at        int64 // Unix milliseconds
+	resources core.Resources
+}
+
+// AvailableAt returns when a node has room for need, or is idle if whole is set, assuming that every job runs to its
+// time limit. The result is in Unix milliseconds; 0 means now.
+func (t *Table) AvailableAt(row int, need core.Resources, whole bool) int64 {
+	if whole && t.List[row].Jobs == 0 || !whole && need.FitsIn(t.Free[row]) {
+		return 0
+	}
+	if t.releases == nil { // few cycles need them: most jobs leave this to the policy
+		t.listReleases()
+	}
+	free, at := t.Free[row], int64(Never)
+	for _, r := range t.releases[row] {
+		free, at = free.Plus(r.resources), r.at
+		if !whole && need.FitsIn(free) {
+			break
+		}
+	}
+	return at
+}
+
+func (t *Table) listReleases() {
+	t.releases = make([][]release, len(t.List))
+	for job := range t.source.Allocated() {
+		at := expectedEnd(job)
+		for _, placement := range job.Placements {
+			if row, known := t.Rows[placement.Node]; known {
+				t.releases[row] = append(t.releases[row], release{at, t.Owners.Held(job, placement)})
+			}
+		}
+	}
+	for _, releases := range t.releases {
+		slices.SortStableFunc(releases, func(a, b release) int { return cmp.Compare(a.at, b.at) })
+	}
+}
+
+func expectedEnd(job *core.Job) int64 {
+	if end, limited := job.ExpectedEnd(); limited {
+		return end.UnixMilli()
+	}
+	return Never
+}

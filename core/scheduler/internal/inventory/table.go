@@ -1,0 +1,92 @@
+// Package inventory holds the nodes of a scheduling cycle: their row numbers, their free resources, and when running
+// jobs release more. Every stage of the cycle refers to nodes by these rows.
+package inventory
+
+import (
+	"iter"
+	"maps"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// Source is the part of the state that a Table reads.
+type Source interface {
+	Nodes() iter.Seq[*core.Node]    // by name
+	Allocated() iter.Seq[*core.Job] // the jobs that hold resources
+	Rules() *cluster.Rules
+}
+
+// Table lists the nodes by row. Only Update may change it.
+type Table struct {
+	List    []*core.Node
+	Free    []core.Resources  // available to a start; zero on nodes that accept no jobs or have an owner
+	Weights []uint32          // lower is used first
+	Rows    map[string]uint32 // by name
+	Owners  Owners
+	Version uint64 // counts rebuilds; between two, Free changes only in rows whose node record is replaced
+
+	source   Source
+	releases [][]release // by row, in time order; nil until needed
+}
+
+// Update reads the nodes, with the hidden ones as down. It rebuilds the table if the nodes can now hold other jobs than
+// before, or if asked to, which a change of the rules requires. It reports whether it did.
+func (t *Table) Update(source Source, hidden map[string]bool, rebuild bool) (rebuilt bool) {
+	t.source, t.releases, t.Owners = source, nil, findOwners(source)
+	row := 0
+	for node := range source.Nodes() {
+		if hidden[node.Name] {
+			node = asDown(*node)
+		}
+		if row == len(t.List) {
+			t.List, t.Free = append(t.List, nil), append(t.Free, core.Resources{})
+		}
+		if old := t.List[row]; old != node {
+			rebuild = rebuild || !equivalent(old, node)
+			t.List[row], t.Free[row] = node, t.free(node)
+		}
+		row++
+	}
+	if !rebuild && row == len(t.List) {
+		return false
+	}
+	clear(t.List[row:])
+	t.List, t.Free, t.Weights = t.List[:row], t.Free[:row], t.Weights[:0]
+	if clear(t.Rows); t.Rows == nil {
+		t.Rows = map[string]uint32{}
+	}
+	for row, node := range t.List {
+		t.Rows[node.Name], t.Free[row] = uint32(row), t.free(node)
+		t.Weights = append(t.Weights, source.Rules().Weight(node.Name))
+	}
+	t.Version++
+	return true
+}
+
+// Names returns the names of the nodes in rows.
+func (t *Table) Names(rows []uint32) []string {
+	names := make([]string, len(rows))
+	for i, row := range rows {
+		names[i] = t.List[row].Name
+	}
+	return names
+}
+
+func (t *Table) free(node *core.Node) core.Resources {
+	if !node.Schedulable() || t.Owners[node.Name] != nil {
+		return core.Resources{}
+	}
+	return node.Free()
+}
+
+func asDown(node core.Node) *core.Node {
+	node.Down, node.DownReason = true, "its agent is not connected"
+	return &node
+}
+
+// equivalent reports whether two records of a node admit the same jobs and give the same pending reasons.
+func equivalent(a, b *core.Node) bool {
+	return a != nil && a.Name == b.Name && a.Capacity == b.Capacity && a.Schedulable() == b.Schedulable() &&
+		a.Down == b.Down && a.DownReason == b.DownReason && a.Why() == b.Why() && maps.Equal(a.Labels, b.Labels)
+}

@@ -1,0 +1,56 @@
+package match
+
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// rule is a cause for which a job cannot use a node. A node counts for the first that applies, in this order.
+type rule int
+
+const (
+	byPartition rule = iota
+	byConstraint
+	byReservation
+	bySize
+	byService
+	byJobs
+	noRule
+)
+
+// maxExamples is how many nodes an explanation names for each rule.
+const maxExamples = 3
+
+// CountNodes fills in e.Free and e.Rules, from e.Job and e.Need.
+func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
+	in, spec := &m.regions.all[region], e.Job.Spec
+	counts := []core.RuleCount{
+		byPartition:   {Rule: "are not in partition " + spec.Partition},
+		byConstraint:  {Rule: "are not among the nodes" + in.key.String()},
+		byReservation: {Rule: "are reserved during the job's time limit"},
+		bySize:        {Rule: "are too small for " + e.Need.String()},
+		byService:     {Rule: "are drained or down"},
+		byJobs:        {Rule: "have too few free resources"},
+	}
+	for row, node := range m.nodes.List {
+		cause := m.regions.excludedBy(in, row)
+		switch {
+		case cause != noRule:
+		case !e.Need.FitsIn(node.Capacity):
+			cause = bySize
+		case !node.Schedulable():
+			cause = byService
+		case !e.Need.FitsIn(m.nodes.Free[row]), NeedsIdleNodes(spec) && node.Jobs > 0:
+			cause = byJobs
+		default:
+			e.Free++
+			continue
+		}
+		counts[cause].Nodes++
+		if len(counts[cause].Examples) < maxExamples {
+			counts[cause].Examples = append(counts[cause].Examples, node.Name)
+		}
+	}
+	e.Rules = slices.DeleteFunc(counts, func(c core.RuleCount) bool { return c.Nodes == 0 })
+}

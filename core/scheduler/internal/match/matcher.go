@@ -1,0 +1,114 @@
+// Package match finds the nodes that can hold a request, by partition, constraints, reservations and size, and explains
+// why too few can. It knows nothing of limits or of the queue. Package eligible calls it.
+//
+// Results are cached until Reset, because a long queue has few distinct requests.
+package match
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// Shape is one way to run a request.
+type Shape struct {
+	Need   core.Resources // on each node
+	Nodes  uint32         // how many
+	Region uint32
+	Set    uint32 // the nodes to choose from, a number in Matcher.Sets
+	Size   uint32 // of the set
+}
+
+// Possible reports whether the set has enough nodes.
+func (s Shape) Possible() bool { return s.Size >= s.Nodes }
+
+// Matcher turns requests into shapes. Call Reset before its first use.
+type Matcher struct {
+	Sets Sets
+
+	nodes   *inventory.Table
+	regions regions
+	reasons reasons
+	threads threadCounts
+	choices map[query]choice // valid for one cycle
+}
+
+// Reset drops all regions and sets. It is required after the table was rebuilt.
+func (m *Matcher) Reset(nodes *inventory.Table, rules *cluster.Rules) {
+	m.nodes, m.threads, m.choices = nodes, threadCounts{most: map[uint32]uint32{}}, map[query]choice{}
+	m.regions.reset(nodes, rules)
+	m.Sets.reset(nodes, &m.regions)
+	m.reasons = newReasons(nodes, &m.regions)
+}
+
+// NextCycle drops the results that depend on running jobs.
+func (m *Matcher) NextCycle() { clear(m.choices) }
+
+// CacheSize returns the number of cached results.
+func (m *Matcher) CacheSize() int { return m.Sets.Len() + len(m.regions.all) + len(m.reasons.known) }
+
+// Region returns the number of the region in which a job with these terms may run.
+func (m *Matcher) Region(partition *cluster.Partition, ground cluster.Ground, terms *core.Terms) uint32 {
+	return m.regions.find(region{partition, ground, constraintKeyOf(terms)})
+}
+
+// Tier returns the tier of a region's partition.
+func (m *Matcher) Tier(region uint32) uint32 { return m.regions.all[region].partition.Tier }
+
+// NeedsIdleNodes reports whether a policy can start a job only on nodes that run nothing.
+func NeedsIdleNodes(spec *core.JobSpec) bool { return spec.Exclusive || spec.On().ExclusiveUser }
+
+// MaxNodes returns the largest node count to consider for a request.
+func (m *Matcher) MaxNodes(spec *core.JobSpec) uint32 {
+	return max(spec.Nodes, min(spec.MostNodes(), uint32(len(m.nodes.List))))
+}
+
+// Narrowest returns the possible shape with the fewest nodes, or else the widest one. More nodes need less each, so a
+// request that fits on some number of nodes fits on any higher one.
+func (m *Matcher) Narrowest(spec *core.JobSpec, region uint32) Shape {
+	least, most := spec.Nodes, m.MaxNodes(spec)
+	if shape := m.OnCount(spec, region, least); shape.Possible() || least == most {
+		return shape
+	}
+	more := sort.Search(int(most-least), func(i int) bool { return m.OnCount(spec, region, least+1+uint32(i)).Possible() })
+	return m.OnCount(spec, region, min(least+1+uint32(more), most))
+}
+
+// OnCount returns the shape of a request on a given number of nodes.
+func (m *Matcher) OnCount(spec *core.JobSpec, region, nodes uint32) Shape {
+	layout := spec.On().Layout
+	s := Shape{Need: layout.Charge(spec.PerNode(nodes), m.chargedThreads(layout, region)), Nodes: nodes, Region: region}
+	if c := m.regions.all[region].constraint; c.couplesNodes() {
+		s.Set, s.Size = m.choose(query{request{s.Need, region}, nodes, NeedsIdleNodes(spec)}, c)
+	} else {
+		s.Set, s.Size = m.Sets.find(request{s.Need, region})
+	}
+	return s
+}
+
+// OnNodes returns the shape of a request on exactly the named nodes, if they can hold it.
+func (m *Matcher) OnNodes(spec *core.JobSpec, region uint32, names []string) (_ Shape, possible bool) {
+	count := uint32(len(names))
+	plain, rows := spec.PerNode(count), make([]int, 0, count)
+	need := plain
+	for _, name := range names {
+		row, known := m.nodes.Rows[name]
+		if !known || !m.nodes.List[row].Schedulable() || !m.regions.all[region].nodes.Has(int(row)) {
+			return Shape{}, false
+		}
+		need.CPUs = max(need.CPUs, spec.On().Layout.On(m.nodes.List[row], plain).CPUs)
+		rows = append(rows, int(row))
+	}
+	if slices.ContainsFunc(rows, func(row int) bool { return !need.FitsIn(m.nodes.List[row].Capacity) }) {
+		return Shape{}, false
+	}
+	return Shape{Need: need, Nodes: count, Region: region, Set: m.Sets.AddRows(rows), Size: count}, true
+}
+
+// DependsOnLoad reports whether the shapes of a request in a region change as jobs start and end.
+func (m *Matcher) DependsOnLoad(spec *core.JobSpec, region uint32) bool {
+	return spec.On().Spread || m.regions.all[region].constraint.couplesNodes()
+}

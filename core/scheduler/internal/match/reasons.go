@@ -1,0 +1,177 @@
+package match
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// These bounds keep a message well below the 1 KiB that the state stores. A message that the state truncates would
+// differ from the job's record, and be proposed again in every cycle.
+const (
+	maxNamedNodes  = 3
+	maxQuotedBytes = 120
+)
+
+// NoNodes begins the message of a job whose cluster or partition has no nodes.
+const NoNodes = "no node has registered yet"
+
+// reasons caches why shapes are impossible. No message has a figure that changes as jobs start and end, because each
+// change is a log entry.
+type reasons struct {
+	nodes    *inventory.Table
+	regions  *regions
+	known    map[query]cluster.Verdict
+	memory   []uint64 // distinct node sizes, ascending; nil until needed
+	censuses map[request]*census
+}
+
+func newReasons(nodes *inventory.Table, regions *regions) reasons {
+	return reasons{nodes: nodes, regions: regions, known: map[query]cluster.Verdict{}, censuses: map[request]*census{}}
+}
+
+// WhyImpossible returns the pending reason for a shape that is not Possible.
+func (m *Matcher) WhyImpossible(s Shape) cluster.Verdict {
+	q := query{request: request{s.Need, s.Region}, nodes: s.Nodes}
+	reason, known := m.reasons.known[q]
+	if !known {
+		reason = m.reasons.explain(q)
+		m.reasons.known[q] = reason
+	}
+	return reason
+}
+
+func (r *reasons) explain(q query) cluster.Verdict {
+	const bad, unavailable = core.ReasonBadConstraints, core.ReasonNodesNotAvailable
+	if len(r.nodes.List) == 0 {
+		return cluster.Because(core.ReasonResources, NoNodes)
+	}
+	in := &r.regions.all[q.region]
+	if in.constraint != nil {
+		for _, name := range in.constraint.Listed() {
+			if _, known := r.nodes.Rows[name]; !known {
+				return cluster.Because(bad, "requests node %s, which does not exist", name)
+			}
+		}
+	}
+	c, nodes := r.census(q.request), Plural(q.nodes, "node")
+	switch {
+	case c.all == 0 && in.constraint != nil:
+		return cluster.Because(bad, "there is no node in %s", in)
+	case c.all == 0:
+		return cluster.Because(core.ReasonResources, NoNodes+" in %s", in)
+	case c.large >= q.nodes && len(c.reserved) > 0:
+		by := r.regions.rules.Shuts(in.ground, c.reserved[0].Name)
+		return cluster.Because(unavailable, "the suitable nodes are reserved: %s from %s until %s",
+			by.Name, by.Start.Format(time.RFC3339), by.End.Format(time.RFC3339))
+	case c.large >= q.nodes && len(c.outOfService) == 0:
+		return cluster.Because(bad, "no set of %s in %s satisfies the job's constraints", nodes, in)
+	case c.large >= q.nodes:
+		return cluster.Because(unavailable, "the suitable nodes are out of service: %s", listStates(c.outOfService))
+	case c.large == 0:
+		return cluster.Because(bad, "%s", tooLarge(q.need, c.most))
+	case c.large == c.all:
+		return cluster.Because(bad, "requests %s; %s has %d", nodes, in, c.large)
+	}
+	return cluster.Because(bad, "requests %s with %v each; %s has %d of that size", nodes, q.need, in, c.large)
+}
+
+// census counts the nodes of a region for one request, including those that other users have reserved.
+type census struct {
+	all, large             uint32
+	outOfService, reserved []*core.Node // among the large enough
+	most                   core.Resources
+}
+
+// census passes over the nodes once for all amounts of memory between two node sizes.
+func (r *reasons) census(of request) *census {
+	if r.memory == nil {
+		for _, node := range r.nodes.List {
+			r.memory = append(r.memory, node.Capacity.MemoryMiB)
+		}
+		slices.Sort(r.memory)
+		r.memory = slices.Compact(r.memory)
+	}
+	key := of
+	tooSmall, _ := slices.BinarySearch(r.memory, of.need.MemoryMiB)
+	key.need.MemoryMiB = uint64(tooSmall)
+	if known := r.censuses[key]; known != nil {
+		return known
+	}
+	c, in := &census{}, &r.regions.all[of.region]
+	for row, node := range r.nodes.List {
+		rule := r.regions.excludedBy(in, row)
+		if rule != noRule && (rule != byReservation || r.regions.rules.Shuts(in.ground, node.Name) == nil) {
+			continue
+		}
+		c.all++
+		c.most.CPUs, c.most.MemoryMiB = max(c.most.CPUs, node.Capacity.CPUs), max(c.most.MemoryMiB, node.Capacity.MemoryMiB)
+		if !of.need.FitsIn(node.Capacity) {
+			continue
+		}
+		c.large++
+		if !node.Schedulable() {
+			c.outOfService = append(c.outOfService, node)
+		} else if rule == byReservation {
+			c.reserved = append(c.reserved, node)
+		}
+	}
+	r.censuses[key] = c
+	return c
+}
+
+// tooLarge explains why no node, in service or not, could hold the need.
+func tooLarge(need, most core.Resources) string {
+	switch {
+	case need.CPUs > most.CPUs:
+		return fmt.Sprintf("requests %s on one node; the largest node has %d", Plural(need.CPUs, "CPU"), most.CPUs)
+	case need.MemoryMiB > most.MemoryMiB:
+		return fmt.Sprintf("requests %d MiB of memory on one node; the largest node has %d MiB", need.MemoryMiB, most.MemoryMiB)
+	}
+	return fmt.Sprintf("requests %v on one node; no node has both", need)
+}
+
+// listStates names nodes and says why each accepts no jobs.
+func listStates(nodes []*core.Node) string {
+	var named []string
+	for _, node := range nodes[:min(len(nodes), maxNamedNodes)] {
+		state, why := "drained", node.Why()
+		if node.Down {
+			state, why = "down", node.DownReason
+		}
+		if why != "" {
+			state += ": " + truncate(why)
+		}
+		named = append(named, node.Name+" ("+state+")")
+	}
+	if len(nodes) > maxNamedNodes {
+		return fmt.Sprintf("%s and %d more", strings.Join(named, ", "), len(nodes)-maxNamedNodes)
+	}
+	return strings.Join(named, ", ")
+}
+
+// truncate shortens a user's text at a character boundary.
+func truncate(text string) string {
+	if len(text) <= maxQuotedBytes {
+		return text
+	}
+	end := maxQuotedBytes
+	for end > 0 && !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + "…"
+}
+
+// Plural returns a count with its noun, as in "1 node" or "2 nodes".
+func Plural(n uint32, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -1,0 +1,73 @@
+package validate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// Adjust makes the scheduler's own changes to a valid plan, for facts that the policy could not see.
+func (v *Validator) Adjust() {
+	v.deferOvertakers()
+	v.packOwnedNodes()
+	for i := range v.Starts {
+		v.extendTimeLimit(&v.Starts[i])
+	}
+}
+
+func (v *Validator) deferOvertakers() {
+	if len(v.Starts)+len(v.Preempts) == 0 {
+		return
+	}
+	deferred := v.window.Overtakers(v.plan, v.jobs.started)
+	v.jobs.deferred = deferred
+	v.Starts = slices.DeleteFunc(v.Starts, func(s core.Start) bool { return deferred[s.Job] })
+	v.Preempts = slices.DeleteFunc(v.Preempts, func(s core.Preempt) bool { return deferred[s.Job] })
+	v.Expected = slices.DeleteFunc(v.Expected, func(s core.ExpectedStart) bool {
+		return deferred[s.Job] && v.window.Queue.Backfill.Of(s.Job) == nil
+	})
+}
+
+// extendTimeLimit raises a start from its --time-min towards the job's full time limit, as far as that delays no
+// backfill reservation and overlaps no advance reservation.
+func (v *Validator) extendTimeLimit(start *core.Start) {
+	c, now := v.jobs.flexible[start.Job], v.window.Queue.Now
+	if c == nil {
+		return
+	}
+	limit, shortest := c.Job.LimitAt(now), c.Spec.LimitAt(now)
+	for _, expected := range v.Expected {
+		left := expected.At.Sub(now).Truncate(time.Second)
+		shared := slices.ContainsFunc(expected.Nodes, func(name string) bool { return slices.Contains(start.Nodes, name) })
+		if shared && !expected.At.IsZero() && (limit == core.Unlimited || left < limit) {
+			limit = left
+		}
+	}
+	extended, rules := *c.Spec, v.window.Queue.Limits.Rules
+	extended.TimeLimit = limit
+	ground, refusal := rules.Ground(&extended, now)
+	if limit != core.Unlimited && limit < shortest || refusal != (cluster.Verdict{}) ||
+		slices.ContainsFunc(start.Nodes, func(node string) bool { return !rules.Open(ground, node) }) {
+		limit = shortest
+	}
+	if limit != c.Job.Spec.TimeLimit {
+		start.TimeLimit = limit
+	}
+}
+
+// RevertReservations reverts the jobs that gave up a backfill reservation for other nodes and gained nothing by the
+// plan. It reports whether there were any; then the cycle must be repeated.
+func (v *Validator) RevertReservations() (reverted bool) {
+	for row, c := range v.window.Jobs {
+		if c.Forgoes == nil || v.jobs.started[row] > 0 || slices.ContainsFunc(v.Expected, func(e core.ExpectedStart) bool {
+			return e.Job == c.ID && !e.At.IsZero() && !e.At.After(c.Forgoes.At)
+		}) {
+			continue
+		}
+		v.window.Queue.Backfill.Revert(c.ID, v.window.Queue.Now)
+		reverted = true
+	}
+	return reverted
+}

@@ -1,0 +1,75 @@
+package validate
+
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+)
+
+// nodeAccounts is the effect of a plan on the nodes. Its slices are by node row.
+type nodeAccounts struct {
+	queue  *eligible.Queue
+	free   []core.Resources
+	closed []bool   // a start of the plan takes the whole node
+	listed []uint32 // the last list that named the node
+	lists  uint32   // counts calls of checkAllowed
+}
+
+func (n *nodeAccounts) reset(q *eligible.Queue) {
+	rows := len(q.Nodes.List)
+	*n = nodeAccounts{q, append(n.free[:0], q.Nodes.Free...), buffer.Zeroed(n.closed, rows), buffer.Zeroed(n.listed, rows), 0}
+}
+
+// checkAllowed checks that the nodes exist, are distinct and are in the job's set.
+func (n *nodeAccounts) checkAllowed(c *eligible.Candidate, rows []uint32) error {
+	n.lists++
+	all, set := n.queue.Nodes.List, n.queue.Match.Sets.Nodes(c.Set)
+	for _, row := range rows {
+		switch {
+		case uint64(row) >= uint64(len(all)):
+			return violationf(wrongNodes, "job %s is started on node %d of %d", c.Job.DisplayID(), row, len(all))
+		case n.listed[row] == n.lists:
+			return violationf(wrongNodes, "job %s is started twice on node %s", c.Job.DisplayID(), all[row].Name)
+		case !set.Has(int(row)):
+			return violationf(wrongNodes, "job %s is not allowed on node %s", c.Job.DisplayID(), all[row].Name)
+		}
+		n.listed[row] = n.lists
+	}
+	return nil
+}
+
+// checkCapacity checks CPUs and memory, which every policy must count.
+func (n *nodeAccounts) checkCapacity(c *eligible.Candidate, rows []uint32) error {
+	for _, row := range rows {
+		if c.Need.CPUs > n.free[row].CPUs || c.Need.MemoryMiB > n.free[row].MemoryMiB {
+			return violationf(oversubscription, "job %s needs %v on node %s, which has %v left",
+				c.Job.DisplayID(), c.Need, n.queue.Nodes.List[row].Name, n.free[row])
+		}
+	}
+	return nil
+}
+
+// fits reports whether a node still has everything that a job needs.
+func (n *nodeAccounts) fits(c *eligible.Candidate, row int) bool {
+	node, free := n.queue.Nodes.List[row], n.free[row]
+	return !n.closed[row] && (!c.Whole || node.Jobs == 0 && free == node.Capacity) && c.Need.FitsIn(free)
+}
+
+// enoughFit reports whether a job could still start.
+func (n *nodeAccounts) enoughFit(c *eligible.Candidate) bool {
+	missing := c.Nodes
+	for row := range n.queue.Match.Sets.Nodes(c.Set).All() {
+		if n.fits(c, row) {
+			if missing--; missing == 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (n *nodeAccounts) allocate(c *eligible.Candidate, rows []uint32) {
+	for _, row := range rows {
+		n.free[row], n.closed[row] = n.free[row].Minus(c.Need.From(n.free[row])), c.Whole
+	}
+}

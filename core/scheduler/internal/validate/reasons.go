@@ -1,0 +1,81 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+)
+
+// SetReasons sets the reasons of the window's jobs that a valid plan leaves pending. stranded lists, in ascending order,
+// the rows of jobs that fit on idle nodes and got no reason from the policy.
+func (v *Validator) SetReasons(policy string, stranded []uint32) {
+	v.correctHeads()
+	q := v.window.Queue
+	for i, c := range v.window.Jobs {
+		row := uint32(i)
+		limit, isLimited := v.jobs.limited[row]
+		_, isStranded := slices.BinarySearch(stranded, row)
+		switch reason := v.jobs.reasons[row]; {
+		case v.jobs.deferred[c.ID]:
+			q.SetReason(c.Job, cluster.Verdict{Reason: core.ReasonPriority})
+		case v.jobs.started[row] == c.Count:
+		case reason == core.ReasonPolicy:
+			q.SetReason(c.Job, deferredBy(policy, v.jobs.texts[row]))
+		case isLimited:
+			q.SetReason(c.Job, limit)
+		case isStranded:
+			q.SetReason(c.Job, deferredBy(policy, "no reason given, although the job fits on idle nodes"))
+		case reason == core.ReasonResources:
+			q.SetReason(c.Job, cluster.Because(reason, "waiting until %s are free", describeNeed(c)))
+		case reason != core.ReasonNone:
+			q.SetReason(c.Job, cluster.Verdict{Reason: reason})
+		case !eligible.HasQueueReason(c.Job):
+			q.SetReason(c.Job, cluster.Because(core.ReasonPriority, "the policy did not start it and gave no reason"))
+		}
+	}
+}
+
+// deferredBy turns a policy's text into one printable line behind its name.
+func deferredBy(policy, text string) cluster.Verdict {
+	words := strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	name, _, _ := strings.Cut(policy, "@")
+	return cluster.Because(core.ReasonPolicy, "%s: %s", name, cmp.Or(strings.Join(words, " "), "no reason given"))
+}
+
+// correctHeads gives the reason Resources to a job that does not fit and has no job waiting ahead of it for any
+// of its nodes. Policies with one queue for all partitions say Priority there.
+func (v *Validator) correctHeads() {
+	q := v.window.Queue
+	wanted, seen := q.Nodes.NewSet(), make([]bool, q.Match.Sets.Len())
+	visit := func(row uint32) {
+		c, reason := v.window.Jobs[row], &v.jobs.reasons[row]
+		if seen[c.Set] || v.jobs.started[row] == c.Count || *reason == core.ReasonPolicy || !v.Usage.Allows(c.Takes) {
+			return
+		}
+		seen[c.Set] = true
+		nodes := q.Match.Sets.Nodes(c.Set)
+		if !nodes.Overlaps(wanted) && *reason != core.ReasonResources && !v.nodes.enoughFit(c) {
+			*reason = core.ReasonResources
+		}
+		wanted.Add(nodes)
+	}
+	for i := range v.plan.Proposals {
+		visit(v.plan.Proposals[i].Job)
+	}
+	for row := range v.window.Jobs {
+		visit(uint32(row))
+	}
+}
+
+func describeNeed(c *eligible.Candidate) string {
+	if c.Nodes == 1 {
+		return c.Need.String() + " on one node"
+	}
+	return fmt.Sprintf("%v on each of %d nodes", c.Need, c.Nodes)
+}

@@ -1,0 +1,203 @@
+// Package validate is the fifth stage of a scheduling cycle. It checks a policy's plan against the input, and turns it into
+// starts, preemptions, backfill reservations and pending reasons. Package commit proposes those.
+//
+// One invalid proposal discards the whole plan. A start that fails a condition that a policy need not know, such as a
+// limit or generic resources, is only dropped.
+package validate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
+	"github.com/rowelhq/rowel/core/scheduler/internal/window"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// Validator holds the result of the last Check. The zero value is ready to use.
+type Validator struct {
+	Starts   []core.Start
+	Preempts []core.Preempt
+	Expected []core.ExpectedStart // the backfill reservations
+	Usage    eligible.Usage       // of limits, with the starts; reused by the next Check
+
+	window *window.Window
+	input  *abi.Picture
+	plan   *abi.Plan
+	nodes  nodeAccounts
+	jobs   jobAccounts
+}
+
+// jobAccounts is the effect of a plan on the window's jobs. Slices and uint32 keys are by job row.
+type jobAccounts struct {
+	started  []uint32
+	reasons  []core.Reason              // the first that the policy gave
+	texts    map[uint32]string          // for core.ReasonPolicy
+	limited  map[uint32]cluster.Verdict // the limit that earlier starts used up
+	flexible map[core.JobID]*eligible.Candidate
+	deferred map[core.JobID]bool // see window.Window.Overtakers
+}
+
+// note keeps the first reason that the policy gives for a job.
+func (j *jobAccounts) note(row uint32, reason core.Reason) {
+	j.reasons[row] = cmp.Or(j.reasons[row], reason)
+}
+
+// Check validates the proposals of a plan in their order. input must have been built from w.
+func (v *Validator) Check(w *window.Window, input *abi.Picture, plan *abi.Plan) error {
+	*v = Validator{
+		Usage: append(v.Usage[:0], w.Queue.Limits.Usage...), window: w, input: input, plan: plan, nodes: v.nodes,
+		jobs: jobAccounts{
+			started: buffer.Zeroed(v.jobs.started, len(w.Jobs)), reasons: buffer.Zeroed(v.jobs.reasons, len(w.Jobs)),
+			texts: map[uint32]string{}, limited: map[uint32]cluster.Verdict{}, flexible: map[core.JobID]*eligible.Candidate{},
+		},
+	}
+	v.nodes.reset(w.Queue)
+	if plan == nil || plan.Cycle != input.Cycle {
+		return violationf(malformed, "the plan is not for cycle %d", input.Cycle)
+	}
+	for i, proposal := range plan.Proposals {
+		if err := v.checkProposal(i, proposal); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *Validator) checkProposal(i int, proposal abi.Proposal) error {
+	if uint64(proposal.Job) >= uint64(len(v.window.Jobs)) {
+		return violationf(unknownJob, "proposal %d names job %d of %d", i, proposal.Job, len(v.window.Jobs))
+	}
+	if end := uint64(proposal.FirstNode) + uint64(proposal.NodeCount); end > uint64(len(v.plan.Nodes)) {
+		return violationf(malformed, "proposal %d names nodes outside its plan", i)
+	}
+	c, rows := v.window.Jobs[proposal.Job], v.plan.NodesOf(proposal)
+	switch proposal.Kind {
+	case abi.Start:
+		return v.start(proposal.Job, c, rows)
+	case abi.Skip:
+		return v.skip(proposal, c)
+	case abi.Preempt:
+		return v.preempt(proposal, c, rows)
+	case abi.Reserve:
+		v.reserve(proposal, c, rows)
+		return nil
+	}
+	return violationf(unknownKind, "proposal %d has the unknown kind %d", i, proposal.Kind)
+}
+
+func (v *Validator) start(row uint32, c *eligible.Candidate, nodes []uint32) error {
+	if v.jobs.started[row] == c.Count {
+		return violationf(duplicateStart, "job %s is started more than %s", c.Job.DisplayID(), match.Plural(c.Count, "time"))
+	}
+	if uint32(len(nodes)) != c.Nodes {
+		return violationf(wrongNodes, "job %s is started on %d nodes but requests %d", c.Job.DisplayID(), len(nodes), c.Nodes)
+	}
+	if err := v.nodes.checkAllowed(c, nodes); err != nil {
+		return err
+	}
+	if err := v.nodes.checkCapacity(c, nodes); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(nodes, func(node uint32) bool { return !v.nodes.fits(c, int(node)) }) {
+		v.jobs.note(row, core.ReasonResources)
+		return nil
+	}
+	if v.atLimit(row, c) {
+		return nil
+	}
+	v.nodes.allocate(c, nodes)
+	v.addStart(row, c, nodes)
+	if c.Spec.On().MinTime > 0 {
+		v.jobs.flexible[c.ID] = c
+	}
+	return nil
+}
+
+func (v *Validator) addStart(row uint32, c *eligible.Candidate, nodes []uint32) {
+	v.Usage.Add(c.Takes)
+	v.jobs.started[row]++
+	v.Starts = append(v.Starts, v.startOf(c, nodes))
+}
+
+func (v *Validator) startOf(c *eligible.Candidate, nodes []uint32) core.Start {
+	return core.Start{Job: c.ID, Nodes: v.window.Queue.Nodes.Names(nodes), Partition: c.OtherPartition()}
+}
+
+// atLimit reports whether earlier starts of the plan have used up one of a job's limits, and notes which.
+func (v *Validator) atLimit(row uint32, c *eligible.Candidate) bool {
+	_, limit := v.Usage.Room(c.Takes)
+	if limit != nil {
+		v.jobs.limited[row] = limit.Verdict()
+	}
+	return limit != nil
+}
+
+func (v *Validator) skip(proposal abi.Proposal, c *eligible.Candidate) error {
+	switch row := proposal.Job; proposal.Reason {
+	case abi.BecausePolicy:
+		v.jobs.reasons[row], v.jobs.texts[row] = core.ReasonPolicy, cmp.Or(v.jobs.texts[row], v.plan.ReasonOf(proposal))
+	case abi.BecauseResources:
+		v.jobs.note(row, core.ReasonResources)
+	case abi.BecausePriority:
+		v.jobs.note(row, core.ReasonPriority)
+	case abi.BecauseLimit:
+		if !v.atLimit(row, c) {
+			v.jobs.note(row, core.ReasonPriority)
+		}
+	default:
+		return violationf(unknownReason, "job %s is skipped for the unknown reason %d", c.Job.DisplayID(), proposal.Reason)
+	}
+	return nil
+}
+
+// reserve records a backfill reservation. No allocation depends on it, so an unknown node is left out.
+func (v *Validator) reserve(proposal abi.Proposal, c *eligible.Candidate, nodes []uint32) {
+	expected, all := core.ExpectedStart{Job: c.ID, Partition: c.OtherPartition()}, v.window.Queue.Nodes.List
+	if proposal.At < abi.Never {
+		expected.At = time.UnixMilli(proposal.At).UTC()
+	}
+	for _, row := range nodes {
+		if uint64(row) < uint64(len(all)) {
+			expected.Nodes = append(expected.Nodes, all[row].Name)
+		}
+	}
+	v.jobs.note(proposal.Job, core.ReasonResources)
+	v.Expected = append(v.Expected, expected)
+}
+
+// preempt checks that the input allows the victims. Apply checks that they free enough.
+func (v *Validator) preempt(proposal abi.Proposal, c *eligible.Candidate, nodes []uint32) error {
+	name, running := c.Job.DisplayID(), &v.input.Running
+	if uint32(len(nodes)) != c.Nodes {
+		return violationf(wrongNodes, "the plan preempts for job %s on %d nodes, but the job requests %d", name, len(nodes), c.Nodes)
+	}
+	if err := v.nodes.checkAllowed(c, nodes); err != nil {
+		return err
+	}
+	end := uint64(proposal.FirstVictim) + uint64(proposal.VictimCount)
+	if end > uint64(len(v.plan.Victims)) || proposal.VictimCount == 0 {
+		return violationf(malformed, "the jobs to preempt for job %s are outside the plan", name)
+	}
+	var victims []core.JobID
+	for _, row := range v.plan.VictimsOf(proposal) {
+		if uint64(row) >= uint64(running.Len()) {
+			return violationf(wrongVictims, "placement %d of %d is out of range in a preemption for job %s", row, running.Len(), name)
+		}
+		id := core.JobID(running.Job[row])
+		allowed := v.input.Levels.May(v.input.Jobs.Level[proposal.Job], running.Level[row]) ||
+			v.input.MayPreemptPeer(proposal.Job, row)
+		if running.Ending[row] != 0 || !allowed || slices.Contains(victims, id) {
+			return violationf(wrongVictims, "job %d cannot be preempted by job %s, is ending or is listed twice", id, name)
+		}
+		victims = append(victims, id)
+	}
+	v.jobs.note(proposal.Job, core.ReasonResources)
+	v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(c, nodes), Victims: victims})
+	return nil
+}

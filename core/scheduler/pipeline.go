@@ -1,0 +1,152 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/input"
+	"github.com/rowelhq/rowel/core/scheduler/internal/validate"
+	"github.com/rowelhq/rowel/core/scheduler/internal/window"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// backlogInterval is how soon the next cycle follows if one had too many pending reasons to write.
+const backlogInterval = 50 * time.Millisecond
+
+// pipeline is the stages of one policy, with the caches that make its next cycle cheap.
+type pipeline struct {
+	queue     eligible.Queue
+	window    window.Window
+	input     input.Builder
+	validator validate.Validator
+	stranded  strandedJobs
+
+	turn   int // of the window's rotating share
+	turned time.Time
+}
+
+// selectJobs runs the first two stages, which fill all caches that grow with the queue.
+func (p *pipeline) selectJobs(scope eligible.Scope, maxJobs int) {
+	p.queue.Update(scope)
+	p.window.Select(&p.queue, window.Options{Size: maxJobs, Turn: p.turn, Peers: p.input.Optional.Has(abi.InputPeers)})
+}
+
+func (p *pipeline) check(plan *abi.Plan) error {
+	return p.validator.Check(&p.window, &p.input.Picture, plan)
+}
+
+// prepare runs the stages before the call. view supplies the policy's state and feeds.
+func (s *Scheduler) prepare(p *pipeline, policy Policy, scope eligible.Scope, view *state.View, cycle uint64) {
+	if reader, ok := policy.(InputReader); ok {
+		optional := &p.input.Optional
+		optional.Names, optional.Loads = reader.Inputs(), s.config.Loads
+		optional.Plugin, optional.View = pluginName(policy), view
+	}
+	p.selectJobs(scope, s.config.MaxJobs)
+	p.input.Build(&p.window, cycle)
+}
+
+// schedule runs all stages for one policy, and returns the fingerprint of its input. Unless forced, it does not call the
+// policy if that is the same as in the last cycle.
+func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, uint64, error) {
+	p, now := s.pipelineOf(a.policy), s.clock()
+	if force || now.Sub(p.turned).Abs() >= s.config.SafetyInterval {
+		p.turn, p.turned = p.turn+1, now
+	}
+	s.number = max(s.number+1, view.Index()) // so it also exceeds the numbers of earlier leaders
+	scope := a.scope(view, now, s.absent.hiddenNodes())
+	p.queue.Backfill.Load(s.reserved.of(a.policy))
+	s.prepare(p, a.policy, scope, view, s.number)
+
+	fingerprint := p.input.Fingerprint()
+	last, called := s.fingerprints[a.policy]
+	out := Outcome{
+		Cycle: s.number, Unchanged: !force && called && fingerprint == last, Durations: Durations{Picture: s.clock().Sub(now)},
+		Nodes: len(p.queue.Nodes.List), Jobs: len(p.window.Jobs), Running: p.input.Picture.Running.Len(),
+	}
+	var plan core.Plan
+	var err error
+	if !out.Unchanged && len(p.window.Jobs)+p.input.Optional.Finished.Unseen > 0 {
+		plan, err = s.decide(ctx, p, a.policy, view, &out)
+		if err == nil && p.validator.RevertReservations() {
+			s.number++
+			s.prepare(p, a.policy, scope, view, s.number)
+			fingerprint = p.input.Fingerprint()
+			plan, err = s.decide(ctx, p, a.policy, view, &out)
+		}
+		if err == nil && !out.FellBack { // the fallback reserves nothing in the policy's name
+			s.reserved.byPolicy[a.policy] = p.validator.Expected
+		}
+	}
+
+	usage := p.queue.Limits.Usage
+	if len(plan.Starts) > 0 {
+		usage = p.validator.Usage
+	}
+	if p.window.SetBacklogReasons(usage) {
+		p.queue.WakeAt(now.Add(backlogInterval))
+	}
+	plan.Starts = s.absent.deferStarts(&p.queue, plan.Starts, now)
+	if ctx.Err() == nil {
+		began := s.clock()
+		plan.Expired, plan.Waits = p.queue.Expired, s.throttle.Filter(p.queue.Waits, began, force)
+		if failed := s.commit(ctx, plan, &out); failed != nil {
+			err = errors.Join(err, failed)
+		} else {
+			out.Durations.Apply = s.clock().Sub(began)
+		}
+	}
+	if err == nil && out.Policy != "" && !out.FellBack {
+		p.input.Optional.Finished.Unseen = 0
+	}
+	s.record(out, err)
+	return out, fingerprint, err
+}
+
+// decide runs the call and the validation.
+func (s *Scheduler) decide(ctx context.Context, p *pipeline, policy Policy, view *state.View, out *Outcome) (core.Plan, error) {
+	began := s.clock()
+	defer func() { out.Durations.Policy = s.clock().Sub(began) }()
+	result, err := s.caller.Call(ctx, policy, &p.input.Picture, p.check)
+	out.FellBack = out.FellBack || result.FellBack
+	if result.Fault != nil {
+		out.Fault = (*Fault)(result.Fault)
+	}
+	if err != nil {
+		return core.Plan{}, err
+	}
+	out.Policy = result.Policy
+	p.validator.Adjust()
+	if s.config.WatchStranded {
+		p.stranded.update(&p.input.Picture, result.Plan, result.Policy, p.queue.Now)
+	}
+	if !s.config.SkipReasons {
+		p.validator.SetReasons(result.Policy, p.stranded.rows)
+	}
+	plan := core.Plan{Starts: p.validator.Starts, Preempts: p.validator.Preempts}
+	if !result.FellBack { // the state is not the fallback's
+		plan.State = plugindata.Changes(view, pluginName(policy), result.Plan.State)
+	}
+	return plan, nil
+}
+
+// commit runs the last stage.
+func (s *Scheduler) commit(ctx context.Context, plan core.Plan, out *Outcome) error {
+	plan.Policy, plan.Cycle = out.Policy, out.Cycle
+	counts, err := s.committer.Commit(ctx, plan)
+	out.Started, out.Preempted = out.Started+counts.Started, out.Preempted+counts.Preempted
+	out.Refused, out.Waits = out.Refused+counts.Refused, out.Waits+counts.Waits
+	return err
+}
+
+// pluginName returns the name under which a policy's state is kept: all its versions share it.
+func pluginName(policy Policy) string {
+	name, _, _ := strings.Cut(policy.Name(), "@")
+	return name
+}
