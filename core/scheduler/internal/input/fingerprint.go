@@ -1,40 +1,38 @@
 package input
 
-import "hash/crc32"
+import (
+	"hash/crc32"
+	"reflect"
+	"unsafe"
+)
 
 // Fingerprint returns a hash that changes when a policy could act differently on the input. A collision delays jobs
 // until the next safety cycle.
+//
+// It covers every column, except those that change with time alone, which the safety cycle shows, and those that only
+// record the last plan, which would make each plan trigger the next cycle. The policy's state is of the second kind.
 func (b *Builder) Fingerprint() uint64 {
-	p := &b.Picture
-	h := mix(mix(mix(uint64(len(b.nodes)), uint64(p.Jobs.Len())), uint64(p.Running.Len())), b.timeLimits)
-	for i, node := range b.nodes {
-		if node.Schedulable() {
-			h = mix(h, 1)
-		}
-		h = mix(h, uint64(node.Capacity.CPUs)<<32|uint64(node.Allocated.CPUs))
-		h = mix(mix(h, node.Capacity.MemoryMiB), uint64(p.Nodes.MemoryFree[i]))
-	}
-	for i, job := range p.Running.Job {
-		h = mix(mix(h, job<<1|uint64(p.Running.Ending[i])), uint64(p.Running.Node[i])<<32|uint64(p.Running.CPUs[i]))
-	}
-	h = mixColumns(mixColumns(h, p.Jobs.ID, p.Sets, p.Limits.Left, p.Levels.Over), p.Jobs.Count, p.Gres.Free)
-	if len(b.Optional.Names) == 0 {
-		return h
-	}
-	h = mixColumns(mix(h, uint64(crc32.ChecksumIEEE(p.StringBytes))),
-		p.Jobs.Account, p.Jobs.QOS, p.Jobs.Partition, p.Jobs.Name, p.Jobs.Comment, p.Jobs.Hints, p.Jobs.Licenses, p.Jobs.Peers,
-		p.Nodes.Labels, p.Nodes.Features, p.Pairs.Key, p.Pairs.Value, p.Usage.Parent, p.Usage.Shares)
+	p := b.Picture
+	p.Jobs.Priority, p.Running.Priority, p.Nodes.Load, p.Usage.Used, p.Quotas.Used = nil, nil, nil, nil, nil
+	p.Running.End = nil // the time limits take its place
+	p.Promises.Job, p.Promises.At, p.Promises.End, p.Promises.Node = nil, nil, nil, nil
+	hash := hashColumns(b.timeLimits, reflect.ValueOf(&p).Elem())
 	for _, feed := range p.Data.Feeds() {
-		h = mix(mix(h, feed.Version), uint64(feed.Updated))
+		hash = mix(mix(hash, feed.Version), uint64(feed.Updated))
 	}
-	return mixColumns(h, p.Quotas.Max, p.Finished.Sequence[max(0, p.Finished.Len()-1):])
+	return hash
 }
 
-func mixColumns[T uint32 | uint64](hash uint64, columns ...[]T) uint64 {
-	for _, column := range columns {
-		for _, value := range column {
-			hash = mix(hash, uint64(value))
+// hashColumns adds the slices of integers in a struct, so that a new column needs no change here.
+func hashColumns(hash uint64, v reflect.Value) uint64 {
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			hash = hashColumns(hash, v.Field(i))
 		}
+	case reflect.Slice:
+		data := unsafe.Slice((*byte)(v.UnsafePointer()), v.Len()*int(v.Type().Elem().Size()))
+		hash = mix(hash, uint64(v.Len())<<32|uint64(crc32.ChecksumIEEE(data)))
 	}
 	return hash
 }
