@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 const (
@@ -27,10 +28,7 @@ type accessService struct{ *Server }
 
 // CreateToken makes a token.
 func (s accessService) CreateToken(ctx context.Context, request *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
-			return l.Access.CreateToken
-		}, s.createToken)
+	return onLeader(ctx, s.Server, request, wireconnect.AccessServiceClient.CreateToken, s.createToken)
 }
 
 func (s accessService) createToken(ctx context.Context, id identity, q *wire.CreateTokenRequest) (*wire.CreateTokenResponse, error) {
@@ -111,10 +109,7 @@ func toldToken(t *core.Token) *wire.Token {
 
 // ListTokens lists tokens.
 func (s accessService) ListTokens(ctx context.Context, request *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
-			return l.Access.ListTokens
-		},
+	return read(ctx, s.Server, false, request, wireconnect.AccessServiceClient.ListTokens,
 		func(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
 			answer := &wire.ListTokensResponse{}
 			for _, token := range s.config.View().Tokens(ownAlone(callerOf(ctx))) {
@@ -134,10 +129,7 @@ func ownAlone(id identity) string {
 
 // RevokeToken makes a token worth nothing.
 func (s accessService) RevokeToken(ctx context.Context, request *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
-			return l.Access.RevokeToken
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.AccessServiceClient.RevokeToken,
 		func(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
 			_, err := s.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
 			return &wire.RevokeTokenResponse{}, err
@@ -151,10 +143,7 @@ const (
 
 // ListEvents tells who did what.
 func (s accessService) ListEvents(ctx context.Context, request *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
-			return l.Access.ListEvents
-		},
+	return read(ctx, s.Server, false, request, wireconnect.AccessServiceClient.ListEvents,
 		func(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
 			since, limit := moment(q.GetSince()), int(q.GetLimit())
 			answer := &wire.ListEventsResponse{}

@@ -11,10 +11,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxRevocationsAtOnce keeps one log entry small.
@@ -24,10 +24,7 @@ const maxRevocationsAtOnce = 4096
 func (s certificateService) Revoke(
 	ctx context.Context, request *connect.Request[wire.RevokeCertificatesRequest],
 ) (*connect.Response[wire.RevokeCertificatesResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RevokeCertificatesRequest]) (*connect.Response[wire.RevokeCertificatesResponse], error) {
-			return l.Certificates.Revoke
-		}, s.revoke)
+	return onLeader(ctx, s.Server, request, wireconnect.CertificateServiceClient.Revoke, s.revoke)
 }
 
 func (s certificateService) revoke(
@@ -167,10 +164,7 @@ func revokedText(revocations []core.Revocation) string {
 func (s certificateService) ListRevoked(
 	ctx context.Context, request *connect.Request[wire.ListRevokedRequest],
 ) (*connect.Response[wire.ListRevokedResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListRevokedRequest]) (*connect.Response[wire.ListRevokedResponse], error) {
-			return l.Certificates.ListRevoked
-		},
+	return read(ctx, s.Server, false, request, wireconnect.CertificateServiceClient.ListRevoked,
 		func(context.Context, *wire.ListRevokedRequest) (*wire.ListRevokedResponse, error) {
 			answer := &wire.ListRevokedResponse{}
 			for r := range s.config.View().Revocations() {

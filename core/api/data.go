@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -156,13 +157,9 @@ func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.
 	return nil
 }
 
-// unary is a method of a service's client.
-type unary[Q, A any] = func(context.Context, *connect.Request[Q]) (*connect.Response[A], error)
-
 // ListFeeds describes all feeds.
 func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wire.ListFeedsRequest]) (*connect.Response[wire.ListFeedsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale() || callerOf(ctx).agent != "", request,
-		func(l *rpc.Conn) unary[wire.ListFeedsRequest, wire.ListFeedsResponse] { return l.Data.ListFeeds },
+	return read(ctx, s.Server, request.Msg.GetStale() || callerOf(ctx).agent != "", request, wireconnect.DataServiceClient.ListFeeds,
 		func(context.Context, *wire.ListFeedsRequest) (*wire.ListFeedsResponse, error) {
 			response := &wire.ListFeedsResponse{}
 			for feed := range s.config.View().Feeds() {
@@ -174,8 +171,7 @@ func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wir
 
 // RemoveFeed deletes a feed.
 func (s dataService) RemoveFeed(ctx context.Context, request *connect.Request[wire.RemoveFeedRequest]) (*connect.Response[wire.RemoveFeedResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) unary[wire.RemoveFeedRequest, wire.RemoveFeedResponse] { return l.Data.RemoveFeed },
+	return onLeader(ctx, s.Server, request, wireconnect.DataServiceClient.RemoveFeed,
 		func(ctx context.Context, id identity, q *wire.RemoveFeedRequest) (*wire.RemoveFeedResponse, error) {
 			if err := s.authorizeFeed(id, q.GetName()); err != nil {
 				return nil, err
@@ -187,8 +183,7 @@ func (s dataService) RemoveFeed(ctx context.Context, request *connect.Request[wi
 
 // GetState returns a plugin's state.
 func (s dataService) GetState(ctx context.Context, request *connect.Request[wire.GetStateRequest]) (*connect.Response[wire.GetStateResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) unary[wire.GetStateRequest, wire.GetStateResponse] { return l.Data.GetState },
+	return read(ctx, s.Server, false, request, wireconnect.DataServiceClient.GetState,
 		func(_ context.Context, q *wire.GetStateRequest) (*wire.GetStateResponse, error) {
 			view := s.config.View()
 			return &wire.GetStateResponse{
@@ -200,8 +195,7 @@ func (s dataService) GetState(ctx context.Context, request *connect.Request[wire
 
 // ClearState deletes a plugin's state.
 func (s dataService) ClearState(ctx context.Context, request *connect.Request[wire.ClearStateRequest]) (*connect.Response[wire.ClearStateResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) unary[wire.ClearStateRequest, wire.ClearStateResponse] { return l.Data.ClearState },
+	return onLeader(ctx, s.Server, request, wireconnect.DataServiceClient.ClearState,
 		func(ctx context.Context, _ identity, q *wire.ClearStateRequest) (*wire.ClearStateResponse, error) {
 			if err := s.checkStateOwner(q.GetPlugin()); err != nil {
 				return nil, err

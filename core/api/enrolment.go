@@ -9,9 +9,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxHostListBytes limits the host list of a join token, in folded form.
@@ -47,10 +47,7 @@ func (s *Server) prepareJoinToken(token *core.Token) error {
 
 // Enrol exchanges a join token for a certificate.
 func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-			return l.Access.Enrol
-		}, s.enrol)
+	return onLeader(ctx, s.Server, request, wireconnect.AccessServiceClient.Enrol, s.enrol)
 }
 
 // enrol checks everything before it uses the token, so that an unauthenticated client cannot write to the log.

@@ -6,8 +6,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Forecast is what the server asks of the scheduler beside it.
@@ -22,10 +22,7 @@ type Forecast interface {
 
 // Explain says why a job waits.
 func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
-			return l.Jobs.Explain
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Explain,
 		func(ctx context.Context, _ identity, q *wire.ExplainRequest) (*wire.ExplainResponse, error) {
 			if err := s.config.Replica.Barrier(ctx); err != nil {
 				return nil, err
@@ -54,10 +51,7 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 
 // Expected lists the starts that the last plan expects.
 func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
-			return l.Jobs.Expected
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Expected,
 		func(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
 			answer, view, sight := &wire.ExpectedResponse{}, s.config.View(), s.sightOf(ctx)
 			for _, start := range s.config.Forecast.Expected() {

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxWait bounds one Wait call: a client asks again, perhaps of another controller.
@@ -21,10 +21,7 @@ const maxWait = 60 * time.Second
 
 // Wait answers when a job is over.
 func (s jobService) Wait(ctx context.Context, request *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
-			return l.Jobs.Wait
-		}, s.wait)
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Wait, s.wait)
 }
 
 func (s jobService) wait(ctx context.Context, _ identity, q *wire.WaitRequest) (*wire.WaitResponse, error) {

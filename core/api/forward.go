@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"reflect"
 
 	"connectrpc.com/connect"
 
@@ -47,10 +48,22 @@ func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 	return s.peers.conn(leader.APIAddress, s.config.Credentials)
 }
 
+// method is a method expression of the generated client C, such as wireconnect.JobServiceClient.Cancel.
+type method[C, Q, A any] = func(C, context.Context, *connect.Request[Q]) (*connect.Response[A], error)
+
+// clientOf returns the connection's generated client of a type.
+func clientOf(conn *rpc.Conn, client reflect.Type) any {
+	for field, value := range reflect.ValueOf(conn).Elem().Fields() {
+		if field.Type == client {
+			return value.Interface()
+		}
+	}
+	panic("rpc.Conn has no " + client.String())
+}
+
 // onLeader answers a call here if this replica leads, otherwise passes it on.
-func onLeader[Q, A any](
-	ctx context.Context, s *Server, request *connect.Request[Q],
-	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
+func onLeader[C, Q, A any](
+	ctx context.Context, s *Server, request *connect.Request[Q], remote method[C, Q, A],
 	here func(context.Context, identity, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	return onLeaderWithin(ctx, s, s.whileLeading, request, remote, here)
@@ -58,10 +71,9 @@ func onLeader[Q, A any](
 
 // onLeaderWithin is onLeader for calls that say themselves how long they may take where
 // they are passed on to.
-func onLeaderWithin[Q, A any](
+func onLeaderWithin[C, Q, A any](
 	ctx context.Context, s *Server, bound func(context.Context) (context.Context, context.CancelFunc), request *connect.Request[Q],
-	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
-	here func(context.Context, identity, *Q) (*A, error),
+	remote method[C, Q, A], here func(context.Context, identity, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	id := callerOf(ctx)
 	leader, err := s.leaderStubs(request.Header())
@@ -79,7 +91,7 @@ func onLeaderWithin[Q, A any](
 	s.carry(id, outgoing.Header())
 	passed, release := bound(ctx)
 	defer release()
-	response, err := remote(leader)(passed, outgoing)
+	response, err := remote(clientOf(leader, reflect.TypeFor[C]()).(C), passed, outgoing)
 	if err != nil {
 		return nil, fromLeader(passed, err)
 	}
@@ -88,9 +100,8 @@ func onLeaderWithin[Q, A any](
 
 // read answers a call from the view: at once if the caller takes stale answers, else
 // where this replica leads and after a barrier, else by the leader.
-func read[Q, A any](
-	ctx context.Context, s *Server, stale bool, request *connect.Request[Q],
-	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
+func read[C, Q, A any](
+	ctx context.Context, s *Server, stale bool, request *connect.Request[Q], remote method[C, Q, A],
 	here func(context.Context, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	if stale {

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 const (
@@ -25,10 +25,7 @@ const (
 
 // History returns jobs of now and before.
 func (s jobService) History(ctx context.Context, request *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
-			return l.Jobs.History
-		}, s.history)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.History, s.history)
 }
 
 func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.HistoryResponse, error) {

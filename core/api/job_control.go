@@ -6,16 +6,13 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Cancel ends jobs.
 func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
-			return l.Jobs.Cancel
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Cancel,
 		func(ctx context.Context, id identity, q *wire.CancelRequest) (*wire.CancelResponse, error) {
 			jobs, err := s.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
 			if err != nil {
@@ -31,10 +28,7 @@ func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.Ca
 // Hold keeps jobs from starting. An operator's hold is one that only operators undo,
 // unless they want it otherwise.
 func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Hold
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Hold,
 		func(ctx context.Context, id identity, q *wire.HoldRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {
@@ -52,10 +46,7 @@ func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.Hold
 
 // Release undoes holds.
 func (s jobService) Release(ctx context.Context, request *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Release
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Release,
 		func(ctx context.Context, id identity, q *wire.ReleaseRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {
@@ -69,10 +60,7 @@ func (s jobService) Release(ctx context.Context, request *connect.Request[wire.R
 
 // Requeue ends running jobs and queues them again.
 func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Requeue
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Requeue,
 		func(ctx context.Context, id identity, q *wire.RequeueRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {
@@ -93,10 +81,7 @@ func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.R
 
 // Update changes what jobs ask for.
 func (s jobService) Update(ctx context.Context, request *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Update
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Update,
 		func(ctx context.Context, id identity, q *wire.UpdateRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {

@@ -10,17 +10,14 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // List lists jobs.
 func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-			return l.Jobs.List
-		}, s.list)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.List, s.list)
 }
 
 func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {

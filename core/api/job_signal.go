@@ -6,16 +6,13 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Suspend stops the processes of running jobs.
 func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Suspend
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Suspend,
 		func(ctx context.Context, id identity, q *wire.SuspendJobsRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {
@@ -29,10 +26,7 @@ func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.S
 
 // Resume lets suspended jobs run on.
 func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Resume
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Resume,
 		func(ctx context.Context, id identity, q *wire.ResumeJobsRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {
@@ -46,10 +40,7 @@ func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.Re
 
 // Signal sends a signal to the processes of running jobs. Nothing of it is replicated.
 func (s jobService) Signal(ctx context.Context, request *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-			return l.Jobs.Signal
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Signal,
 		func(_ context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
 			jobs, err := s.selection(id, q.GetJobs())
 			if err != nil {

@@ -21,18 +21,12 @@ type jobService struct{ *Server }
 
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
-			return l.Jobs.Submit
-		}, s.submit)
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Submit, s.submit)
 }
 
 // SubmitEach queues the jobs of several requests.
 func (s jobService) SubmitEach(ctx context.Context, request *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
-			return l.Jobs.SubmitEach
-		}, s.submitEach)
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.SubmitEach, s.submitEach)
 }
 
 func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitEachRequest) (*wire.SubmitEachResponse, error) {
@@ -224,10 +218,7 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 
 // Get returns one job or array.
 func (s jobService) Get(ctx context.Context, request *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
-			return l.Jobs.Get
-		}, s.get)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Get, s.get)
 }
 
 func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJobResponse, error) {

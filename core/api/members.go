@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Members is what the server asks of the replica about the cluster's controllers. A
@@ -43,9 +43,8 @@ func withinMemberLimit(ctx context.Context) (context.Context, context.CancelFunc
 }
 
 // changeMembers has the leader change the membership.
-func changeMembers[Q, A any](
-	ctx context.Context, s *Server, request *connect.Request[Q],
-	remote func(*rpc.Conn) func(context.Context, *connect.Request[Q]) (*connect.Response[A], error),
+func changeMembers[C, Q, A any](
+	ctx context.Context, s *Server, request *connect.Request[Q], remote method[C, Q, A],
 	change func(context.Context, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	return onLeaderWithin(ctx, s, withinMemberLimit, request, remote, func(ctx context.Context, id identity, q *Q) (*A, error) {
@@ -83,10 +82,7 @@ func (s memberService) List(ctx context.Context, request *connect.Request[wire.L
 	if request.Msg.GetStale() {
 		return connect.NewResponse(list()), nil
 	}
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListMembersRequest]) (*connect.Response[wire.ListMembersResponse], error) {
-			return l.Members.List
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.MemberServiceClient.List,
 		func(context.Context, identity, *wire.ListMembersRequest) (*wire.ListMembersResponse, error) {
 			return list(), nil
 		})
@@ -94,10 +90,7 @@ func (s memberService) List(ctx context.Context, request *connect.Request[wire.L
 
 // Add takes in the controller that waits at an address.
 func (s memberService) Add(ctx context.Context, request *connect.Request[wire.AddMemberRequest]) (*connect.Response[wire.AddMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.AddMemberRequest]) (*connect.Response[wire.AddMemberResponse], error) {
-			return l.Members.Add
-		},
+	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Add,
 		func(ctx context.Context, q *wire.AddMemberRequest) (*wire.AddMemberResponse, error) {
 			if host, port, err := net.SplitHostPort(q.GetRaftAddress()); err != nil || host == "" || port == "" {
 				return nil, core.Errorf(core.Invalid, "invalid Raft address %.80q: use host:port", q.GetRaftAddress())
@@ -109,10 +102,7 @@ func (s memberService) Add(ctx context.Context, request *connect.Request[wire.Ad
 
 // Promote gives a member a vote.
 func (s memberService) Promote(ctx context.Context, request *connect.Request[wire.PromoteMemberRequest]) (*connect.Response[wire.PromoteMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PromoteMemberRequest]) (*connect.Response[wire.PromoteMemberResponse], error) {
-			return l.Members.Promote
-		},
+	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Promote,
 		func(ctx context.Context, q *wire.PromoteMemberRequest) (*wire.PromoteMemberResponse, error) {
 			return &wire.PromoteMemberResponse{}, s.config.Members.Promote(ctx, q.GetServer())
 		})
@@ -120,10 +110,7 @@ func (s memberService) Promote(ctx context.Context, request *connect.Request[wir
 
 // Demote takes a member's vote.
 func (s memberService) Demote(ctx context.Context, request *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error) {
-			return l.Members.Demote
-		},
+	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Demote,
 		func(ctx context.Context, q *wire.DemoteMemberRequest) (*wire.DemoteMemberResponse, error) {
 			return &wire.DemoteMemberResponse{}, s.config.Members.Demote(ctx, q.GetServer())
 		})
@@ -131,10 +118,7 @@ func (s memberService) Demote(ctx context.Context, request *connect.Request[wire
 
 // Remove takes a member out of the cluster.
 func (s memberService) Remove(ctx context.Context, request *connect.Request[wire.RemoveMemberRequest]) (*connect.Response[wire.RemoveMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RemoveMemberRequest]) (*connect.Response[wire.RemoveMemberResponse], error) {
-			return l.Members.Remove
-		},
+	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Remove,
 		func(ctx context.Context, q *wire.RemoveMemberRequest) (*wire.RemoveMemberResponse, error) {
 			return &wire.RemoveMemberResponse{}, s.config.Members.Remove(ctx, q.GetServer())
 		})
@@ -142,10 +126,7 @@ func (s memberService) Remove(ctx context.Context, request *connect.Request[wire
 
 // Transfer hands leadership to another voter.
 func (s memberService) Transfer(ctx context.Context, request *connect.Request[wire.TransferLeadershipRequest]) (*connect.Response[wire.TransferLeadershipResponse], error) {
-	return changeMembers(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.TransferLeadershipRequest]) (*connect.Response[wire.TransferLeadershipResponse], error) {
-			return l.Members.Transfer
-		},
+	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Transfer,
 		func(ctx context.Context, q *wire.TransferLeadershipRequest) (*wire.TransferLeadershipResponse, error) {
 			leader, err := s.config.Members.Transfer(ctx, q.GetServer())
 			return &wire.TransferLeadershipResponse{Leader: leader}, err

@@ -8,8 +8,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // nodeAdminService answers rowel.v1.NodeAdminService; see core/wire/api.proto for the contract.
@@ -19,10 +19,7 @@ type nodeAdminService struct{ *Server }
 func (s nodeAdminService) Remove(
 	ctx context.Context, request *connect.Request[wire.RemoveNodesRequest],
 ) (*connect.Response[wire.RemoveNodesResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
-			return l.NodeAdmin.Remove
-		}, s.remove)
+	return onLeader(ctx, s.Server, request, wireconnect.NodeAdminServiceClient.Remove, s.remove)
 }
 
 func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // nodeService answers rowel.v1.NodeService; see core/wire/api.proto for the contract.
@@ -20,10 +20,7 @@ type nodeService struct{ *Server }
 
 // List lists nodes.
 func (s nodeService) List(ctx context.Context, request *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
-			return l.Nodes.List
-		},
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.List,
 		func(_ context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
 			if q.GetLoads() {
 				return &wire.ListNodesResponse{Loads: s.loads()}, nil
@@ -53,10 +50,7 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 
 // Get returns one node.
 func (s nodeService) Get(ctx context.Context, request *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
-			return l.Nodes.Get
-		}, s.get)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.Get, s.get)
 }
 
 func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.GetNodeResponse, error) {
@@ -79,10 +73,7 @@ func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.Get
 
 // Drain takes nodes out of service.
 func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
-			return l.Nodes.Drain
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.NodeServiceClient.Drain,
 		func(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
 			if q.GetReason() == "" {
 				return nil, core.Errorf(core.Invalid, "a reason is required to drain a node")
@@ -93,10 +84,7 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 
 // Resume puts nodes back into service.
 func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
-			return l.Nodes.Resume
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.NodeServiceClient.Resume,
 		func(ctx context.Context, id identity, q *wire.ResumeRequest) (*wire.ResumeResponse, error) {
 			if err := s.setDrain(ctx, id, q.GetNames(), false, ""); err != nil {
 				return nil, err

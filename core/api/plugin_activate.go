@@ -6,8 +6,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // What is put to work is loaded and tried here, on the leader, before it is proposed: a
@@ -16,10 +16,7 @@ import (
 
 // Activate puts a plugin to work.
 func (s pluginService) Activate(ctx context.Context, request *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
-			return l.Plugins.Activate
-		}, s.activate)
+	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Activate, s.activate)
 }
 
 func (s pluginService) activate(ctx context.Context, id identity, q *wire.ActivatePluginRequest) (*wire.ActivatePluginResponse, error) {
@@ -57,10 +54,7 @@ func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 
 // Deactivate takes a plugin out of its slot.
 func (s pluginService) Deactivate(ctx context.Context, request *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
-			return l.Plugins.Deactivate
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Deactivate,
 		func(ctx context.Context, id identity, q *wire.DeactivatePluginRequest) (*wire.DeactivatePluginResponse, error) {
 			_, err := s.config.Replica.Propose(ctx, core.DeactivatePlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
 			return &wire.DeactivatePluginResponse{}, err
@@ -69,10 +63,7 @@ func (s pluginService) Deactivate(ctx context.Context, request *connect.Request[
 
 // Rollback undoes the last activation or deactivation of a plugin's slot.
 func (s pluginService) Rollback(ctx context.Context, request *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
-			return l.Plugins.Rollback
-		}, s.rollback)
+	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Rollback, s.rollback)
 }
 
 func (s pluginService) rollback(ctx context.Context, id identity, q *wire.RollbackPluginRequest) (*wire.RollbackPluginResponse, error) {
@@ -102,10 +93,7 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 
 // Reset closes a plugin's circuit wherever it runs.
 func (s pluginService) Reset(ctx context.Context, request *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
-			return l.Plugins.Reset
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Reset,
 		func(ctx context.Context, id identity, q *wire.ResetPluginRequest) (*wire.ResetPluginResponse, error) {
 			name := q.GetName()
 			_, err := s.config.Replica.Propose(ctx, core.ResetPlugin{Name: name, Fallback: s.config.Plugins.StandsBy(name), By: id.User})

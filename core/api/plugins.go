@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Plugins is what the server asks of the room that looks after plugins.
@@ -34,10 +35,7 @@ type pluginService struct{ *Server }
 
 // Remove forgets a plugin.
 func (s pluginService) Remove(ctx context.Context, request *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
-			return l.Plugins.Remove
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Remove,
 		func(ctx context.Context, id identity, q *wire.RemovePluginRequest) (*wire.RemovePluginResponse, error) {
 			_, err := s.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
 			return &wire.RemovePluginResponse{}, err
@@ -46,10 +44,7 @@ func (s pluginService) Remove(ctx context.Context, request *connect.Request[wire
 
 // List lists what is installed and what is active.
 func (s pluginService) List(ctx context.Context, request *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
-			return l.Plugins.List
-		},
+	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.List,
 		func(context.Context, *wire.ListPluginsRequest) (*wire.ListPluginsResponse, error) {
 			answer := &wire.ListPluginsResponse{}
 			view := s.config.View()
@@ -70,10 +65,7 @@ var pluginKinds = []core.PluginKind{core.PluginPolicy, core.PluginAdmission, cor
 
 // Show returns all that is known of a plugin.
 func (s pluginService) Show(ctx context.Context, request *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
-			return l.Plugins.Show
-		}, s.show)
+	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.Show, s.show)
 }
 
 func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire.ShowPluginResponse, error) {
@@ -126,10 +118,7 @@ const (
 
 // History tells who did what to plugins.
 func (s pluginService) History(ctx context.Context, request *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
-			return l.Plugins.History
-		},
+	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.History,
 		func(_ context.Context, q *wire.PluginHistoryRequest) (*wire.PluginHistoryResponse, error) {
 			limit := int(q.GetLimit())
 			if limit == 0 {

@@ -8,9 +8,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // weighed returns jobs with the priority that they have now, where time and what was used
@@ -35,10 +35,7 @@ func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 
 // Priorities says what the priority of jobs that wait is made of.
 func (s jobService) Priorities(ctx context.Context, request *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
-			return l.Jobs.Priorities
-		}, s.priorities)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Priorities, s.priorities)
 }
 
 func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (*wire.PrioritiesResponse, error) {
@@ -81,10 +78,7 @@ func fromFactors(f cluster.Factors) *wire.Factors {
 
 // Shares says how accounts and users stand in fair share.
 func (s specService) Shares(ctx context.Context, request *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
-			return l.Spec.Shares
-		},
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Shares,
 		func(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
 			view, sight, answer := s.config.View(), s.sightOf(ctx), &wire.SharesResponse{}
 			for _, f := range view.Rules().FairShares(view.Rules().Costs(time.Now(), view.Bills())) {

@@ -8,17 +8,14 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Report sums up what jobs took in a span of time.
 func (s jobService) Report(ctx context.Context, request *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
-			return l.Jobs.Report
-		}, s.report)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Report, s.report)
 }
 
 func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.ReportResponse, error) {

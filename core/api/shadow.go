@@ -7,14 +7,12 @@ import (
 
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // ReportShadow says how the policy does that is tried.
 func (s pluginService) ReportShadow(ctx context.Context, request *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error) {
-			return l.Plugins.ReportShadow
-		},
+	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.ReportShadow,
 		func(context.Context, *wire.ReportShadowRequest) (*wire.ReportShadowResponse, error) {
 			return rpc.FromShadowReport(s.config.Shadow()), nil
 		})

@@ -8,10 +8,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // specService answers rowel.v1.SpecService; see core/wire/spec.proto for the contract.
@@ -19,10 +19,7 @@ type specService struct{ *Server }
 
 // Get returns the cluster's specification.
 func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
-			return l.Spec.Get
-		},
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Get,
 		func(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 			spec, index := s.config.View().Spec()
 			if q.GetOnlySlurm() {
@@ -39,10 +36,7 @@ func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetS
 
 // Replace gives the cluster another specification.
 func (s specService) Replace(ctx context.Context, request *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
-			return l.Spec.Replace
-		}, s.replace)
+	return onLeader(ctx, s.Server, request, wireconnect.SpecServiceClient.Replace, s.replace)
 }
 
 func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSpecRequest) (*wire.ReplaceSpecResponse, error) {
@@ -113,10 +107,7 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 
 // Limits says what is taken of each limit.
 func (s specService) Limits(ctx context.Context, request *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
-			return l.Spec.Limits
-		},
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Limits,
 		func(ctx context.Context, _ *wire.LimitsRequest) (*wire.LimitsResponse, error) {
 			answer, sight := &wire.LimitsResponse{}, s.sightOf(ctx)
 			for _, l := range s.config.View().Limits() {

@@ -5,8 +5,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 type (
@@ -16,10 +16,7 @@ type (
 
 // leaderStatus returns the leader's status with its statistics.
 func (s clusterService) leaderStatus(ctx context.Context, request *statusRequest) (*statusResponse, error) {
-	return read(ctx, s.Server, false, request,
-		func(l *rpc.Conn) func(context.Context, *statusRequest) (*statusResponse, error) {
-			return l.Cluster.Status
-		},
+	return read(ctx, s.Server, false, request, wireconnect.ClusterServiceClient.Status,
 		func(ctx context.Context, _ *wire.StatusRequest) (*wire.StatusResponse, error) {
 			status := s.status(ctx)
 			if s.config.Statistics != nil {

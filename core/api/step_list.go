@@ -7,10 +7,10 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 const (
@@ -23,19 +23,17 @@ const (
 func (s stepService) List(
 	ctx context.Context, request *connect.Request[wire.ListStepsRequest],
 ) (*connect.Response[wire.ListStepsResponse], error) {
-	type (
-		response = connect.Response[wire.ListStepsResponse]
-		call     = func(context.Context, *connect.Request[wire.ListStepsRequest]) (*response, error)
-	)
-	return read(ctx, s.Server, request.Msg.GetStale(), request, func(l *rpc.Conn) call {
-		return func(ctx context.Context, q *connect.Request[wire.ListStepsRequest]) (*response, error) {
-			answer, err := l.Steps.List(ctx, q)
-			if connect.CodeOf(err) == connect.CodeUnimplemented { // an older leader has no steps
-				return connect.NewResponse(&wire.ListStepsResponse{}), nil
-			}
-			return answer, err
-		}
-	}, s.list)
+	return read(ctx, s.Server, request.Msg.GetStale(), request, listLeaderSteps, s.list)
+}
+
+func listLeaderSteps(
+	leader wireconnect.StepServiceClient, ctx context.Context, request *connect.Request[wire.ListStepsRequest],
+) (*connect.Response[wire.ListStepsResponse], error) {
+	answer, err := leader.List(ctx, request)
+	if connect.CodeOf(err) == connect.CodeUnimplemented { // an older leader has no steps
+		return connect.NewResponse(&wire.ListStepsResponse{}), nil
+	}
+	return answer, err
 }
 
 // list reads the agents, the state and the history in the order in which a step passes through them, so that

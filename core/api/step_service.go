@@ -7,9 +7,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // StepManagers reaches the first nodes of running jobs. *dispatch.Dispatch implements it.
@@ -54,9 +54,7 @@ type stepService struct{ *Server }
 func (s stepService) Signal(
 	ctx context.Context, request *connect.Request[wire.SignalStepRequest],
 ) (*connect.Response[wire.ControlResponse], error) {
-	type response = connect.Response[wire.ControlResponse]
-	type call = func(context.Context, *connect.Request[wire.SignalStepRequest]) (*response, error)
-	return onLeader(ctx, s.Server, request, func(l *rpc.Conn) call { return l.Steps.Signal }, s.signalStep)
+	return onLeader(ctx, s.Server, request, wireconnect.StepServiceClient.Signal, s.signalStep)
 }
 
 func (s stepService) signalStep(

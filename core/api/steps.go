@@ -6,16 +6,13 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // PostSteps passes messages on to the hosts of a job's tasks.
 func (s jobService) PostSteps(ctx context.Context, request *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error) {
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.PostStepsRequest]) (*connect.Response[wire.PostStepsResponse], error) {
-			return l.Jobs.PostSteps
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.PostSteps,
 		func(ctx context.Context, id identity, q *wire.PostStepsRequest) (*wire.PostStepsResponse, error) {
 			for _, m := range q.GetMessages() {
 				if err := s.config.Agents.PostStep(ctx, m, id.UID); err != nil {
@@ -50,11 +47,7 @@ type stepLinkService struct{ *Server }
 func (s stepLinkService) Open(
 	ctx context.Context, request *connect.Request[wire.OpenStepLinksRequest],
 ) (*connect.Response[wire.OpenStepLinksResponse], error) {
-	type response = connect.Response[wire.OpenStepLinksResponse]
-	return onLeader(ctx, s.Server, request,
-		func(l *rpc.Conn) func(context.Context, *connect.Request[wire.OpenStepLinksRequest]) (*response, error) {
-			return l.StepLinks.Open
-		},
+	return onLeader(ctx, s.Server, request, wireconnect.StepLinkServiceClient.Open,
 		func(ctx context.Context, id identity, q *wire.OpenStepLinksRequest) (*wire.OpenStepLinksResponse, error) {
 			if s.config.OpenStepLinks == nil {
 				return &wire.OpenStepLinksResponse{}, nil
