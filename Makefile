@@ -207,6 +207,7 @@ soak: build ## load three controllers with 10,000 nodes and a million jobs for o
 proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
 	go run github.com/bufbuild/buf/cmd/buf@$(BUF) generate
 	go run mvdan.cc/gofumpt@$(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
+	go generate ./core/internal/jobgen
 	cd kubernetes && go run sigs.k8s.io/controller-tools/cmd/controller-gen@$(CONTROLLER) object \
 		crd:maxDescLen=200 paths=./api/... output:crd:dir=../deploy/kubernetes/operator
 	@# The generated schema admits exponents and integers that Go cannot decode.

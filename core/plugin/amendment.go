@@ -72,23 +72,17 @@ func amendSpec(spec *core.JobSpec, set *abi.Amendment) error {
 	case set.MemoryMiB != nil || set.MemPerCPU != nil:
 		terms.MemPerGPU = 0
 	}
-	replaceFields(spec, &terms, set)
+	err := errors.Join(
+		amendFields(spec, &terms, set),
+		parseField("array", &spec.Array, set.Array, parseArray),
+		parseField("dependency", &terms.Dependencies, set.Dependency, parseDependencies),
+	)
 	if set.Partition != nil {
 		spec.Partition, terms.Partitions = core.SplitPartitions(*set.Partition)
 	}
 	if set.Signal != nil {
 		terms.Signal = int32(min(*set.Signal, math.MaxInt32))
 	}
-	err := errors.Join(
-		parseField("gres", &spec.Gres, set.Gres, core.ParseGres),
-		parseField("gres_per_task", &terms.GresPerTask, set.GresPerTask, core.ParseGres),
-		parseField("gres_per_job", &terms.GresPerJob, set.GresPerJob, core.ParseGres),
-		parseField("licenses", &terms.Licenses, set.Licenses, core.ParseGres),
-		parseField("begin", &terms.Begin, set.Begin, parseTime),
-		parseField("deadline", &terms.End, set.Deadline, parseTime),
-		parseField("array", &spec.Array, set.Array, parseArray),
-		parseField("dependency", &terms.Dependencies, set.Dependency, parseDependencies),
-	)
 	if set.Dependency != nil {
 		terms.AnyOf = strings.Contains(*set.Dependency, "?")
 	}
@@ -98,65 +92,13 @@ func amendSpec(spec *core.JobSpec, set *abi.Amendment) error {
 	return err
 }
 
-// replaceFields applies the amendments that need no parsing.
-func replaceFields(spec *core.JobSpec, terms *core.Terms, set *abi.Amendment) {
-	replace(&spec.Name, set.JobName)
-	replace(&spec.Account, set.Account)
-	replace(&spec.QOS, set.QOS)
-	replace(&spec.Comment, set.Comment)
-	replace(&spec.Nodes, set.Nodes)
-	replace(&spec.Tasks, set.Tasks)
-	replace(&spec.CPUsPerTask, set.CPUsPerTask)
-	replace(&spec.MemoryMiB, set.MemoryMiB)
-	replace(&spec.MemPerCPU, set.MemPerCPU)
-	replaceSeconds(&spec.TimeLimit, set.TimeSeconds)
-	replace(&spec.Nice, set.Nice)
-	replace(&spec.WorkDir, set.WorkDir)
-	replace(&spec.Output, set.Output)
-	replace(&spec.Error, set.Error)
-	replace(&spec.MaxNodes, set.MaxNodes)
-	replace(&terms.TasksPerNode, set.TasksPerNode)
-	replace(&terms.CPUsPerNode, set.MinCPUs)
-	replace(&terms.Overcommit, set.Overcommit)
-	replace(&spec.Exclusive, set.Exclusive)
-	replace(&terms.ExclusiveUser, set.ExclusiveUser)
-	replace(&terms.CPUsPerGPU, set.CPUsPerGPU)
-	replace(&terms.MemPerGPU, set.MemPerGPU)
-	replace(&terms.TmpMiB, set.TmpMiB)
-	replace(&terms.Constraint, set.Constraint)
-	replace(&terms.Prefer, set.Prefer)
-	replace(&terms.NodeList, set.NodeList)
-	replace(&terms.Exclude, set.Exclude)
-	replace(&terms.Reservation, set.Reservation)
-	replace(&terms.Contiguous, set.Contiguous)
-	replace(&terms.Spread, set.Spread)
-	replace(&terms.Layout.ThreadsPerCore, set.ThreadsPerCore)
-	replace(&terms.Layout.Sockets, set.SocketsPerNode)
-	replace(&terms.Layout.CoresPerSocket, set.CoresPerSocket)
-	replace(&terms.Layout.TasksPerSocket, set.TasksPerSocket)
-	replace(&terms.Layout.IgnoreGPUs, set.DisableBinding)
-	replaceSeconds(&terms.MinTime, set.TimeMinSeconds)
-	replace(&terms.EndIfInvalid, set.KillOnInvalidDep)
-	replace(&spec.Hold, set.Hold)
-	replace(&terms.Priority, set.Priority)
-	replace(&spec.Requeue, set.Requeue)
-	replace(&spec.NoRequeue, set.NoRequeue)
-	replace(&terms.NoKill, set.NoKill)
-	replaceSeconds(&terms.Notice, set.SignalSeconds)
-	replace(&terms.ToScript, set.SignalBatch)
-	replace(&terms.MailOn, set.MailType)
-	replace(&terms.MailTo, set.MailUser)
-	replace(&terms.Input, set.Input)
-	replace(&terms.Append, set.Append)
-	replace(&terms.WCKey, set.WCKey)
-	replace(&terms.Hints, (*core.Hints)(set.Hints))
-}
-
 func replace[T any](field *T, with *T) {
 	if with != nil {
 		*field = *with
 	}
 }
+
+func replaceHints(field *core.Hints, with *[]string) { replace(field, (*core.Hints)(with)) }
 
 func replaceSeconds(field *time.Duration, with *uint64) {
 	if with != nil { // a time that is too long stays too long instead of overflowing

@@ -15,71 +15,10 @@ import (
 // See AdmissionRequest for a complete request.
 func Submission(s *core.Submission) abi.Submission {
 	spec, terms := &s.Spec, s.Spec.On()
-	shown := abi.Submission{
-		Partition:        spec.Partition,
-		PartitionList:    terms.Partitions,
-		JobName:          spec.Name,
-		Account:          spec.Account,
-		QOS:              spec.QOS,
-		Comment:          spec.Comment,
-		Nodes:            spec.Nodes,
-		Tasks:            spec.Tasks,
-		CPUsPerTask:      spec.CPUsPerTask,
-		MemoryMiB:        spec.MemoryMiB,
-		MemPerCPU:        spec.MemPerCPU,
-		TimeSeconds:      uint64(spec.TimeLimit / time.Second),
-		Nice:             spec.Nice,
-		WorkDir:          spec.WorkDir,
-		Output:           spec.Output,
-		Error:            spec.Error,
-		MaxNodes:         spec.MaxNodes,
-		TasksPerNode:     terms.TasksPerNode,
-		MinCPUs:          terms.CPUsPerNode,
-		Overcommit:       terms.Overcommit,
-		Exclusive:        spec.Exclusive,
-		ExclusiveUser:    terms.ExclusiveUser,
-		Gres:             string(spec.Gres),
-		GresPerTask:      string(terms.GresPerTask),
-		GresPerJob:       string(terms.GresPerJob),
-		CPUsPerGPU:       terms.CPUsPerGPU,
-		MemPerGPU:        terms.MemPerGPU,
-		TmpMiB:           terms.TmpMiB,
-		Licenses:         string(terms.Licenses),
-		Constraint:       terms.Constraint,
-		Prefer:           terms.Prefer,
-		NodeList:         terms.NodeList,
-		Exclude:          terms.Exclude,
-		Reservation:      terms.Reservation,
-		Contiguous:       terms.Contiguous,
-		Spread:           terms.Spread,
-		ThreadsPerCore:   terms.Layout.ThreadsPerCore,
-		SocketsPerNode:   terms.Layout.Sockets,
-		CoresPerSocket:   terms.Layout.CoresPerSocket,
-		TasksPerSocket:   terms.Layout.TasksPerSocket,
-		DisableBinding:   terms.Layout.IgnoreGPUs,
-		Begin:            unixMilli(terms.Begin),
-		Deadline:         unixMilli(terms.End),
-		TimeMinSeconds:   uint64(terms.MinTime / time.Second),
-		KillOnInvalidDep: terms.EndIfInvalid,
-		Hold:             spec.Hold,
-		Priority:         terms.Priority,
-		Requeue:          spec.Requeue,
-		NoRequeue:        spec.NoRequeue,
-		NoKill:           terms.NoKill,
-		SignalSeconds:    uint64(terms.Notice / time.Second),
-		SignalBatch:      terms.ToScript,
-		MailType:         terms.MailOn,
-		MailUser:         terms.MailTo,
-		Input:            terms.Input,
-		Append:           terms.Append,
-		WCKey:            terms.WCKey,
-		Dependency:       formatDependencies(terms),
-		Signal:           uint32(terms.Signal),
-		Hints:            terms.Hints,
-		EffectiveGres:    string(spec.PerNode(max(spec.Nodes, 1)).Gres),
-		Script:           string(s.Payload.Script),
-		Argv:             s.Payload.Argv,
-	}
+	shown := submissionFields(spec, terms)
+	shown.Dependency, shown.Signal = formatDependencies(terms), uint32(terms.Signal)
+	shown.EffectiveGres = string(spec.PerNode(max(spec.Nodes, 1)).Gres)
+	shown.Script, shown.Argv = string(s.Payload.Script), s.Payload.Argv
 	if spec.Array != nil {
 		shown.Array, shown.ArrayElements = spec.Array.Description, spec.Array.Indices.Len()
 	}
@@ -137,6 +76,8 @@ func formatDependencies(terms *core.Terms) string {
 	}
 	return strings.Join(items, ",")
 }
+
+func seconds(d time.Duration) uint64 { return uint64(d / time.Second) }
 
 func unixMilli(t time.Time) int64 {
 	if t.IsZero() {

@@ -67,7 +67,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 			}
 			before, after := request(base), request(want)
 			if reflect.DeepEqual(before, after) {
-				t.Errorf("rules cannot read %s: add it to abi.Submission and to Submission", field.Name)
+				t.Errorf("rules cannot read %s: see core/internal/jobgen/table.go", field.Name)
 			}
 			if slices.Contains([]string{"User", "UID", "GID"}, field.Name) { // read-only
 				continue
@@ -77,7 +77,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 			set.Environment = &after.Job.Environment
 			got := core.Submission{Spec: Amend(base.Spec, &set)}
 			if amendPayload(&got.Payload, &set); !reflect.DeepEqual(&got, want) {
-				t.Errorf("rules cannot amend %s: add it to abi.Amendment, the SDK's jobFields and amendSpec", field.Name)
+				t.Errorf("rules cannot amend %s: see core/internal/jobgen/table.go", field.Name)
 			}
 		}
 	}

@@ -8,37 +8,9 @@ import (
 
 // FromSpec returns the message of a spec whose time limit is valid.
 func FromSpec(s *core.JobSpec) *JobSpec {
-	return &JobSpec{
-		Name:             s.Name,
-		User:             s.User,
-		Uid:              s.UID,
-		Gid:              s.GID,
-		Partition:        s.Partition,
-		Comment:          s.Comment,
-		Nodes:            s.Nodes,
-		Tasks:            s.Tasks,
-		CpusPerTask:      s.CPUsPerTask,
-		MemoryMib:        s.MemoryMiB,
-		MemPerCpuMib:     s.MemPerCPU,
-		TimeLimitSeconds: uint64(s.TimeLimit / time.Second),
-		Nice:             s.Nice,
-		WorkDir:          s.WorkDir,
-		Output:           s.Output,
-		Error:            s.Error,
-		Array:            fromArray(s.Array),
-		Hold:             s.Hold,
-		Requeue:          s.Requeue,
-		NoRequeue:        s.NoRequeue,
-		Account:          s.Account,
-		Qos:              s.QOS,
-		MaxNodes:         s.MaxNodes,
-		Gres:             string(s.Gres),
-		Exclusive:        s.Exclusive,
-		Terms:            fromTerms(s.Terms),
-		Command:          s.From().Command,
-		SubmitHost:       s.From().Host,
-		Attached:         s.From().Attached,
-	}
+	m, origin := fromJobSpec(s), s.From()
+	m.Command, m.SubmitHost, m.Attached = origin.Command, origin.Host, origin.Attached
+	return m
 }
 
 // ToSpec returns the spec in m, not yet validated beyond what core.JobSpec can hold.
@@ -46,58 +18,17 @@ func ToSpec(m *JobSpec) (*core.JobSpec, error) {
 	if m == nil {
 		return nil, core.Errorf(core.Invalid, "the job has no specification")
 	}
-	limit, err := toTimeLimit(m.TimeLimitSeconds)
-	if err != nil {
-		return nil, err
+	s, err := toJobSpec(m)
+	if err == nil && (m.Command != "" || m.SubmitHost != "" || m.Attached) {
+		s.Origin = &core.Origin{Command: m.Command, Host: m.SubmitHost, Attached: m.Attached}
 	}
-	array, err := toArray(m.Array)
-	if err != nil {
-		return nil, err
-	}
-	terms, err := toTerms(m.Terms)
-	if err != nil {
-		return nil, err
-	}
-	return &core.JobSpec{
-		Name:        m.Name,
-		User:        m.User,
-		UID:         m.Uid,
-		GID:         m.Gid,
-		Partition:   m.Partition,
-		Comment:     m.Comment,
-		Nodes:       m.Nodes,
-		Tasks:       m.Tasks,
-		CPUsPerTask: m.CpusPerTask,
-		MemoryMiB:   m.MemoryMib,
-		MemPerCPU:   m.MemPerCpuMib,
-		TimeLimit:   limit,
-		Nice:        m.Nice,
-		WorkDir:     m.WorkDir,
-		Output:      m.Output,
-		Error:       m.Error,
-		Array:       array,
-		Hold:        m.Hold,
-		Requeue:     m.Requeue,
-		NoRequeue:   m.NoRequeue,
-		Account:     m.Account,
-		QOS:         m.Qos,
-		MaxNodes:    m.MaxNodes,
-		Gres:        core.Gres(m.Gres),
-		Exclusive:   m.Exclusive,
-		Terms:       terms,
-		Origin:      toOrigin(m),
-	}, nil
-}
-
-func toOrigin(m *JobSpec) *core.Origin {
-	if m.Command == "" && m.SubmitHost == "" && !m.Attached {
-		return nil
-	}
-	return &core.Origin{Command: m.Command, Host: m.SubmitHost, Attached: m.Attached}
+	return s, err
 }
 
 // maxWireSeconds is what a time.Duration holds.
 const maxWireSeconds = uint64(1<<63-1) / uint64(time.Second)
+
+func fromTimeLimit(d time.Duration) uint64 { return uint64(d / time.Second) }
 
 func toTimeLimit(seconds uint64) (time.Duration, error) {
 	if seconds > maxWireSeconds {

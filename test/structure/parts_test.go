@@ -35,7 +35,7 @@ var parts = []part{
 		"core/controller": 6,
 	}},
 	{"Tools", map[string]int{
-		"core/buildinfo":  0,
+		"core/buildinfo": 0, "core/internal/jobgen": 0,
 		"examples":        2,
 		"core/scaffold":   3,
 		"core/simulation": 5, "core/trial": 5,

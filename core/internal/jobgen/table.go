@@ -1,0 +1,63 @@
+package main
+
+// A field of core.JobSpec or core.Terms has the same name in its protobuf message, apart from case and a unit, and the
+// same name in abi.Submission. This file lists the exceptions, and how each type is converted.
+
+// abiNames gives the name in abi.Submission of the fields that have another one in core.
+var abiNames = map[string]string{
+	"spec.Name":               "JobName",
+	"spec.TimeLimit":          "TimeSeconds",
+	"terms.CPUsPerNode":       "MinCPUs",
+	"terms.End":               "Deadline",
+	"terms.EndIfInvalid":      "KillOnInvalidDep",
+	"terms.Layout.IgnoreGPUs": "DisableBinding",
+	"terms.Layout.Sockets":    "SocketsPerNode",
+	"terms.MailOn":            "MailType",
+	"terms.MailTo":            "MailUser",
+	"terms.MinTime":           "TimeMinSeconds",
+	"terms.Notice":            "SignalSeconds",
+	"terms.Partitions":        "PartitionList",
+	"terms.ToScript":          "SignalBatch",
+}
+
+var (
+	// wireByHand are the fields that core/wire converts without generated code.
+	wireByHand = []string{"spec.Origin"}
+
+	// abiByHand are the fields that core/plugin converts without generated code, or hides from admission rules.
+	abiByHand = []string{
+		"spec.User", "spec.UID", "spec.GID", "spec.Array", "spec.Terms", "spec.Origin",
+		"terms.Dependencies", "terms.AnyOf", "terms.Layout", "terms.Signal",
+	}
+
+	// computed are the fields of abi.Submission that core/plugin fills without generated code.
+	computed = []string{
+		"Array", "ArrayElements", "Script", "Argv", "Dependency", "Signal", "Environment", "EffectiveGres", "Given",
+	}
+
+	// readOnly are the fields of abi.Submission that abi.Amendment lacks.
+	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given"}
+)
+
+// conversion names the functions that convert a type. Without one, the value is copied.
+type conversion struct {
+	ToWire, FromWire string
+	ParseWire        string // instead of FromWire; it also returns an error
+	ToABI, Amend     string // Amend takes pointers to core's field and to the new value
+	ParseABI         string // instead of Amend; it returns the value and an error
+}
+
+// conversions has an entry for each type in core that is not copied as it is.
+var conversions = map[string]conversion{
+	"Gres":          {ToWire: "string", FromWire: "core.Gres", ToABI: "string", ParseABI: "core.ParseGres"},
+	"Hints":         {Amend: "replaceHints"},
+	"time.Duration": {ToWire: "fromTimeLimit", ParseWire: "toTimeLimit", ToABI: "seconds", Amend: "replaceSeconds"},
+	"time.Time":     {ToWire: "FromTime", ParseWire: "ToTime", ToABI: "unixMilli", ParseABI: "parseTime"},
+	"*ArraySpec":    {ToWire: "fromArray", ParseWire: "toArray"},
+	"*Terms":        {ToWire: "fromTerms", ParseWire: "toTerms"},
+	"CPULayout":     {ToWire: "fromLayout", FromWire: "toLayout"},
+	"[]Dependency":  {ToWire: "fromDependencies", ParseWire: "toDependencies"},
+}
+
+// abiTypes are the types that the SDK can decode and encode.
+var abiTypes = []string{"string", "[]string", "bool", "uint32", "uint64", "int64"}

@@ -1,0 +1,21 @@
+package wire
+
+// convertAll converts each item. An empty list becomes nil.
+func convertAll[From, To any](list []From, convert func(From) To) (converted []To) {
+	for _, item := range list {
+		converted = append(converted, convert(item))
+	}
+	return converted
+}
+
+// parseAll is convertAll for a conversion that can fail. It stops at the first error.
+func parseAll[From, To any](list []From, parse func(From) (To, error)) (parsed []To, _ error) {
+	for _, item := range list {
+		value, err := parse(item)
+		if err != nil {
+			return nil, err
+		}
+		parsed = append(parsed, value)
+	}
+	return parsed, nil
+}
