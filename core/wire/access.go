@@ -85,22 +85,10 @@ func ToAuditEvent(m *AuditEvent) (core.AuditEvent, error) {
 
 // FromAuditEvents returns the messages of events.
 func FromAuditEvents(events []core.AuditEvent) []*AuditEvent {
-	var messages []*AuditEvent
-	for i := range events {
-		messages = append(messages, FromAuditEvent(&events[i]))
-	}
-	return messages
+	return convertByPointer(events, FromAuditEvent)
 }
 
 // ToAuditEvents returns the events in messages, or an Invalid error.
 func ToAuditEvents(messages []*AuditEvent) ([]core.AuditEvent, error) {
-	var events []core.AuditEvent
-	for _, m := range messages {
-		event, err := ToAuditEvent(m)
-		if err != nil {
-			return nil, err
-		}
-		events = append(events, event)
-	}
-	return events, nil
+	return parseAll(messages, ToAuditEvent)
 }

@@ -99,16 +99,10 @@ func ToRevocation(m *Revocation) core.Revocation {
 
 // FromRevocations returns the messages of revocations.
 func FromRevocations(revocations []core.Revocation) (messages []*Revocation) {
-	for i := range revocations {
-		messages = append(messages, FromRevocation(&revocations[i]))
-	}
-	return messages
+	return convertByPointer(revocations, FromRevocation)
 }
 
 // ToRevocations returns the revocations in messages.
 func ToRevocations(messages []*Revocation) (revocations []core.Revocation) {
-	for _, m := range messages {
-		revocations = append(revocations, ToRevocation(m))
-	}
-	return revocations
+	return convertAll(messages, ToRevocation)
 }

@@ -128,18 +128,14 @@ func FromJobFilter(f *core.JobFilter) (*JobFilter, error) {
 // ToJobFilter returns the filter in m, or an Invalid error if it names a state that this
 // version does not know.
 func ToJobFilter(m *JobFilter) (core.JobFilter, error) {
-	f := core.JobFilter{
-		Users: m.GetUsers(), Names: m.GetNames(), Partitions: m.GetPartitions(),
+	states, err := parseAll(m.GetStates(), ToState)
+	if err != nil {
+		return core.JobFilter{}, err
+	}
+	return core.JobFilter{
+		Users: m.GetUsers(), Names: m.GetNames(), Partitions: m.GetPartitions(), States: states,
 		Accounts: m.GetAccounts(), QOS: m.GetQos(), Nodes: m.GetNodes(), Reservations: m.GetReservations(),
-	}
-	for _, state := range m.GetStates() {
-		s, err := ToState(state)
-		if err != nil {
-			return core.JobFilter{}, err
-		}
-		f.States = append(f.States, s)
-	}
-	return f, nil
+	}, nil
 }
 
 // FromJobChanges returns the changes' message, or an Invalid error if the time limit is
@@ -151,17 +147,13 @@ func FromJobChanges(c *core.JobChanges) (*JobChanges, error) {
 		BeginUnixNano: fromNano(c.Begin), EndUnixNano: fromNano(c.End), Reservation: c.Reservation,
 	}
 	if c.Dependencies != nil {
-		m.Dependencies = &Dependencies{AnyOf: c.Dependencies.AnyOf}
-		for _, d := range c.Dependencies.List {
-			m.Dependencies.List = append(m.Dependencies.List, fromDependency(d))
-		}
+		m.Dependencies = &Dependencies{List: fromDependencies(c.Dependencies.List), AnyOf: c.Dependencies.AnyOf}
 	}
 	if c.TimeLimit != nil {
 		if *c.TimeLimit < 0 || *c.TimeLimit%time.Second != 0 {
 			return nil, core.Errorf(core.Invalid, "time limit %v is not a number of seconds", *c.TimeLimit)
 		}
-		seconds := uint64(*c.TimeLimit / time.Second)
-		m.TimeLimitSeconds = &seconds
+		m.TimeLimitSeconds = new(fromTimeLimit(*c.TimeLimit))
 	}
 	return m, nil
 }
@@ -178,14 +170,11 @@ func ToJobChanges(m *JobChanges) (core.JobChanges, error) {
 		Begin: toNano(m.BeginUnixNano), End: toNano(m.EndUnixNano), Reservation: m.Reservation,
 	}
 	if m.Dependencies != nil {
-		c.Dependencies = &core.Dependencies{AnyOf: m.Dependencies.AnyOf}
-		for _, d := range m.Dependencies.List {
-			dependency, err := toDependency(d)
-			if err != nil {
-				return core.JobChanges{}, err
-			}
-			c.Dependencies.List = append(c.Dependencies.List, dependency)
+		list, err := toDependencies(m.Dependencies.List)
+		if err != nil {
+			return core.JobChanges{}, err
 		}
+		c.Dependencies = &core.Dependencies{List: list, AnyOf: m.Dependencies.AnyOf}
 	}
 	if m.TimeLimitSeconds != nil {
 		limit, err := toTimeLimit(*m.TimeLimitSeconds)
@@ -228,20 +217,12 @@ func fromNano(at *time.Time) *int64 {
 	if at == nil {
 		return nil
 	}
-	var nano int64
-	if !at.IsZero() {
-		nano = at.UnixNano()
-	}
-	return &nano
+	return new(toUnixNano(*at))
 }
 
 func toNano(nano *int64) *time.Time {
 	if nano == nil {
 		return nil
 	}
-	var at time.Time
-	if *nano != 0 {
-		at = time.Unix(0, *nano).UTC()
-	}
-	return &at
+	return new(fromUnixNano(*nano))
 }

@@ -19,15 +19,11 @@ func fromSubmitJobs(c core.SubmitJobs) (*SubmitJobs, error) {
 }
 
 func toSubmitJobs(m *SubmitJobs) (core.Command, error) {
-	c := core.SubmitJobs{RequestKey: m.GetRequestKey(), State: toStateChanges(m.GetState())}
-	for _, job := range m.GetJobs() {
-		submission, err := ToSubmission(job)
-		if err != nil {
-			return nil, err
-		}
-		c.Jobs = append(c.Jobs, submission)
+	jobs, err := parseAll(m.GetJobs(), ToSubmission)
+	if err != nil {
+		return nil, err
 	}
-	return c, nil
+	return core.SubmitJobs{RequestKey: m.GetRequestKey(), Jobs: jobs, State: toStateChanges(m.GetState())}, nil
 }
 
 // ToSubmission returns the submission in m, not yet validated beyond what core's types
@@ -47,9 +43,7 @@ func FromSubmission(s *core.Submission) *Submission {
 
 func fromApplyPlan(c core.ApplyPlan) *ApplyPlan {
 	m := &ApplyPlan{Policy: c.Plan.Policy, Cycle: c.Plan.Cycle, State: fromStateChanges(c.Plan.State)}
-	for _, s := range c.Plan.Starts {
-		m.Starts = append(m.Starts, fromStart(s))
-	}
+	m.Starts, m.Promises = convertAll(c.Plan.Starts, fromStart), convertAll(c.Plan.Promises, FromPromise)
 	for _, p := range c.Plan.Preempts {
 		preempt := &Preempt{Start: fromStart(p.Start)}
 		for _, victim := range p.Victims {
@@ -63,20 +57,13 @@ func fromApplyPlan(c core.ApplyPlan) *ApplyPlan {
 	for _, id := range c.Plan.Expired {
 		m.Expired = append(m.Expired, uint64(id))
 	}
-	for _, p := range c.Plan.Promises {
-		m.Promises = append(m.Promises, FromPromise(p))
-	}
 	return m
 }
 
-func toApplyPlan(m *ApplyPlan) (core.Command, error) {
+func toApplyPlan(m *ApplyPlan) (_ core.Command, err error) {
 	c := core.ApplyPlan{Plan: core.Plan{Policy: m.GetPolicy(), Cycle: m.GetCycle(), State: toStateChanges(m.GetState())}}
-	for _, s := range m.GetStarts() {
-		start, err := toStart(s)
-		if err != nil {
-			return nil, err
-		}
-		c.Plan.Starts = append(c.Plan.Starts, start)
+	if c.Plan.Starts, err = parseAll(m.GetStarts(), toStart); err != nil {
+		return nil, err
 	}
 	for _, p := range m.GetPreempts() {
 		start, err := toStart(p.GetStart())
@@ -97,12 +84,8 @@ func toApplyPlan(m *ApplyPlan) (core.Command, error) {
 	for _, id := range m.GetExpired() {
 		c.Plan.Expired = append(c.Plan.Expired, core.JobID(id))
 	}
-	for _, p := range m.GetPromises() {
-		promise, err := ToPromise(p)
-		if err != nil {
-			return nil, err
-		}
-		c.Plan.Promises = append(c.Plan.Promises, promise)
+	if c.Plan.Promises, err = parseAll(m.GetPromises(), ToPromise); err != nil {
+		return nil, err
 	}
 	return c, nil
 }
@@ -119,7 +102,7 @@ func ToPromise(m *Promise) (core.Promise, error) {
 }
 
 func fromStart(s core.Start) *Start {
-	return &Start{Job: uint64(s.Job), Nodes: s.Nodes, Partition: s.Partition, TimeLimitSeconds: uint64(s.TimeLimit / time.Second)}
+	return &Start{Job: uint64(s.Job), Nodes: s.Nodes, Partition: s.Partition, TimeLimitSeconds: fromTimeLimit(s.TimeLimit)}
 }
 
 func toStart(m *Start) (core.Start, error) {
@@ -139,15 +122,11 @@ func fromReportJobs(c core.ReportJobs) (*ReportJobs, error) {
 }
 
 func toReportJobs(m *ReportJobs) (core.Command, error) {
-	c := core.ReportJobs{}
-	for _, report := range m.GetReports() {
-		r, err := ToReport(report)
-		if err != nil {
-			return nil, err
-		}
-		c.Reports = append(c.Reports, r)
+	reports, err := parseAll(m.GetReports(), ToReport)
+	if err != nil {
+		return nil, err
 	}
-	return c, nil
+	return core.ReportJobs{Reports: reports}, nil
 }
 
 func fromReportUsage(c core.ReportUsage) *ReportUsage {

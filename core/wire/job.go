@@ -195,22 +195,10 @@ func ToJobRef(m *JobRef) core.JobRef {
 }
 
 // FromJobRefs returns the references' messages in order.
-func FromJobRefs(refs []core.JobRef) []*JobRef {
-	var messages []*JobRef
-	for _, r := range refs {
-		messages = append(messages, FromJobRef(r))
-	}
-	return messages
-}
+func FromJobRefs(refs []core.JobRef) []*JobRef { return convertAll(refs, FromJobRef) }
 
 // ToJobRefs returns the references in order.
-func ToJobRefs(messages []*JobRef) []core.JobRef {
-	var refs []core.JobRef
-	for _, m := range messages {
-		refs = append(refs, ToJobRef(m))
-	}
-	return refs
-}
+func ToJobRefs(messages []*JobRef) []core.JobRef { return convertAll(messages, ToJobRef) }
 
 // FromReport returns the report's message.
 func FromReport(r core.JobReport) *JobReport {

@@ -8,6 +8,14 @@ func convertAll[From, To any](list []From, convert func(From) To) (converted []T
 	return converted
 }
 
+// convertByPointer is convertAll for a conversion that takes a pointer, to avoid copying large items.
+func convertByPointer[From, To any](list []From, convert func(*From) To) (converted []To) {
+	for i := range list {
+		converted = append(converted, convert(&list[i]))
+	}
+	return converted
+}
+
 // parseAll is convertAll for a conversion that can fail. It stops at the first error.
 func parseAll[From, To any](list []From, parse func(From) (To, error)) (parsed []To, _ error) {
 	for _, item := range list {

@@ -100,18 +100,15 @@ func ToActivation(m *Activation) (*core.Activation, error) {
 
 // FromPluginSlot returns the slot's message.
 func FromPluginSlot(s *core.PluginSlot) *PluginSlot {
-	m := &PluginSlot{
+	return &PluginSlot{
 		Kind:        string(s.Kind),
 		Name:        s.Name,
 		Position:    s.Position,
 		Active:      FromActivation(s.Active),
 		ResetIndex:  s.ResetIndex,
 		ModifyIndex: s.ModifyIndex,
+		Before:      convertByPointer(s.Before, FromActivation),
 	}
-	for i := range s.Before {
-		m.Before = append(m.Before, FromActivation(&s.Before[i]))
-	}
-	return m
 }
 
 // ToPluginSlot returns the slot in m, or an Invalid error.

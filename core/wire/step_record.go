@@ -60,26 +60,10 @@ func toCPUTime(microseconds uint64) time.Duration {
 }
 
 // FromSteps returns the steps' messages in order.
-func FromSteps(steps []core.Step) []*StepRecord {
-	var messages []*StepRecord
-	for i := range steps {
-		messages = append(messages, FromStep(&steps[i]))
-	}
-	return messages
-}
+func FromSteps(steps []core.Step) []*StepRecord { return convertByPointer(steps, FromStep) }
 
 // ToSteps returns the steps in order, or the first error of ToStep.
-func ToSteps(messages []*StepRecord) ([]core.Step, error) {
-	var steps []core.Step
-	for _, m := range messages {
-		step, err := ToStep(m)
-		if err != nil {
-			return nil, err
-		}
-		steps = append(steps, step)
-	}
-	return steps, nil
-}
+func ToSteps(messages []*StepRecord) ([]core.Step, error) { return parseAll(messages, ToStep) }
 
 // FromStepBatch returns the batch's message.
 func FromStepBatch(b core.StepBatch) *StepBatch {
