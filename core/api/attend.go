@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // unacknowledgedTimeout is how long the machine of an attending client may leave data unacknowledged.
@@ -24,12 +25,8 @@ func (s attachedJobService) Attend(
 	if conn, _ := ctx.Value(connectionKey{}).(*connection); conn != nil && conn.guest != nil {
 		rpc.LimitUnacknowledged(conn.guest, unacknowledgedTimeout) // unlike a ping, it tolerates a stopped process
 	}
-	leader, err := s.leaderStubs(request.Header())
-	if err != nil {
+	if here, err := forwardStream(ctx, s.Server, request, wireconnect.AttachedJobServiceClient.Attend, stream); !here {
 		return err
-	}
-	if leader != nil {
-		return passStream(ctx, s.Server, leader.AttachedJobs.Attend, request.Msg, stream)
 	}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return err

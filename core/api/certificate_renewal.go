@@ -51,7 +51,7 @@ func (s certificateService) Renew(
 	}
 	ctx, release := s.whileLeading(ctx)
 	defer release()
-	response, err := leader.Certificates.Renew(ctx, connect.NewRequest(q))
+	response, err := leader.Certificates().Renew(ctx, connect.NewRequest(q))
 	if err != nil {
 		return nil, fromLeader(ctx, err)
 	}

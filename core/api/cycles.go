@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Cycles is what the server asks of who follows policies' calls.
@@ -23,12 +24,8 @@ type cycleService struct{ *Server }
 
 // Record sends the calls of the leader's policies.
 func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.RecordCyclesRequest], stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
-	leader, err := s.leaderStubs(request.Header())
-	if err != nil {
+	if here, err := forwardStream(ctx, s.Server, request, wireconnect.CycleServiceClient.Record, stream); !here {
 		return err
-	}
-	if leader != nil {
-		return passStream(ctx, s.Server, leader.Cycles.Record, request.Msg, stream)
 	}
 	ctx, release := s.whileLeading(ctx)
 	defer release()

@@ -84,7 +84,7 @@ func (s dataService) PutFeed(ctx context.Context, stream *connect.ClientStream[w
 		return nil, err
 	}
 	if leader != nil {
-		return forwardUpload(ctx, s.Server, rpc.FeedUpload, leader.Data.PutFeed, header, content)
+		return forwardUpload(ctx, s.Server, rpc.FeedUpload, leader.Data().PutFeed, header, content)
 	}
 	result, err := s.storeFeed(ctx, core.PutFeed{Name: header.GetName(), SHA256: header.GetSha256(), By: id.User}, content)
 	if err != nil {
@@ -131,12 +131,8 @@ func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.
 		return err
 	}
 	if !request.Msg.GetStale() && id.agent == "" {
-		leader, err := s.leaderStubs(request.Header())
-		if err != nil {
+		if here, err := forwardStream(ctx, s.Server, request, wireconnect.DataServiceClient.GetFeed, stream); !here {
 			return err
-		}
-		if leader != nil {
-			return passStream(ctx, s.Server, leader.Data.GetFeed, request.Msg, stream)
 		}
 		if err := s.config.Replica.Barrier(ctx); err != nil {
 			return err

@@ -94,12 +94,8 @@ func all(jobs []*core.Job, reached func(*core.Job) bool) bool {
 
 // Logs streams a job's output.
 func (s jobService) Logs(ctx context.Context, request *connect.Request[wire.LogsRequest], stream *connect.ServerStream[wire.LogsResponse]) error {
-	leader, err := s.leaderStubs(request.Header())
-	if err != nil {
+	if here, err := forwardStream(ctx, s.Server, request, wireconnect.JobServiceClient.Logs, stream); !here {
 		return err
-	}
-	if leader != nil {
-		return passStream(ctx, s.Server, leader.Jobs.Logs, request.Msg, stream)
 	}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return err

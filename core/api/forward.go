@@ -51,14 +51,19 @@ func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 // method is a method expression of the generated client C, such as wireconnect.JobServiceClient.Cancel.
 type method[C, Q, A any] = func(C, context.Context, *connect.Request[Q]) (*connect.Response[A], error)
 
-// clientOf returns the connection's generated client of a type.
-func clientOf(conn *rpc.Conn, client reflect.Type) any {
+// clientOf returns the connection's generated client of type C.
+func clientOf[C any](conn *rpc.Conn) C {
+	return fieldOf(conn, reflect.TypeFor[func() C]()).(func() C)()
+}
+
+// fieldOf is not generic, so that it is compiled once.
+func fieldOf(conn *rpc.Conn, kind reflect.Type) any {
 	for field, value := range reflect.ValueOf(conn).Elem().Fields() {
-		if field.Type == client {
+		if field.Type == kind {
 			return value.Interface()
 		}
 	}
-	panic("rpc.Conn has no " + client.String())
+	panic("rpc.Conn has no field of type " + kind.String())
 }
 
 // onLeader answers a call here if this replica leads, otherwise passes it on.
@@ -91,7 +96,7 @@ func onLeaderWithin[C, Q, A any](
 	s.carry(id, outgoing.Header())
 	passed, release := bound(ctx)
 	defer release()
-	response, err := remote(clientOf(leader, reflect.TypeFor[C]()).(C), passed, outgoing)
+	response, err := remote(clientOf[C](leader), passed, outgoing)
 	if err != nil {
 		return nil, fromLeader(passed, err)
 	}
@@ -119,29 +124,34 @@ func read[C, Q, A any](
 	})
 }
 
-// passStream copies what the leader answers a client to the client.
-func passStream[Q, A any](
-	ctx context.Context, s *Server, ask func(context.Context, *connect.Request[Q]) (*connect.ServerStreamForClient[A], error), q *Q,
-	to *connect.ServerStream[A],
-) error {
-	outgoing := connect.NewRequest(q)
+// forwardStream reports whether this replica leads, and so must answer a call itself. Otherwise it copies the
+// leader's answers to the client, and the call ends with err.
+func forwardStream[C, Q, A any](
+	ctx context.Context, s *Server, request *connect.Request[Q],
+	remote func(C, context.Context, *connect.Request[Q]) (*connect.ServerStreamForClient[A], error), to *connect.ServerStream[A],
+) (here bool, err error) {
+	leader, err := s.leaderStubs(request.Header())
+	if err != nil || leader == nil {
+		return err == nil, err
+	}
+	outgoing := connect.NewRequest(request.Msg)
 	s.carry(callerOf(ctx), outgoing.Header())
 	ctx, release := s.whileLeading(ctx)
 	defer release()
-	from, err := ask(ctx, outgoing)
+	from, err := remote(clientOf[C](leader), ctx, outgoing)
 	if err != nil {
-		return fromLeader(ctx, err)
+		return false, fromLeader(ctx, err)
 	}
 	defer from.Close()
 	for from.Receive() {
 		if err := to.Send(from.Msg()); err != nil {
-			return err
+			return false, err
 		}
 	}
 	if err := from.Err(); err != nil {
-		return fromLeader(ctx, err)
+		return false, fromLeader(ctx, err)
 	}
-	return nil
+	return false, nil
 }
 
 // forwardUpload sends an upload that was received in full to the leader.

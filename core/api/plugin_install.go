@@ -42,7 +42,7 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 		}
 		return connect.NewResponse(&wire.InstallPluginResponse{Plugin: wire.FromPlugin(plugin), Duplicate: duplicate}), nil
 	}
-	return forwardUpload(ctx, s.Server, rpc.ModuleUpload, leader.Plugins.Install, header, module)
+	return forwardUpload(ctx, s.Server, rpc.ModuleUpload, leader.Plugins().Install, header, module)
 }
 
 // receiveModule reads a header and the module behind it, and checks what the header

@@ -37,7 +37,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 		}
 		return connect.NewResponse(answer), nil
 	}
-	return forwardUpload(ctx, s.Server, rpc.SnapshotUpload, leader.Snapshots.Restore, header, snapshot)
+	return forwardUpload(ctx, s.Server, rpc.SnapshotUpload, leader.Snapshots().Restore, header, snapshot)
 }
 
 // restore checks a snapshot, sends its state through the log and has it applied. Until

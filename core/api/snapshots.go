@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Snapshots is what the server asks of the replica about snapshots of the state.
@@ -37,12 +38,8 @@ type snapshotService struct{ *Server }
 func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
 	id := callerOf(ctx)
 	if !request.Msg.GetStale() {
-		leader, err := s.leaderStubs(request.Header())
-		if err != nil {
+		if here, err := forwardStream(ctx, s.Server, request, wireconnect.SnapshotServiceClient.Save, stream); !here {
 			return err
-		}
-		if leader != nil {
-			return passStream(ctx, s.Server, leader.Snapshots.Save, request.Msg, stream)
 		}
 		if err := s.config.Replica.Barrier(ctx); err != nil {
 			return err

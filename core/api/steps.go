@@ -26,12 +26,8 @@ func (s jobService) PostSteps(ctx context.Context, request *connect.Request[wire
 // FollowSteps gives a caller what hosts say to it. The first message is empty: from then on none
 // passes it by.
 func (s jobService) FollowSteps(ctx context.Context, request *connect.Request[wire.FollowStepsRequest], stream *connect.ServerStream[wire.StepMessage]) error {
-	leader, err := s.leaderStubs(request.Header())
-	if err != nil {
+	if here, err := forwardStream(ctx, s.Server, request, wireconnect.JobServiceClient.FollowSteps, stream); !here {
 		return err
-	}
-	if leader != nil {
-		return passStream(ctx, s.Server, leader.Jobs.FollowSteps, request.Msg, stream)
 	}
 	id := callerOf(ctx)
 	if id.UID == noID {

@@ -13,7 +13,7 @@ import (
 // maxListBytes bounds a list of jobs after decompression. Compressed, it is within MaxMessageBytes.
 const maxListBytes = 1 << 30
 
-// LazyConn is a Conn that creates each generated client on first use. Creating all takes a tenth of a short command.
+// LazyConn creates each generated client of a controller on first use. Creating all takes a tenth of a short command.
 type LazyConn struct {
 	*endpoint
 	Jobs         func() wireconnect.JobServiceClient
