@@ -3,10 +3,9 @@ package batch
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"strings"
-	"unicode"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
@@ -39,7 +38,7 @@ func Directives(script []byte) ([]Setting, error) {
 			}
 			continue
 		}
-		words, err := splitWords(directive)
+		words, err := shellwords.Split(directive, true)
 		if err != nil {
 			return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
 		}
@@ -67,48 +66,4 @@ func checkHeaderLine(line []byte, number int) *inputfile.TextError {
 func isCommand(line string) bool {
 	line = strings.TrimSpace(line)
 	return line != "" && line[0] != '#'
-}
-
-// splitWords splits a line at white space. Quotes and backslashes keep it together, and
-// a word that starts with # begins a comment.
-func splitWords(line string) ([]string, error) {
-	var words []string
-	var word strings.Builder
-	inWord, escaped := false, false
-	quote := rune(0)
-	for _, r := range line {
-		switch {
-		case escaped:
-			word.WriteRune(r)
-			escaped = false
-		case r == '\\' && quote != '\'':
-			inWord, escaped = true, true
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote != 0:
-			word.WriteRune(r)
-		case r == '"' || r == '\'':
-			inWord, quote = true, r
-		case unicode.IsSpace(r):
-			if inWord {
-				words = append(words, word.String())
-				word.Reset()
-				inWord = false
-			}
-		case r == '#' && !inWord:
-			return words, nil
-		default:
-			inWord = true
-			word.WriteRune(r)
-		}
-	}
-	switch {
-	case quote != 0:
-		return nil, fmt.Errorf("unterminated %c quote", quote)
-	case escaped:
-		return nil, fmt.Errorf("the line ends in a backslash")
-	case inWord:
-		words = append(words, word.String())
-	}
-	return words, nil
 }

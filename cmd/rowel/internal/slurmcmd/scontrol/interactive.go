@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"unicode"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
@@ -25,7 +25,10 @@ func (s *session) interact() error {
 		if !lines.Scan() {
 			return cmp.Or(lines.Err(), command.ExitWith(code))
 		}
-		words, err := splitWords(lines.Text())
+		words, err := shellwords.Split(lines.Text(), false)
+		if err != nil {
+			err = usagef("%v in %.80q", err, lines.Text())
+		}
 		if len(words) == 1 && words[0] == "!!" {
 			words = previous
 		}
@@ -47,31 +50,4 @@ func (s *session) interact() error {
 			}
 		}
 	}
-}
-
-// splitWords splits a line at white space outside single and double quotes. # starts a comment.
-func splitWords(line string) (words []string, _ error) {
-	var word []rune
-	var quote rune
-	started := false
-	for _, r := range line + " " {
-		switch {
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote != 0:
-			word = append(word, r)
-		case r == '"', r == '\'':
-			quote, started = r, true
-		case r == '#' && !started:
-			return words, nil
-		case !unicode.IsSpace(r):
-			word, started = append(word, r), true
-		case started:
-			words, word, started = append(words, string(word)), nil, false
-		}
-	}
-	if quote != 0 {
-		return nil, usagef("unterminated %c quote in %.80q", quote, line)
-	}
-	return words, nil
 }

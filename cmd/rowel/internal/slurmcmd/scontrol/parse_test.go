@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -52,7 +53,7 @@ func FuzzRequests(f *testing.F) {
 	f.Add(`{"n1": "a//b"}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = parseTopology([]byte(text))
-		words, _ := splitWords(text)
+		words, _ := shellwords.Split(text, false)
 		list, _ := parseAssignments(words)
 		for _, a := range list {
 			if option, err := jobOption(a); err == nil && !strings.HasPrefix(option, "--") {
