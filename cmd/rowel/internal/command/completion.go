@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
 // completeName is the hidden command that the completion scripts call. Its arguments are the words up to the cursor;
@@ -143,11 +143,7 @@ func complete(app *cli.App, words []string) []string {
 func optionValues(option string) []string {
 	switch {
 	case option == "states" || option == "state":
-		var names []string
-		for s := core.JobPending; s.Known(); s++ {
-			names = append(names, s.String())
-		}
-		return names
+		return view.JobStateNames()
 	case option == "stream":
 		return []string{"stdout", "stderr"}
 	case option == "role":

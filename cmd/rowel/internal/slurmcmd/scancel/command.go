@@ -56,12 +56,7 @@ func run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return remote.Do(c, func(from *client.Client) error {
-		if len(slurmcli.Clusters(c)) > 0 {
-			if _, err := slurmcli.CheckClusters(c, from); err != nil {
-				return err
-			}
-		}
+	return slurmcli.Connect(c, false, func(from *client.Client, _ string) error {
 		if err := r.narrow(c, from); err != nil {
 			return err
 		}

@@ -151,15 +151,7 @@ func (s *session) run(words []string) error {
 
 // connect calls use with a client, after checking --clusters. The cluster's name is set for documents.
 func (s *session) connect(use func(from *client.Client, cluster string) error) error {
-	return remote.Do(s.Context, func(from *client.Client) (err error) {
-		cluster := ""
-		if slurmcli.WantsDocument(s.Context) || len(slurmcli.Clusters(s.Context)) > 0 {
-			if cluster, err = slurmcli.CheckClusters(s.Context, from); err != nil {
-				return err
-			}
-		}
-		return use(from, cluster)
-	})
+	return slurmcli.Connect(s.Context, slurmcli.WantsDocument(s.Context), use)
 }
 
 // native runs one of Rowel's own commands on the same cluster.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -158,28 +157,6 @@ func (n node) architecture() string {
 	return cmp.Or(map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[arch], arch)
 }
 
-func (n node) address() string {
-	if host, _, err := net.SplitHostPort(n.Address); err == nil {
-		return host
-	}
-	return cmp.Or(n.Address, n.Name)
-}
-
-// gresUsed lists each of the node's generic resources with its allocated count.
-func (n node) gresUsed() string {
-	var items []string
-	for _, item := range n.Capacity.Gres.Items() {
-		count := uint32(0)
-		for _, used := range n.Allocated.Gres.Items() {
-			if used.Name == item.Name && used.Type == item.Type {
-				count = used.Count
-			}
-		}
-		items = append(items, fmt.Sprintf("%s:%d", strings.TrimSuffix(item.Name+":"+item.Type, ":"), count))
-	}
-	return join(items)
-}
-
 func (n node) tres() (configured, allocated string) {
 	total := slurmfmt.NodesTRES([]*core.Node{n.Node})
 	total.Nodes = 0
@@ -205,8 +182,8 @@ func (n node) record(now time.Time) record {
 		{"ActiveFeatures", orNull(join(n.features))},
 		{"Gres", orNull(n.Capacity.Gres)},
 		{"GresDrain", notAvailable},
-		{"GresUsed", orNull(n.gresUsed())},
-		{"NodeAddr", n.address(), "NodeHostName", n.Name, "Version", ifSet(n.Version)},
+		{"GresUsed", orNull(slurmfmt.GresUsed(n.Node))},
+		{"NodeAddr", slurmfmt.NodeAddress(n.Node), "NodeHostName", n.Name, "Version", ifSet(n.Version)},
 		{"OS", ifSet(n.OS)},
 		{
 			"RealMemory", n.Capacity.MemoryMiB, "AllocMem", n.Allocated.MemoryMiB,
@@ -234,7 +211,7 @@ func (n node) json() slurmfmt.Object {
 		changed = slurmfmt.Timestamp(n.ChangedAt)
 	}
 	return slurmfmt.Object{
-		"name": n.Name, "hostname": n.Name, "address": n.address(), "port": 0, "version": n.Version,
+		"name": n.Name, "hostname": n.Name, "address": slurmfmt.NodeAddress(n.Node), "port": 0, "version": n.Version,
 		"architecture": n.architecture(), "operating_system": n.OS, "state": n.states(), "partitions": n.partitions,
 		"features": n.features, "active_features": n.features, "weight": n.weight, "reservation": n.reservation.Name,
 		"boards": 1, "sockets": n.Sockets(), "cores": n.CoresPerSocket(), "threads": n.ThreadsPerCore(),
@@ -242,7 +219,7 @@ func (n node) json() slurmfmt.Object {
 		"alloc_idle_cpus": n.Free().CPUs, "cpu_load": int64(math.Round(n.load.GetLoadAverage() * 100)),
 		"real_memory": n.Capacity.MemoryMiB, "alloc_memory": n.Allocated.MemoryMiB, "temporary_disk": n.tmpDisk(),
 		"free_mem": slurmfmt.NumberOr(n.load.GetFreeMemoryMib(), slurmfmt.Unset()),
-		"gres":     n.Capacity.Gres, "gres_used": n.gresUsed(), "gres_drained": notAvailable,
+		"gres":     n.Capacity.Gres, "gres_used": slurmfmt.GresUsed(n.Node), "gres_drained": notAvailable,
 		"tres": configured, "tres_used": allocated, "tres_weighted": n.Allocated.CPUs,
 		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
 		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": never,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -194,12 +193,7 @@ func (v *values) nodeFields() []definition {
 	}
 }
 
-func address(n *node) string {
-	if host, _, err := net.SplitHostPort(n.Address); err == nil {
-		return host
-	}
-	return cmp.Or(n.Address, n.Name)
-}
+func address(n *node) string { return slurmfmt.NodeAddress(n.Node) }
 
 // reasonTime returns when an unavailable node became so, and zero for other nodes.
 func reasonTime(n *node) time.Time {
@@ -209,18 +203,4 @@ func reasonTime(n *node) time.Time {
 	return n.ChangedAt
 }
 
-// gresUsed returns the allocated count of each of the node's generic resources, also where that is 0.
-func gresUsed(n *node) string {
-	var list []string
-	taken := n.Allocated.Gres.Items()
-	for _, item := range n.Capacity.Gres.Items() {
-		count := uint32(0)
-		for _, t := range taken {
-			if t.Name == item.Name && t.Type == item.Type {
-				count = t.Count
-			}
-		}
-		list = append(list, fmt.Sprintf("%s:%d", strings.TrimSuffix(item.Name+":"+item.Type, ":"), count))
-	}
-	return strings.Join(list, ",")
-}
+func gresUsed(n *node) string { return slurmfmt.GresUsed(n.Node) }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -49,12 +48,7 @@ func load(c *cli.Context, r *request, now time.Time) (*site, error) {
 		return newSite(&core.ClusterSpec{}, []*core.Node{own}, now), nil
 	}
 	var s *site
-	err = remote.Do(c, func(from *client.Client) error {
-		if len(slurmcli.Clusters(c)) > 0 {
-			if _, err := slurmcli.CheckClusters(c, from); err != nil {
-				return err
-			}
-		}
+	err = slurmcli.Connect(c, false, func(from *client.Client, _ string) error {
 		var spec *core.ClusterSpec
 		var specErr error
 		var both sync.WaitGroup

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -34,6 +35,20 @@ func Clusters(c *cli.Context) []string {
 		return command.SplitList(c.String("clusters"))
 	}
 	return command.SplitList(os.Getenv("SLURM_CLUSTERS"))
+}
+
+// Connect calls use with a client, after checking --clusters. It fetches the cluster's name only for that check, or
+// if needsName is set.
+func Connect(c *cli.Context, needsName bool, use func(from *client.Client, cluster string) error) error {
+	return remote.Do(c, func(from *client.Client) (err error) {
+		cluster := ""
+		if needsName || len(Clusters(c)) > 0 {
+			if cluster, err = CheckClusters(c, from); err != nil {
+				return err
+			}
+		}
+		return use(from, cluster)
+	})
 }
 
 // CheckClusters returns the cluster's name, or an error if --clusters names another cluster.

@@ -187,15 +187,7 @@ func shows[T any](c *cli.Context, layout *columns.Layout[T], fields []columns.Fi
 
 // query connects and calls list. It fetches the cluster's name only if the output or --clusters needs it.
 func query(c *cli.Context, showsCluster bool, list func(from *client.Client, cluster string) error) error {
-	return slurmjob.LoadError(c, remote.Do(c, func(from *client.Client) (err error) {
-		cluster := ""
-		if showsCluster || slurmcli.WantsDocument(c) || len(slurmcli.Clusters(c)) > 0 {
-			if cluster, err = slurmcli.CheckClusters(c, from); err != nil {
-				return err
-			}
-		}
-		return list(from, cluster)
-	}))
+	return slurmjob.LoadError(c, slurmcli.Connect(c, showsCluster || slurmcli.WantsDocument(c), list))
 }
 
 func writeTable[T any](c *cli.Context, layout *columns.Layout[T], rows []T, cluster string, now time.Time) error {

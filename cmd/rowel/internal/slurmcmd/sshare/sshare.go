@@ -71,11 +71,7 @@ func run(c *cli.Context) error {
 		return err
 	}
 	slurmcli.ReportFields(c, layout)
-	return remote.Do(c, func(from *client.Client) error {
-		name, err := slurmcli.CheckClusters(c, from)
-		if err != nil {
-			return err
-		}
+	return slurmcli.Connect(c, true, func(from *client.Client, name string) error {
 		tree, err := from.Shares(c.Context, false)
 		if err != nil {
 			return err

@@ -1,0 +1,34 @@
+package slurmfmt
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// NodeAddress returns a node's address without the port, or its name if it has none.
+func NodeAddress(n *core.Node) string {
+	if host, _, err := net.SplitHostPort(n.Address); err == nil {
+		return host
+	}
+	return cmp.Or(n.Address, n.Name)
+}
+
+// GresUsed returns the allocated count of each of the node's generic resources, also where that is 0.
+func GresUsed(n *core.Node) string {
+	var list []string
+	taken := n.Allocated.Gres.Items()
+	for _, item := range n.Capacity.Gres.Items() {
+		count := uint32(0)
+		for _, t := range taken {
+			if t.Name == item.Name && t.Type == item.Type {
+				count = t.Count
+			}
+		}
+		list = append(list, fmt.Sprintf("%s:%d", strings.TrimSuffix(item.Name+":"+item.Type, ":"), count))
+	}
+	return strings.Join(list, ",")
+}
