@@ -12,7 +12,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
@@ -72,11 +71,8 @@ type filesOutput struct {
 }
 
 func printFiles(c *cli.Context, files []string) error {
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, filesOutput{Files: append([]string{}, files...)})
-	}
-	_, err := fmt.Fprintln(c.App.Writer, "wrote "+strings.Join(files, ", "))
-	return err
+	output := filesOutput{Files: append([]string{}, files...)}
+	return command.Printf(c, output, "wrote %s\n", strings.Join(files, ", "))
 }
 
 func tlsInitCommand(now command.Clock) *cli.Command {

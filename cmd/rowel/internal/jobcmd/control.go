@@ -125,16 +125,32 @@ func filterValues(c *cli.Context, name string) ([]string, error) {
 // controlBatch bounds the references in one request.
 const controlBatch = 10_000
 
-// control applies an operation to the selected jobs and prints the results.
-func control(c *cli.Context, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
-	jobs, err := selection(c)
-	if err != nil {
-		return err
+// controlCommand returns a command that applies an operation to the selected jobs and prints the results.
+func controlCommand(
+	name, usage, paragraph, examples string,
+	do func(*cli.Context, *api.Client, core.JobSelection) (core.Controlled, error), flags ...cli.Flag,
+) *cli.Command {
+	return &cli.Command{
+		Name:      name,
+		Category:  command.CategoryJobs,
+		Usage:     usage,
+		ArgsUsage: "[JOB...]",
+		Description: command.Manual(paragraph+"\n"+selectionHelp, examples,
+			exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
+		Flags: remote.Flags(append(append(selectionFlags(), flags...), command.JSONFlag())...),
+		Action: func(c *cli.Context) error {
+			jobs, err := selection(c)
+			if err != nil {
+				return err
+			}
+			return controlSelection(c, jobs, func(_ context.Context, client *api.Client, part core.JobSelection) (core.Controlled, error) {
+				return do(c, client, part)
+			})
+		},
 	}
-	return controlSelection(c, jobs, do)
 }
 
-// controlSelection is control for a command whose options are not filters.
+// controlSelection applies an operation to jobs and prints the results.
 func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
 	return remote.Do(c, func(client *api.Client) error {
 		done, err := inBatches(c, client, jobs, do)

@@ -3,7 +3,6 @@ package plugincmd
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 
 	"github.com/urfave/cli/v2"
 
@@ -123,15 +122,12 @@ func pluginActivate(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged})
-		}
 		verb := "Activated"
 		if unchanged {
 			verb = "Already active:"
 		}
-		_, err = fmt.Fprintf(c.App.Writer, "%s %s\n", verb, at.PluginRef)
-		return err
+		output := pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged}
+		return command.Printf(c, output, "%s %s\n", verb, at.PluginRef)
 	})
 }
 
@@ -210,11 +206,7 @@ eight changes can be undone. The restored plugin is tested first, as by rowel pl
 				active := toActivationOutput(at)
 				output.Activation, text = &active, "Rolled back to "+at.PluginRef.String()
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, output)
-			}
-			_, err = fmt.Fprintln(c.App.Writer, text)
-			return err
+			return command.Printf(c, output, "%s\n", text)
 		}),
 	}
 }

@@ -3,7 +3,6 @@ package plugincmd
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"os"
 
 	"github.com/urfave/cli/v2"
@@ -96,15 +95,12 @@ func pluginInstall(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate})
-		}
 		verb := "Installed"
 		if duplicate {
 			verb = "Already installed:"
 		}
-		_, err = fmt.Fprintf(c.App.Writer, "%s %s %s (sha256 %s)\n", verb, plugin.Kind, plugin.Ref(), plugin.SHA256)
-		return err
+		output := pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate}
+		return command.Printf(c, output, "%s %s %s (sha256 %s)\n", verb, plugin.Kind, plugin.Ref(), plugin.SHA256)
 	})
 }
 

@@ -77,15 +77,11 @@ func pluginRecord(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, out)
-		}
 		missed := ""
 		if out.Missed > 0 {
 			missed = fmt.Sprintf("; %d dropped because the recording fell behind", out.Missed)
 		}
-		_, err = fmt.Fprintf(c.App.Writer, "Recorded %d calls in %s, %s%s\n", out.Calls, out.File, fileSize(out.Bytes), missed)
-		return err
+		return command.Printf(c, out, "Recorded %d calls in %s, %s%s\n", out.Calls, out.File, fileSize(out.Bytes), missed)
 	})
 }
 
