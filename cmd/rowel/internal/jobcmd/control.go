@@ -39,29 +39,17 @@ const (
 
 func selectionFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
+		jobflag.Filter(jobflag.ByUser, "user", "u"),
 		&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
 		&cli.StringSliceFlag{
 			Name: "state", Aliases: []string{"t", "states"},
 			Usage: "`STATES` only jobs in these states (default: no filter)",
 		},
-		&cli.StringSliceFlag{
-			Name: "name", Aliases: []string{"n", "jobname"},
-			Usage: "`NAMES` only jobs with these names (default: no filter)",
-		},
-		&cli.StringSliceFlag{
-			Name: "partition", Aliases: []string{"p"},
-			Usage: "`NAMES` only jobs in these partitions (default: no filter)",
-		},
-		&cli.StringSliceFlag{
-			Name: "account", Aliases: []string{"A"},
-			Usage: "`NAMES` only jobs of these accounts (default: no filter)",
-		},
-		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS (default: no filter)"},
-		&cli.StringSliceFlag{
-			Name: "reservation", Aliases: []string{"R"},
-			Usage: "`NAMES` only jobs in these reservations (default: no filter)",
-		},
+		jobflag.Filter(jobflag.ByName, "name", "n", "jobname"),
+		jobflag.Filter(jobflag.ByPartition, "partition", "p"),
+		jobflag.Filter(jobflag.ByAccount, "account", "A"),
+		jobflag.Filter(jobflag.ByQOS, "qos", "q"),
+		jobflag.Filter(jobflag.ByReservation, "reservation", "R"),
 		&cli.StringFlag{
 			Name: "nodelist", Aliases: []string{"w"},
 			Usage: "`NODES` only jobs running on any of these nodes (default: no filter)",

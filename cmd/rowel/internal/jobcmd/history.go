@@ -41,7 +41,7 @@ sacct (docs/slurm.md). TIME is 2006-01-02, 2006-01-02T15:04:05, 15:04, today or 
 			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(append(append(jobflag.HistoryFlags(), jobflag.FormatFlags()...),
 			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j", "job"}, Usage: "`NUMBERS` only these job IDs (default: no filter)"},
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
+			jobflag.Filter(jobflag.ByUser, "user", "u"),
 			&cli.StringSliceFlag{
 				Name: "states", Aliases: []string{"s", "state"},
 				Usage: "`STATES` only jobs in these states, by name or code (default: no filter)",

@@ -42,11 +42,8 @@ by an operator appears under BASE.`,
 			`rowel priority
 			rowel priority --user ann --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
-			&cli.StringSliceFlag{
-				Name: "partition", Aliases: []string{"p"},
-				Usage: "`NAMES` only jobs in these partitions (default: no filter)",
-			},
+			jobflag.Filter(jobflag.ByUser, "user", "u"),
+			jobflag.Filter(jobflag.ByPartition, "partition", "p"),
 			command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag(),
 		),
 		Action: priority,

@@ -27,7 +27,7 @@ func Queue(now command.Clock) *cli.Command {
 			`rowel queue --me
 			rowel queue -t PD,R --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
+			jobflag.Filter(jobflag.ByUser, "user", "u"),
 			&cli.BoolFlag{Name: "me", Usage: "only your own jobs"},
 			&cli.StringSliceFlag{
 				Name: "states", Aliases: []string{"t", "state"},

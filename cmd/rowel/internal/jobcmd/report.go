@@ -62,15 +62,9 @@ own totals.`,
 				Usage: "`TIME` start of the period (default: a week ago)",
 			},
 			&cli.StringFlag{Name: "endtime", Aliases: []string{"E"}, Usage: "`TIME` end of the period (default: now)"},
-			&cli.StringSliceFlag{Name: "user", Aliases: []string{"u"}, Usage: "`NAMES` only jobs of these users (default: no filter)"},
-			&cli.StringSliceFlag{
-				Name: "accounts", Aliases: []string{"A", "account"},
-				Usage: "`NAMES` only jobs of these accounts (default: no filter)",
-			},
-			&cli.StringSliceFlag{
-				Name: "partition", Aliases: []string{"r"},
-				Usage: "`NAMES` only jobs in these partitions (default: no filter)",
-			},
+			jobflag.Filter(jobflag.ByUser, "user", "u"),
+			jobflag.Filter(jobflag.ByAccount, "accounts", "A", "account"),
+			jobflag.Filter(jobflag.ByPartition, "partition", "r"),
 			&cli.StringFlag{Name: "plot", Usage: "`FILE` write an SVG plot of allocated CPUs and pending jobs (default: none)"},
 			&cli.BoolFlag{
 				Name:  "archive",

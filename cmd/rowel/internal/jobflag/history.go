@@ -12,19 +12,28 @@ import (
 	api "github.com/rowelhq/rowel/core/api/client"
 )
 
+// The criteria of a Filter, as its help words them.
+const (
+	ByUser        = "of these users"
+	ByAccount     = "of these accounts"
+	ByPartition   = "in these partitions"
+	ByQOS         = "with these QOS"
+	ByReservation = "in these reservations"
+	ByName        = "with these names"
+)
+
+// Filter returns a flag that selects jobs by a list of names.
+func Filter(by, name string, aliases ...string) cli.Flag {
+	return &cli.StringSliceFlag{Name: name, Aliases: aliases, Usage: "`NAMES` only jobs " + by + " (default: no filter)"}
+}
+
 // HistoryFlags returns the filter flags shared by history and sacct.
 func HistoryFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{
-			Name: "accounts", Aliases: []string{"A", "account"},
-			Usage: "`NAMES` only jobs of these accounts (default: no filter)",
-		},
-		&cli.StringSliceFlag{
-			Name: "partition", Aliases: []string{"r"},
-			Usage: "`NAMES` only jobs in these partitions (default: no filter)",
-		},
-		&cli.StringSliceFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAMES` only jobs with these QOS (default: no filter)"},
-		&cli.StringSliceFlag{Name: "name", Usage: "`NAMES` only jobs with these names (default: no filter)"},
+		Filter(ByAccount, "accounts", "A", "account"),
+		Filter(ByPartition, "partition", "r"),
+		Filter(ByQOS, "qos", "q"),
+		Filter(ByName, "name"),
 		&cli.StringFlag{
 			Name: "nodelist", Aliases: []string{"N"},
 			Usage: "`NODES` only jobs that ran on any of these nodes, such as n[1-4] (default: no filter)",
