@@ -51,10 +51,22 @@ func (p *page) service(s *protogen.Service) {
 	if text := comment(s.Comments); text != "" {
 		p.P("\n", text)
 	}
-	p.P("\n| call | request | response | description |")
-	p.P("| --- | --- | --- | --- |")
 	for _, m := range s.Methods {
-		p.P("| ", m.Desc.Name(), " | ", stream(m.Desc.IsStreamingClient()), p.link(m.Input), " | ", stream(m.Desc.IsStreamingServer()), p.link(m.Output), " | ", comment(m.Comments), " |")
+		p.call(m)
+	}
+}
+
+// call describes an RPC with the fields of its request and response in one table.
+func (p *page) call(m *protogen.Method) {
+	p.P("\n### ", m.Parent.Desc.Name(), "/", m.Desc.Name())
+	signature := fmt.Sprintf("%s`%s` → %s`%s`.",
+		stream(m.Desc.IsStreamingClient()), m.Input.Desc.Name(), stream(m.Desc.IsStreamingServer()), m.Output.Desc.Name())
+	texts := []string{signature, comment(m.Comments), comment(m.Input.Comments), comment(m.Output.Comments)}
+	p.P("\n", strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), " "))
+	if len(m.Input.Fields)+len(m.Output.Fields) > 0 {
+		p.P("\n| in | field | type | description |\n| --- | --- | --- | --- |")
+		p.fields("| request ", m.Input)
+		p.fields("| response ", m.Output)
 	}
 }
 
@@ -88,14 +100,17 @@ func (p *page) message(m *protogen.Message) {
 		p.P("\nNo fields.")
 		return
 	}
-	p.P("\n| field | type | description |")
-	p.P("| --- | --- | --- |")
+	p.P("\n| field | type | description |\n| --- | --- | --- |")
+	p.fields("", m)
+}
+
+func (p *page) fields(prefix string, m *protogen.Message) {
 	for _, field := range m.Fields {
 		text := comment(field.Comments)
 		if one := field.Oneof; one != nil && !one.Desc.IsSynthetic() {
 			text = strings.TrimSpace("one of `" + string(one.Desc.Name()) + "`. " + text)
 		}
-		p.P("| ", field.Desc.JSONName(), " | ", p.kind(field), " | ", text, " |")
+		p.P(prefix, "| ", field.Desc.JSONName(), " | ", p.kind(field), " | ", text, " |")
 	}
 }
 
