@@ -201,11 +201,14 @@ func eventually(t testing.TB, limit time.Duration, what string, holds func() boo
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
+	for began := time.Now(); !holds(); {
+		pause := 20 * time.Millisecond
+		// Many conditions run rowel. At the full rate, that would take a core from the cluster.
+		if _, benchmark := t.(*testing.B); !benchmark && limit == hangTimeout {
+			pause += min(time.Since(began)/10, 200*time.Millisecond)
+		}
 		select {
-		case <-tick.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
 			t.Fatalf("not within %v: %s", limit, what)
 		}
