@@ -36,18 +36,31 @@ GUEST_SOURCES := go.mod $(shell find sdk plugins -name node_modules -prune -o -t
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-# What is shipped has no path of the machine that built it. What is tried here shares the compiler's work with the tests.
-deb image: REPRODUCIBLE = -trimpath
-
 # Without this tag, a Markdown library that Rowel does not call is initialised at every start.
-TAGS = -tags urfave_cli_no_docs
+TAGS = -tags=urfave_cli_no_docs
+
+# Inlining and debug information take half of the compiler's time, so the checks omit them. Inlining stays where the
+# tests spend their time. The standard library keeps Go's defaults, which plugin authors' builds use too.
+QUICK   = -l -dwarf=false
+INLINED = github.com/tetratelabs/wazero/... google.golang.org/protobuf/... go.etcd.io/bbolt/... honnef.co/go/tools/... \
+	$(addprefix $(MODULE)/,core core/cluster core/consensus/... core/plugin/... core/scheduler/... sdk/...)
+
+# `make test GCFLAGS=` tests the code as it is released.
+GCFLAGS = '-gcflags=all=$(QUICK)' -gcflags=std= $(INLINED:%=-gcflags=%=-dwarf=false)
+
+# The builds that tests start inherit these flags, so all checks share one compilation, also across checkouts.
+# Compilers, linters and test processes are short-lived, and spend much of their time collecting garbage by default.
+CHECKS       := lint compat test test-short test-install test-timed test-mutations test-ecosystem
+USER_GOFLAGS := $(shell go env GOFLAGS)
+$(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(TAGS) -ldflags=-w $(GCFLAGS)
+$(CHECKS) demo: export GOGC ?= 400
 
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite.buildID
 
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
-	go build $(REPRODUCIBLE) $(TAGS) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
-	go build $(REPRODUCIBLE) $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go tool buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
+	go build -trimpath $(TAGS) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
+	go build -trimpath $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go tool buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 
@@ -83,8 +96,11 @@ test-install: ## test `go install` and the Debian package
 	go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) --version >/dev/null
 	go test -tags install -count=1 -timeout 20m $(TESTFLAGS) ./test/install
 
-demo: build ## run examples/hello.sh as a job on a temporary single-process cluster
-	bin/rowel dev --port 0 --wasm -- examples/hello.sh
+# The controller compiles the one plugin that the demo runs.
+demo: ## run examples/hello.sh as a job on a temporary single-process cluster
+	@echo "Compiling bin/demo/rowel without inlining. The first time, this takes about 90 s on two cores."
+	@go build -trimpath $(TAGS) '-gcflags=all=$(QUICK)' -ldflags '-s -X main.version=$(VERSION)' -o bin/demo/ ./cmd/rowel
+	bin/demo/rowel dev --port 0 --wasm -- examples/hello.sh
 
 # The race detector looks at the core's goroutines: at packages that have some, and in them at our code. Compiling guests
 # under it takes six times as long, and hashicorp/raft reads the ID of a server without its lock while an address of that
@@ -96,14 +112,11 @@ RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,
 
 # The linker may take generic code such as sync.Map's from an unwatched package. Its atomic operations must remain calls, or
 # the detector misses the synchronization and reports false races anywhere in the program.
-NORACE = -race=false -d=ssa/intrinsics/off
+NORACE = -dwarf=false -race=false -d=ssa/intrinsics/off
 
 # -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
 # Compilers yield to the running tests, whose controllers have timeouts.
 GOTEST = test -count=1 -vet=off -toolexec nice -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
-
-# Compilers, linters and test processes are short-lived, and spend much of their time collecting garbage by default.
-test-short test test-install compat lint: export GOGC ?= 400
 
 test-short: plugins ## run the quick tests
 	@sh test/list-skips.sh go $(GOTEST) -short -p 4 $(PACKAGES)
@@ -137,7 +150,7 @@ test-race:
 	@$(if $(RACE),GORACE=atexit_sleep_ms=0 go $(GOTEST) -race $(UNWATCHED:%='-gcflags=%=$(NORACE)') $(RACED),true)
 
 test-kubernetes:
-	@go -C kubernetes $(GOTEST) ./...
+	@go -C kubernetes/test $(GOTEST) ../...
 
 test-slurm:
 	@go $(GOTEST) ./test/ecosystem
@@ -158,10 +171,10 @@ lint: ## run gofumpt, go vet and staticcheck
 	if [ -n "$$unformatted" ]; then \
 		echo "not gofumpt-clean; run: go run mvdan.cc/gofumpt@$(GOFUMPT) -w ."; echo "$$unformatted"; exit 1; \
 	fi
-	go vet -tags compat,install,ecosystem ./...
-	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags compat,install,ecosystem ./...
-	go -C kubernetes vet -tags kubelet ./...
-	cd kubernetes && go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) -tags kubelet ./...
+	go vet $(TAGS),compat,install,ecosystem ./...
+	go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) $(TAGS),compat,install,ecosystem ./...
+	go -C kubernetes/test vet $(TAGS),kubelet ../...
+	cd kubernetes/test && go run honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK) $(TAGS),kubelet ../...
 
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
 .PHONY: compat
@@ -220,7 +233,7 @@ plugins: $(SHIPPED) $(EMBEDDED) $(CHECKSUMS) ## build the shipped plugins to Web
 $(foreach kind,$(KINDS),$(eval $(call guests,$(kind)): KIND = $(kind)))
 $(SHIPPED): bin/plugins/%.wasm: $(GUEST_SOURCES)
 	@mkdir -p $(@D)
-	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags=-w -o $@ ./plugins/$(KIND)/$*
+	GOFLAGS= GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags=-w -o $@ ./plugins/$(KIND)/$*
 	@touch $@
 
 $(EMBEDDED): bin/plugins/backfill.wasm

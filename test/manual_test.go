@@ -24,7 +24,7 @@ func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
 		address, _, _ = strings.Cut(rest, "\n")
 		return found
 	})
-	said := follow(t, "../docs/plugins/first-policy.md", t.TempDir(), "PATH="+filepath.Dir(rowel)+":"+os.Getenv("PATH"), "ROWEL_ADDR="+address, "GOPROXY=off", "GOFLAGS=")
+	said := follow(t, "../docs/plugins/first-policy.md", t.TempDir(), "PATH="+filepath.Dir(rowel)+":"+os.Getenv("PATH"), "ROWEL_ADDR="+address, "GOPROXY=off", "GOFLAGS=-trimpath")
 	for _, want := range []string{
 		"Wrote policy short-first", "Built short-first.wasm", "short-first@1.0.0, policy", "\nhello\n", "Built strict.wasm",
 	} {

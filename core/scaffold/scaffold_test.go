@@ -31,6 +31,7 @@ func offline(t *testing.T, dir string, args ...string) {
 func TestNewModuleBuildsAndItsTestPassesWithNothingFetched(t *testing.T) {
 	testenv.Slow(t)
 	t.Setenv("GOPROXY", "off")
+	t.Setenv("GOFLAGS", "")
 	for _, kind := range kinds {
 		for name, checkout := range map[string]string{"copy": "", "checkout": "../.."} {
 			t.Run(string(kind)+" on a "+name+" of the SDK", func(t *testing.T) {

@@ -155,6 +155,6 @@ func releasedPlugin(t *testing.T, release testenv.Version, name string) string {
 	unlock, err := testenv.Lock(filepath.Join(tree, target))
 	check(t, err)
 	defer unlock()
-	run(t, tree, "env", "MAKEFLAGS=", "make", "-s", target)
+	run(t, tree, "env", "MAKEFLAGS=", "GOFLAGS=", "make", "-s", target)
 	return filepath.Join(tree, target)
 }

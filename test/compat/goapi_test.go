@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"fmt"
 	"go/importer"
 	"go/token"
 	"go/types"
@@ -31,7 +32,7 @@ func TestGoAPI(t *testing.T) {
 		dirs, env []string
 	}{
 		{"both modules", []string{".", "kubernetes"}, nil},
-		{"SDK for WebAssembly", []string{"sdk"}, []string{"GOOS=wasip1", "GOARCH=wasm"}},
+		{"SDK for WebAssembly", []string{"sdk"}, []string{"GOFLAGS=-trimpath", "GOOS=wasip1", "GOARCH=wasm"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			current := loadAPI(t, sourceTree(t), tc.dirs, tc.env...)
@@ -48,7 +49,8 @@ func TestGoAPI(t *testing.T) {
 
 func TestClientBuildsForMacOS(t *testing.T) {
 	t.Parallel()
-	run(t, sourceTree(t), "env", "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0", "go", "build", "./core/api/client")
+	run(t, sourceTree(t), "env", "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0",
+		"go", "build", "-gcflags=all=-l -dwarf=false", "./core/api/client")
 }
 
 func incompatibleChanges(released, current *types.Package) (messages []string) {
@@ -75,7 +77,11 @@ func loadAPI(t *testing.T, tree string, dirs []string, env ...string) *types.Pac
 	public := map[*types.Package]bool{}
 	var listing strings.Builder
 	for _, dir := range dirs {
-		listing.WriteString(run(t, filepath.Join(tree, dir), slices.Concat([]string{"env"}, env, list)...))
+		workspace := "off"
+		if dir == "kubernetes" { // see kubernetes/test/go.work
+			workspace = writeFile(t, t.TempDir(), "go.work", fmt.Sprintf("go 1.26.0\nuse %q\nuse %q\n", tree, filepath.Join(tree, dir)))
+		}
+		listing.WriteString(run(t, filepath.Join(tree, dir), slices.Concat([]string{"env", "GOWORK=" + workspace}, env, list)...))
 	}
 	for line := range strings.Lines(listing.String()) {
 		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")

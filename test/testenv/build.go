@@ -94,7 +94,7 @@ var buildBinary = sync.OnceValues(func() (string, error) {
 		return "", fmt.Errorf("read the build ID of %s: %w", lite, err)
 	}
 	const variable = "github.com/rowelhq/rowel/cmd/rowel/internal/lite.buildID" // as in the Makefile
-	return Build("rowel", nil, "-ldflags=-X "+variable+"="+strings.TrimSpace(string(id)), "./cmd/rowel")
+	return Build("rowel", nil, "-ldflags=-w -X "+variable+"="+strings.TrimSpace(string(id)), "./cmd/rowel")
 })
 
 // BuildBinary is Binary for TestMain.

@@ -40,7 +40,7 @@ rm -rf "$2"
 mkdir "$2"
 git archive "$1" | tar -x -C "$2"
 cd "$2"
-make -s core/plugin/embedded/backfill.wasm
+GOFLAGS= make -s core/plugin/embedded/backfill.wasm
 go build -buildvcs=false -o bin/rowel ./cmd/rowel
 touch .complete`
 

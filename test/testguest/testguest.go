@@ -23,7 +23,7 @@ var builds sync.Map
 func File(t testing.TB, dir string) string {
 	t.Helper()
 	build, _ := builds.LoadOrStore(dir, sync.OnceValues(func() (string, error) {
-		return testenv.Build(filepath.Join("guests", dir+".wasm"), []string{"GOOS=wasip1", "GOARCH=wasm"},
+		return testenv.Build(filepath.Join("guests", dir+".wasm"), []string{"GOFLAGS=", "GOOS=wasip1", "GOARCH=wasm"},
 			"-buildmode=c-shared", "-trimpath", "-ldflags=-w", "./"+dir)
 	}))
 	file, err := build.(func() (string, error))()

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -20,28 +19,18 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// moody is a check that does what the kernel's release tells it to; codeOfMoody is a directory
-// that has its machine code.
-var (
-	moody       []byte
-	codeOfMoody string
-)
+// moody returns a check that does what the kernel's release tells it to.
+func moody(t *testing.T) []byte { return testguest.Module(t, "test/testdata/checks/moody") }
+
+// codeOfMoody is a directory that has its machine code.
+var codeOfMoody string
 
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "rowel-checkup-test")
 	if err != nil {
-		panic(err)
-	}
-	path := filepath.Join(dir, "moody.wasm")
-	cmd := exec.Command("go", "build", "-buildmode=c-shared", "-trimpath", "-ldflags=-s -w", "-o", path, "../../../test/testdata/checks/moody")
-	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if said, err := cmd.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build the guest: %v\n%s", err, said)
-		os.Exit(1)
-	}
-	if moody, err = os.ReadFile(path); err != nil {
 		panic(err)
 	}
 	codeOfMoody = filepath.Join(dir, codeDir)
@@ -68,7 +57,7 @@ type node struct {
 
 func newNode(t *testing.T, change func(*Config)) *node {
 	t.Helper()
-	n := &node{t: t}
+	n, module := &node{t: t}, moody(t)
 	n.kernel.Store("fit")
 	config := Config{
 		Node: "n1", Dir: t.TempDir(), Limits: plugin.Limits{Fuel: 50e6, Strikes: 2}, Logger: hclog.NewNullLogger(),
@@ -77,7 +66,7 @@ func newNode(t *testing.T, change func(*Config)) *node {
 			if n.broken.Load() {
 				return nil, errors.New("nobody answers")
 			}
-			return moody, nil
+			return module, nil
 		},
 		Facts: func(context.Context) abi.Facts { return abi.Facts{Kernel: n.kernel.Load().(string)} },
 	}
@@ -101,9 +90,9 @@ func newNode(t *testing.T, change func(*Config)) *node {
 
 // order is what the leader says of the check. One that has the node to itself is asked all the
 // time.
-func order(index uint64, change ...func(*Order)) Order {
+func order(t *testing.T, index uint64, change ...func(*Order)) Order {
 	o := Order{Claim: 1, Activation: core.Activation{
-		PluginRef: core.PluginRef{Name: "moody", Version: "1.0.0"}, SHA256: digest(moody), Index: index,
+		PluginRef: core.PluginRef{Name: "moody", Version: "1.0.0"}, SHA256: digest(moody(t)), Index: index,
 		Routine: core.Routine{When: core.CheckIdle},
 	}}
 	for _, f := range change {
@@ -134,7 +123,7 @@ func verdict(v core.Verdict) func(core.CheckReport) bool {
 
 func TestCheckIsAskedAgainAndAgain(t *testing.T) {
 	n := newNode(t, nil)
-	n.Use([]Order{order(7)})
+	n.Use([]Order{order(t, 7)})
 	n.says("fit three times", func(r core.CheckReport) bool { return r.Verdict == core.VerdictFit && r.InARow >= 3 && r.Index == 7 })
 	n.kernel.Store("0.01")
 	if got := n.says("unfit", verdict(core.VerdictUnfit)); got.Reason != "n1 runs 0.01" || got.Fault != "" || got.Took <= 0 || got.Claim != 1 {
@@ -157,13 +146,13 @@ func TestCheckThatFailsHasItsOnFailureUntilItIsReset(t *testing.T) {
 	for _, fault := range []string{"trap", "hang"} {
 		t.Run(fault, func(t *testing.T) {
 			n.kernel.Store(fault)
-			n.Use([]Order{order(7)})
+			n.Use([]Order{order(t, 7)})
 			got := n.says("not asked any more", func(r core.CheckReport) bool { return strings.Contains(r.Fault, "circuit breaker open") })
 			if got.Verdict != core.VerdictUnfit || !strings.Contains(got.Reason, "the check itself failed") {
 				t.Errorf("it says %+v", got)
 			}
 			n.kernel.Store("fit")
-			n.Use([]Order{order(7, func(o *Order) { o.ResetIndex = uint64(len(fault)) + uint64(fault[0]) })})
+			n.Use([]Order{order(t, 7, func(o *Order) { o.ResetIndex = uint64(len(fault)) + uint64(fault[0]) })})
 			n.says("fit", verdict(core.VerdictFit))
 		})
 	}
@@ -171,10 +160,10 @@ func TestCheckThatFailsHasItsOnFailureUntilItIsReset(t *testing.T) {
 
 func TestCheckForIdleNodesIsAskedOnlyWithTheNodeToItself(t *testing.T) {
 	n := newNode(t, nil)
-	idle := order(7, func(o *Order) { o.Claim = 0 })
-	n.Use([]Order{idle, order(8, func(o *Order) { o.Name = "other" })})
+	idle := order(t, 7, func(o *Order) { o.Claim = 0 })
+	n.Use([]Order{idle, order(t, 8, func(o *Order) { o.Name = "other" })})
 	n.says("fit", func(r core.CheckReport) bool { return r.Check == "other" })
-	n.Use([]Order{order(7, func(o *Order) { o.Claim = 9 })})
+	n.Use([]Order{order(t, 7, func(o *Order) { o.Claim = 9 })})
 	n.says("fit under the claim", func(r core.CheckReport) bool { return r.Claim == 9 })
 }
 
@@ -192,10 +181,10 @@ func TestOnlyTheModuleThatWasActivatedIsRun(t *testing.T) {
 		order   Order
 		says    string
 	}{
-		"other bytes":          {nil, order(7, func(o *Order) { o.SHA256 = digest([]byte("other")) }), "checksum mismatch"},
-		"unsigned":             {plugin.Trust{trusted}, order(7), "not signed"},
-		"signed by a stranger": {plugin.Trust{trusted}, order(7, func(o *Order) { o.Signature = string(minisign.Sign(stranger, moody)) }), "not in plugins.trusted_keys"},
-		"a grant too many":     {nil, order(7, func(o *Order) { o.Grants = []string{"command:nhc"} }), "requires the input"},
+		"other bytes":          {nil, order(t, 7, func(o *Order) { o.SHA256 = digest([]byte("other")) }), "checksum mismatch"},
+		"unsigned":             {plugin.Trust{trusted}, order(t, 7), "not signed"},
+		"signed by a stranger": {plugin.Trust{trusted}, order(t, 7, func(o *Order) { o.Signature = string(minisign.Sign(stranger, moody(t))) }), "not in plugins.trusted_keys"},
+		"a grant too many":     {nil, order(t, 7, func(o *Order) { o.Grants = []string{"command:nhc"} }), "requires the input"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, func(c *Config) { c.Trusted = test.trusted })
@@ -210,13 +199,13 @@ func TestModuleIsFetchedOnce(t *testing.T) {
 	dir := t.TempDir()
 	first := newNode(t, func(c *Config) { c.Dir = dir })
 	first.broken.Store(true)
-	first.Use([]Order{order(7)})
+	first.Use([]Order{order(t, 7)})
 	first.says("without a module", func(r core.CheckReport) bool { return strings.Contains(r.Fault, "nobody answers") })
 	first.broken.Store(false)
 	first.says("fit", verdict(core.VerdictFit))
 
 	restarted := newNode(t, func(c *Config) { c.Dir = dir })
-	restarted.Use([]Order{order(7)})
+	restarted.Use([]Order{order(t, 7)})
 	restarted.says("fit", verdict(core.VerdictFit))
 	if got := restarted.fetched.Load(); got != 0 {
 		t.Errorf("fetched %d times by an agent that has it", got)

@@ -87,7 +87,7 @@ func (c *cluster) start() (err error) {
 	if c.binary, err = testenv.BuildBinary(); err != nil {
 		return err
 	}
-	if c.operatorAt, err = testenv.Build("rowel-operator", nil, "-C", "kubernetes", "./cmd/rowel-operator"); err != nil {
+	if c.operatorAt, err = testenv.Build("rowel-operator", nil, "-C", "kubernetes/test", "../cmd/rowel-operator"); err != nil {
 		return err
 	}
 	for _, step := range []func() error{c.startKubernetes, c.startController, c.installOperator} {
