@@ -16,7 +16,7 @@ import (
 // belongs to a view is not changed any more, so that any goroutine may read it.
 type index[K, R any] struct {
 	tree  orderedSet[keyed[K]]
-	clone func(orderedSet[keyed[K]]) orderedSet[keyed[K]]
+	clone *func(orderedSet[keyed[K]]) orderedSet[keyed[K]] // a pointer, so that View stays comparable
 }
 
 // orderedSet hides the B-tree's type. Were it visible through View, or named in a method of index, the compiler would
@@ -39,14 +39,15 @@ type keyed[K any] struct {
 
 func newIndex[K, R any](less func(a, b K) bool) index[K, R] {
 	tree := btree.NewBTreeGOptions(func(a, b keyed[K]) bool { return less(a.key, b.key) }, btree.Options{NoLocks: true})
-	return index[K, R]{tree, func(tree orderedSet[keyed[K]]) orderedSet[keyed[K]] {
+	clone := func(tree orderedSet[keyed[K]]) orderedSet[keyed[K]] {
 		shared := *tree.(*btree.BTreeG[keyed[K]]) // Copy writes into the tree that it is called on
 		return shared.Copy()
-	}}
+	}
+	return index[K, R]{tree, &clone}
 }
 
 // copied returns an index to change. This one must not be changed any more: many may copy it at a time.
-func (x index[K, R]) copied() index[K, R] { return index[K, R]{x.clone(x.tree), x.clone} }
+func (x index[K, R]) copied() index[K, R] { return index[K, R]{(*x.clone)(x.tree), x.clone} }
 
 // get returns the record with a key, or nil.
 func (x index[K, R]) get(key K) *R {
