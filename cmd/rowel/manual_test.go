@@ -61,6 +61,7 @@ Commands with the status "no controller is reachable or ready" also take these o
 		fmt.Fprintf(&list, "| [%s](#%s) | %s |\n", strings.TrimPrefix(name, "rowel "), strings.ReplaceAll(name, " ", "-"), c.Usage)
 		fmt.Fprintf(&help, "\n## %s\n\n```text\n", name)
 		text := rowel(t, append([]string{"--help"}, words...)...).ok(t)
+		text = strings.TrimPrefix(text, name+" - "+c.Usage+"\n\n") // the heading and the list above say it
 		text = strings.NewReplacer(options, "", "  0    success\n", "", "  64   usage error\n", "").Replace(text)
 		help.WriteString(emptySection.ReplaceAllString(text, "$2") + "```\n")
 	}
