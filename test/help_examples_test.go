@@ -168,7 +168,8 @@ func helpExamples(t *testing.T) map[string][]string {
 	examples := map[string][]string{}
 	for _, section := range strings.Split(string(page), "\n## rowel ")[1:] {
 		command, _, _ := strings.Cut(section, "\n")
-		_, block, _ := strings.Cut(section, "\nEXAMPLE\n")
+		help, _, _ := strings.Cut(section, "\n```\n")
+		_, block, _ := strings.Cut(help, "\nEXAMPLE\n")
 		block, _, _ = strings.Cut(block, "\n\n")
 		examples[command] = slices.Collect(strings.Lines(block + "\n"))
 	}
