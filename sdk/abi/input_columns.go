@@ -23,6 +23,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(7, nodes, &p.Nodes.Labels), InputLabels, toList},
 		{u32Column(8, nodes, &p.Nodes.Features), InputLabels, toList},
 		{u32Column(9, nodes, &p.Nodes.Load), InputLoad, toNothing},
+		{u32Column(columnJobSplit, jobs, &p.Jobs.Split), InputShares, toNothing},
 		{u32Column(19, jobs, &p.Jobs.Peers), InputPeers, toNothing},
 		{u32Column(33, jobs, &p.Jobs.Account), InputJobs, toString},
 		{u32Column(34, jobs, &p.Jobs.QOS), InputJobs, toString},
@@ -41,6 +42,8 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(56, running, &p.Running.User), InputRunning, toString},
 		{i64Column(57, running, &p.Running.Start), InputRunning, toNothing},
 		{u32Column(58, running, &p.Running.Peers), InputPeers, toNothing},
+		{u32Column(columnPromiseTasks, -1, &p.Promises.Tasks), InputShares, toNothing},
+		{u32Column(105, -1, &p.Promises.Gres), InputShares, toNothing},
 		{u32Column(110, -1, &p.Pairs.End), "", toNothing},
 		{u32Column(112, -1, &p.Pairs.Key), "", toString},
 		{u32Column(113, -1, &p.Pairs.Value), "", toString},
@@ -68,13 +71,29 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(150, -1, &p.Finished.Limit), InputFinished, toNothing},
 		{u32Column(151, -1, &p.Finished.Nodes), InputFinished, toNothing},
 		{u32Column(152, -1, &p.Finished.CPUs), InputFinished, toNothing},
+		{u32Column(160, -1, &p.Splits.MinNodes), InputShares, toNothing},
+		{u32Column(161, -1, &p.Splits.MaxNodes), InputShares, toNothing},
+		{u32Column(162, -1, &p.Splits.Tasks), InputShares, toNothing},
+		{u32Column(163, -1, &p.Splits.MaxTasks), InputShares, toNothing},
+		{u32Column(164, -1, &p.Splits.Gres), InputShares, toNothing},
+		{u32Column(165, -1, &p.Splits.MinCPUs), InputShares, toNothing},
+		{u32Column(166, -1, &p.Splits.TaskCPUs), InputShares, toNothing},
+		{u32Column(167, -1, &p.Splits.UnitCPUs), InputShares, toNothing},
+		{u32Column(168, -1, &p.Splits.CoreUse), InputShares, toNothing},
+		{u32Column(169, -1, &p.Splits.CoreCPUs), InputShares, toNothing},
+		{u32Column(170, -1, &p.Splits.Memory), InputShares, toNothing},
+		{u32Column(171, -1, &p.Splits.MemoryPerCPU), InputShares, toNothing},
+		{u32Column(172, -1, &p.Splits.UnitMemory), InputShares, toNothing},
+		{u32Column(columnSplitDemand, -1, &p.Splits.Demand), InputShares, toNothing},
+		{u32Column(174, -1, &p.Splits.UnitDemand), InputShares, toNothing},
 	}
 }
 
 // hasInputs reports whether p has any optional input. Pictures without one skip the work on their columns.
 func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
-		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len() > 0
+		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
+		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks) > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

@@ -14,11 +14,14 @@ const (
 	InputUsage    = "usage"    // Picture.Usage and Picture.Quotas
 	InputFinished = "finished" // Picture.Finished
 	InputPeers    = "peers"    // the peer groups of jobs, which let the policy preempt within a partition
+	InputShares   = "shares"   // Picture.Splits, which let the policy give a job unequal shares of its nodes
 )
 
 // PolicyInputs returns the inputs that add columns to a Picture.
 func PolicyInputs() []string {
-	return []string{InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers}
+	return []string{
+		InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers, InputShares,
+	}
 }
 
 // Unmeasured is the load of a node whose agent has not reported it.
@@ -164,7 +167,7 @@ func (p *Picture) fill(c inputColumn) {
 	case c.kind == typeI64:
 		*(*[]int64)(c.at) = slices.Repeat([]int64{p.Now}, c.rows)
 		return
-	case c.refers == toList, c.input == InputPeers:
+	case c.refers == toList, c.input == InputPeers, c.input == InputShares:
 		value = 0
 	case c.refers == toString:
 		value = p.emptyString()

@@ -36,6 +36,7 @@ type Picture struct {
 	Usage    UsageColumns    // with InputUsage
 	Quotas   QuotaColumns    // with InputUsage
 	Finished FinishedColumns // with InputFinished
+	Splits   SplitColumns    // with InputShares
 
 	// Data holds the state and the feeds. It is not encoded: a guest reads it through host functions.
 	Data *Data
@@ -86,6 +87,10 @@ type JobColumns struct {
 	JobDetails // with InputJobs
 
 	Peers []uint32 // with InputPeers: its peer group; 0: it may not preempt peers
+
+	// With InputShares: 1 + its row of Splits; 0: it takes only equal shares. Nodes, CPUs, Memory and Demand give the
+	// equal shares, which the nodes in the set of a job with a split may be too small for.
+	Split []uint32
 }
 
 // Len returns the number of jobs.
@@ -142,6 +147,7 @@ const (
 	columnNodeMemoryFree  = 4
 	columnNodeWeight      = 5
 	columnNodeName        = 6
+	columnJobSplit        = 18
 	columnJobID           = 20
 	columnJobPriority     = 21
 	columnJobSubmitted    = 22
@@ -184,6 +190,8 @@ const (
 	columnPromiseAt       = 101
 	columnPromiseEnd      = 102
 	columnPromiseNode     = 103
+	columnPromiseTasks    = 104
+	columnSplitDemand     = 173
 )
 
 // columns lists every column in file order with where it lives in p. rows is the

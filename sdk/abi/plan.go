@@ -57,6 +57,7 @@ type Plan struct {
 	Nodes     []uint32 // rows, shared by the proposals
 	Victims   []uint32 // rows of RunningColumns, any one row per job; shared by the proposals
 	Reasons   []string // texts of pending reasons, shared by the proposals
+	Shares    []Share  // on the first elements of Nodes; Tasks is 0 for equal shares. It requires InputShares
 
 	// State holds the changes made through Picture.Data, sorted by key. It is not encoded.
 	State []Entry

@@ -8,6 +8,8 @@ const (
 	sectionHeaderSize = 8
 
 	sectionReason = 1 // the next element of Plan.Reasons
+	sectionShares = 2 // from minor version 4: the next elements of Plan.Shares, each {tasks u32, gres u32}
+	shareSize     = 8
 )
 
 // The limits of a plan's pending reasons.
@@ -20,6 +22,9 @@ func (p *Plan) sectionsSize() (size int) {
 	for _, reason := range p.Reasons {
 		size += sectionHeaderSize + len(reason)
 	}
+	if len(p.Shares) > 0 {
+		size += sectionHeaderSize + shareSize*len(p.Shares)
+	}
 	return size
 }
 
@@ -28,6 +33,13 @@ func (p *Plan) encodeSections(dst []byte) {
 		binary.LittleEndian.PutUint32(dst, sectionReason)
 		binary.LittleEndian.PutUint32(dst[4:], uint32(len(reason)))
 		dst = dst[sectionHeaderSize+copy(dst[sectionHeaderSize:], reason):]
+	}
+	if len(p.Shares) > 0 {
+		binary.LittleEndian.PutUint32(dst, sectionShares)
+		binary.LittleEndian.PutUint32(dst[4:], uint32(shareSize*len(p.Shares)))
+	}
+	for i, share := range p.Shares {
+		binary.LittleEndian.PutUint64(dst[sectionHeaderSize+shareSize*i:], uint64(share.Gres)<<32|uint64(share.Tasks))
 	}
 }
 
@@ -44,6 +56,13 @@ func (p *Plan) decodeSections(src []byte) error {
 				return malformed("plan exceeds # reasons or # bytes in one", MaxReasons, MaxReasonSize)
 			}
 			p.Reasons = append(p.Reasons, string(body))
+		case sectionShares:
+			if len(body)%shareSize != 0 || len(p.Shares)+len(body)/shareSize > len(p.Nodes) {
+				return malformed("plan has # bytes of shares for # nodes", len(body), len(p.Nodes))
+			}
+			for at := 0; at < len(body); at += shareSize {
+				p.Shares = append(p.Shares, Share{le.Uint32(body[at:]), le.Uint32(body[at+4:])})
+			}
 		default:
 			return malformed("plan has a section of the unknown kind #", int(kind))
 		}

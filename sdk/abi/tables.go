@@ -60,6 +60,10 @@ type PromiseColumns struct {
 	At   []int64
 	End  []uint32
 	Node []uint32 // row
+
+	// With InputShares: the share on each element of Node. Tasks is 0 for equal shares.
+	Tasks []uint32
+	Gres  []uint32
 }
 
 // Len returns the number of backfill reservations.
@@ -132,6 +136,7 @@ func (p *Picture) checkTables() error {
 	}
 	for _, c := range []struct{ id, got, want int }{ // these may be left out
 		{columnDemandGres, len(p.Demands.Gres), demands * kinds},
+		{columnPromiseTasks, len(p.Promises.Tasks), len(p.Promises.Node)},
 		{columnLevelPreempt, len(p.Levels.Preempt), levels},
 		{columnLevelOver, len(p.Levels.Over), levels * ((levels + 63) / 64)},
 	} {
@@ -146,6 +151,9 @@ func (p *Picture) checkTables() error {
 		{columnGresOf, kinds, p.Gres.Of},
 		{columnJobDemand, demands, p.Jobs.Demand},
 		{columnRunningDemand, demands, p.Running.Demand},
+		{columnJobSplit, p.Splits.Len() + 1, p.Jobs.Split},
+		{columnSplitDemand, demands, p.Splits.Demand},
+		{columnSplitDemand + 1, demands, p.Splits.UnitDemand},
 		{columnJobTakes, lists, p.Jobs.Takes},
 		{columnTakesLimit, len(p.Limits.Left), p.Limits.Limit},
 		{columnJobLevel, levels, p.Jobs.Level},

@@ -25,7 +25,7 @@ declare function hostLog(level: i32, pointer: usize, size: i32): void;
 
 // The result of rowel_abi_v1.
 // BEGIN GENERATED version: go test ./sdk/abi -update
-export const MINOR: i32 = 3;
+export const MINOR: i32 = 4;
 // END GENERATED
 
 export enum Level { Debug, Info, Warn, Error }
@@ -171,6 +171,7 @@ export class Picture {
   nodeLabels: Rows<u32> = new Rows<u32>(7); // input "labels", a list of pairs
   nodeFeatures: Rows<u32> = new Rows<u32>(8); // input "labels", a list of pairs
   nodeLoad: Rows<u32> = new Rows<u32>(9); // input "load"
+  jobSplit: Rows<u32> = new Rows<u32>(18); // input "shares"
   jobPeers: Rows<u32> = new Rows<u32>(19); // input "peers"
   jobAccount: Rows<u32> = new Rows<u32>(33); // input "jobs", a string
   jobQOS: Rows<u32> = new Rows<u32>(34); // input "jobs", a string
@@ -189,6 +190,8 @@ export class Picture {
   runningUser: Rows<u32> = new Rows<u32>(56); // input "running", a string
   runningStart: Rows<i64> = new Rows<i64>(57); // input "running"
   runningPeers: Rows<u32> = new Rows<u32>(58); // input "peers"
+  promiseTasks: Rows<u32> = new Rows<u32>(104); // input "shares"
+  promiseGres: Rows<u32> = new Rows<u32>(105); // input "shares"
   pairEnd: Rows<u32> = new Rows<u32>(110);
   pairKey: Rows<u32> = new Rows<u32>(112);
   pairValue: Rows<u32> = new Rows<u32>(113);
@@ -216,6 +219,21 @@ export class Picture {
   finishedLimit: Rows<u32> = new Rows<u32>(150); // input "finished"
   finishedNodes: Rows<u32> = new Rows<u32>(151); // input "finished"
   finishedCPUs: Rows<u32> = new Rows<u32>(152); // input "finished"
+  splitMinNodes: Rows<u32> = new Rows<u32>(160); // input "shares"
+  splitMaxNodes: Rows<u32> = new Rows<u32>(161); // input "shares"
+  splitTasks: Rows<u32> = new Rows<u32>(162); // input "shares"
+  splitMaxTasks: Rows<u32> = new Rows<u32>(163); // input "shares"
+  splitGres: Rows<u32> = new Rows<u32>(164); // input "shares"
+  splitMinCPUs: Rows<u32> = new Rows<u32>(165); // input "shares"
+  splitTaskCPUs: Rows<u32> = new Rows<u32>(166); // input "shares"
+  splitUnitCPUs: Rows<u32> = new Rows<u32>(167); // input "shares"
+  splitCoreUse: Rows<u32> = new Rows<u32>(168); // input "shares"
+  splitCoreCPUs: Rows<u32> = new Rows<u32>(169); // input "shares"
+  splitMemory: Rows<u32> = new Rows<u32>(170); // input "shares"
+  splitMemoryPerCPU: Rows<u32> = new Rows<u32>(171); // input "shares"
+  splitUnitMemory: Rows<u32> = new Rows<u32>(172); // input "shares"
+  splitDemand: Rows<u32> = new Rows<u32>(173); // input "shares"
+  splitUnitDemand: Rows<u32> = new Rows<u32>(174); // input "shares"
   // END GENERATED
 
   /** The text for a value of a string column. */

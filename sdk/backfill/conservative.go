@@ -225,15 +225,23 @@ func (s *scheduler) book(job uint32, r request) {
 		s.booked, s.chooses = s.newBookings(), true
 	}
 	limit := s.c.Jobs.Limit[job]
-	at, nodes := s.placeLater(job, r, limit)
-	for _, n := range nodes {
-		s.booked.take(n, r, at, lasting(limit))
+	var at int64
+	var d division
+	x := s.splitterOf(job, r)
+	if x == nil || s.selects(r) { // as in forecast
+		at, d.nodes = s.placeLater(job, r, limit)
 	}
-	if nodes != nil {
+	if x != nil && d.nodes == nil {
+		at, d = x.earliest(s.booked, x.allowed(), lasting(limit))
+	}
+	for i, n := range d.nodes {
+		s.booked.take(n, d.part(i, r), at, lasting(limit))
+	}
+	if d.nodes != nil {
 		s.promised++
-		s.await(job, nodes)
+		s.await(job, d.nodes)
 	}
-	s.expect(job, at, nodes)
+	s.expect(job, at, d.nodes, d.shares)
 }
 
 // placeLater finds when and where a job will find its place; nil if it never does.
@@ -245,7 +253,7 @@ func (s *scheduler) placeLater(job uint32, r request, limit uint32) (at int64, n
 		if !s.selectable(job, r) {
 			return 0, nil
 		}
-		return s.selectLater(s.booked, job, r, lasting(limit))
+		return s.selectLater(s.booked, job, r, s.allowed(job, r), lasting(limit))
 	}
 	set, duration := s.allowed(job, r), lasting(limit)
 	at, found := s.booked.earliest(r, set, duration)

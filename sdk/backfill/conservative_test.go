@@ -35,7 +35,7 @@ func TestConservativeDelaysNoneOfThoseAhead(t *testing.T) {
 		Run(job{ID: 1, CPUs: 8, Limit: time.Hour}, 0).
 		Run(job{ID: 2, CPUs: 4, Limit: time.Hour}, 1).
 		Queue(
-			job{ID: 3, Priority: 9, CPUs: 5, Limit: time.Hour, On: []int{0}},
+			job{ID: 3, Priority: 9, CPUs: 5, Limit: time.Hour},
 			job{ID: 4, Priority: 8, CPUs: 8, Limit: time.Hour, On: []int{1}},
 			job{ID: 5, Priority: 7, CPUs: 4, Limit: 2 * time.Hour, On: []int{1}},
 			job{ID: 6, Priority: 6, CPUs: 4, Limit: time.Hour, On: []int{1}},

@@ -4,44 +4,44 @@ package backfill
 // so the next equal request, which in a queue is often the next job, starts there.
 type cursor struct {
 	request
-	spare bool
-	at    pair
+	passed int
+	at     pair
 }
 
-// find puts the nodes for the request into s.picked. With spare set, it leaves alone what
-// the reservation needs; bookings it always does.
-func (s *scheduler) find(job uint32, r request, spare bool) bool {
-	if s.unmet.cover(r, 0) || (spare || s.booked != nil) && s.unmetSpare.cover(r, s.counted(job)) {
+// find puts the nodes for the request into s.picked. It leaves alone what the first so many
+// reservations need, and all bookings.
+func (s *scheduler) find(job uint32, r request, passed int) bool {
+	if s.unmet.cover(r, 0) || (passed > 0 || s.booked != nil) && s.unmetSpare.cover(r, s.counted(job, passed)) {
 		return false
 	}
 	if s.selector != nil && (s.selects(r) || s.o.NodeScore != nil) {
-		return s.selectNow(job, r, spare)
+		return s.selectNow(job, r, passed)
 	}
 	if s.chooses {
-		return s.choose(job, r, spare)
+		return s.choose(job, r, passed)
 	}
-	return s.first(r, spare)
+	return s.first(r, passed)
 }
 
 // first takes the first nodes of the index that fit.
-func (s *scheduler) first(r request, spare bool) bool {
+func (s *scheduler) first(r request, passed int) bool {
 	var start pair
-	if s.last.request == r && s.last.spare == spare {
+	if s.last.request == r && s.last.passed == passed {
 		start = s.last.at
 	}
 	entries, flip := s.nodes.roomy(start, r.need), s.nodes.flip
-	set, left := s.c.Set(r.set), s.place.spare
+	set := s.c.Set(r.set)
 	s.picked = s.picked[:0]
 	for i := range entries {
 		n := uint32(entries[i].second)
-		if !room(entries[i].first^flip).holds(r.need) || !has(set, n) || spare && !left[n].holds(r.need) {
+		if !room(entries[i].first^flip).holds(r.need) || !has(set, n) {
 			continue
 		}
-		if r.more != 0 && !(s.c.Suits(n, r.more) && (!spare || s.place.suits(s.c, n, r.more))) {
+		if r.more != 0 && !s.c.Suits(n, r.more) || passed > 0 && has(s.awaited, n) && !s.beside(n, r, passed) {
 			continue
 		}
 		if len(s.picked) == 0 {
-			s.last.request, s.last.spare, s.last.at = r, spare, entries[i]
+			s.last.request, s.last.passed, s.last.at = r, passed, entries[i]
 			s.nodes.near = cap(s.nodes.entries) - cap(entries) + i
 		}
 		s.picked = append(s.picked, n)
@@ -49,8 +49,8 @@ func (s *scheduler) first(r request, spare bool) bool {
 			return true
 		}
 	}
-	if spare {
-		s.unmetSpare.add(r, 0)
+	if passed > 0 {
+		s.unmetSpare.add(r, uint32(passed))
 	} else {
 		s.unmet.add(r, 0)
 	}
@@ -59,7 +59,7 @@ func (s *scheduler) first(r request, spare bool) bool {
 
 // choose looks at every node that has room, where the index alone does not say which is
 // used first. What a filter refuses is no failure to remember: it may take another job.
-func (s *scheduler) choose(job uint32, r request, spare bool) bool {
+func (s *scheduler) choose(job uint32, r request, passed int) bool {
 	var free, unpromised uint32 // nodes that have room: now, and beside what is promised
 	set, now, duration := s.c.Set(r.set), s.c.Now, lasting(s.c.Jobs.Limit[job])
 	ranks, rank := s.o.ranks(), s.ranking(job, r)
@@ -70,8 +70,7 @@ func (s *scheduler) choose(job uint32, r request, spare bool) bool {
 			continue
 		}
 		free++
-		if spare && !(s.place.spare[n].holds(r.need) && (r.more == 0 || s.place.suits(s.c, n, r.more))) ||
-			s.booked != nil && !s.booked.holds(n, r, now, duration) {
+		if !s.beside(n, r, passed) || s.booked != nil && !s.booked.holds(n, r, now, duration) {
 			continue
 		}
 		unpromised++
@@ -95,7 +94,7 @@ func (s *scheduler) choose(job uint32, r request, spare bool) bool {
 	if free < r.nodes {
 		s.unmet.add(r, 0)
 	} else if unpromised < r.nodes {
-		s.unmetSpare.add(r, s.counted(job))
+		s.unmetSpare.add(r, s.counted(job, passed))
 	}
 	return false
 }
@@ -116,11 +115,11 @@ func (s *scheduler) allowed(job uint32, r request) []uint64 {
 	return passed
 }
 
-// counted is for how many seconds a job needs its nodes, where that decides whether it finds them: beside bookings.
-// Beside a reservation, all that outlast it are equal.
-func (s *scheduler) counted(job uint32) uint32 {
+// counted orders jobs by how much the reservations hinder them. Beside bookings it is the time limit in seconds, and
+// otherwise the number of reservations that the job outlasts.
+func (s *scheduler) counted(job uint32, passed int) uint32 {
 	if s.booked == nil {
-		return 0
+		return uint32(passed)
 	}
 	return s.c.Jobs.Limit[job]
 }

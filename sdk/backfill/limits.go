@@ -19,24 +19,14 @@ func (s *scheduler) leaveRoom(job uint32, beside bool) bool {
 	return true
 }
 
-// await is keep for a reservation.
+// await is keep for a reservation, which also needs room under the job's limits.
 func (s *scheduler) await(job uint32, nodes []uint32) {
-	s.keep(job, nodes)
+	s.keep(nodes)
 	if s.awaited == nil {
 		s.awaited = make([]uint64, s.c.SetWords())
 	}
 	for _, n := range nodes {
 		include(s.awaited, n)
-	}
-}
-
-// keep notes for whom a place is kept on some nodes, and leaves room under its limits.
-func (s *scheduler) keep(job uint32, nodes []uint32) {
-	if s.reserved == nil {
-		s.reserved = make([]uint64, s.c.SetWords())
-	}
-	for _, n := range nodes {
-		s.reserved[n/64] |= 1 << (n % 64)
 	}
 	limits, amounts := s.c.Limits.Takes(s.c.Jobs.Takes[job])
 	if s.kept == nil && len(limits) > 0 {
@@ -44,5 +34,15 @@ func (s *scheduler) keep(job uint32, nodes []uint32) {
 	}
 	for i, limit := range limits {
 		s.kept[limit] += amounts[i]
+	}
+}
+
+// keep notes that a place is kept for a job on some nodes.
+func (s *scheduler) keep(nodes []uint32) {
+	if s.reserved == nil {
+		s.reserved = make([]uint64, s.c.SetWords())
+	}
+	for _, n := range nodes {
+		include(s.reserved, n)
 	}
 }

@@ -199,35 +199,45 @@ func in(p *abi.Picture, job, node uint32) bool {
 func TestEASYNeverDelaysTheReservedJob(t *testing.T) {
 	eachPicture(t, false, func(t *testing.T, p *abi.Picture) {
 		plan := sdk.Run(backfill.EASY, p)
-		i := slices.IndexFunc(plan.Proposals, func(r abi.Proposal) bool { return r.Kind == abi.Reserve })
-		if i < 0 {
-			return
-		}
-		reserved := plan.Proposals[i]
-		// Let everything run to its limit: what is held on each node just after the reserved time?
-		cpus, memory := slices.Clone(p.Nodes.CPUs), slices.Clone(p.Nodes.Memory)
-		for r := range p.Running.Len() {
-			if p.Running.End[r] > reserved.At {
-				cpus[p.Running.Node[r]] -= p.Running.CPUs[r]
-				memory[p.Running.Node[r]] -= p.Running.Memory[r]
-			}
-		}
-		for _, start := range plan.Proposals {
-			j := start.Job
-			if start.Kind != abi.Start || p.Jobs.Limit[j] != abi.NoLimit && p.Now+int64(p.Jobs.Limit[j])*1000 <= reserved.At {
-				continue
-			}
-			for _, n := range plan.NodesOf(start) {
-				cpus[n] -= p.Jobs.CPUs[j]
-				memory[n] -= p.Jobs.Memory[j]
-			}
-		}
-		for _, n := range plan.NodesOf(reserved) {
-			if cpus[n] < p.Jobs.CPUs[reserved.Job] || memory[n] < p.Jobs.Memory[reserved.Job] {
-				t.Errorf("node %d has %d CPUs and %d MiB at the reserved time", n, cpus[n], memory[n])
+		for _, reserved := range plan.Proposals {
+			if reserved.Kind == abi.Reserve && reserved.At != abi.Never {
+				checkReservation(t, p, plan, reserved)
 			}
 		}
 	})
+}
+
+// checkReservation lets every job run to its limit, and checks that a reservation has room at its time.
+func checkReservation(t *testing.T, p *abi.Picture, plan *abi.Plan, reserved abi.Proposal) {
+	t.Helper()
+	cpus, memory := make([]int64, p.Nodes.Len()), make([]int64, p.Nodes.Len())
+	take := func(proposal abi.Proposal) {
+		for i, n := range plan.NodesOf(proposal) {
+			needCPUs, needMemory := p.Jobs.CPUs[proposal.Job], p.Jobs.Memory[proposal.Job]
+			if shares := plan.SharesOf(proposal); shares != nil {
+				split := p.SplitOf(proposal.Job)
+				needCPUs, needMemory = split.Cost.Of(shares[i])
+			}
+			cpus[n], memory[n] = cpus[n]+int64(needCPUs), memory[n]+int64(needMemory)
+		}
+	}
+	for r, n := range p.Running.Node {
+		if p.Running.End[r] > reserved.At {
+			cpus[n], memory[n] = cpus[n]+int64(p.Running.CPUs[r]), memory[n]+int64(p.Running.Memory[r])
+		}
+	}
+	for _, start := range plan.Proposals {
+		limit := p.Jobs.Limit[start.Job]
+		if start.Kind == abi.Start && (limit == abi.NoLimit || p.Now+int64(limit)*1000 > reserved.At) {
+			take(start)
+		}
+	}
+	take(reserved)
+	for _, n := range plan.NodesOf(reserved) {
+		if cpus[n] > int64(p.Nodes.CPUs[n]) || memory[n] > int64(p.Nodes.Memory[n]) {
+			t.Errorf("node %d needs %d CPUs and %d MiB at the time of job row %d", n, cpus[n], memory[n], reserved.Job)
+		}
+	}
 }
 
 // plainEASY is EASY written to be read: no index, nothing remembered.
@@ -250,7 +260,7 @@ func modelEASY(c *cycle.Cycle, o backfill.Options) {
 	m := model{Cycle: c, Options: o}
 	for r := range c.Running.Len() {
 		m.held = append(m.held, holding{
-			c.Running.Node[r], c.Running.CPUs[r], c.Running.Memory[r], c.Running.Demand[r], max(c.Running.End[r], c.Now), false,
+			c.Running.Node[r], c.Running.CPUs[r], c.Running.Memory[r], c.Running.Demand[r], max(c.Running.End[r], c.Now), 0,
 		})
 	}
 	for _, j := range jobs {
@@ -265,7 +275,7 @@ func modelEASY(c *cycle.Cycle, o backfill.Options) {
 			}
 			c.Start(j, on...)
 			for _, n := range on {
-				m.held = append(m.held, holding{n, c.Jobs.CPUs[j], c.Jobs.Memory[j], c.Jobs.Demand[j], m.end(j), m.reserved})
+				m.held = append(m.held, holding{n, c.Jobs.CPUs[j], c.Jobs.Memory[j], c.Jobs.Demand[j], m.end(j), len(m.places)})
 			}
 		}
 	}
@@ -274,7 +284,7 @@ func modelEASY(c *cycle.Cycle, o backfill.Options) {
 type holding struct {
 	node, cpus, memory, more uint32
 	end                      int64
-	behind                   bool // started after the reservation was made
+	behind                   int // so many reservations were made before it started
 }
 
 type model struct {
@@ -282,10 +292,15 @@ type model struct {
 	backfill.Options
 	held []holding
 
-	reserved   bool
-	job        uint32
-	shadow     int64
-	reservedOn []uint32
+	places  []place
+	retries int
+	settled []uint32 // node sets
+}
+
+type place struct {
+	job    uint32
+	shadow int64
+	on     []uint32
 }
 
 func (m *model) end(j uint32) int64 {
@@ -295,33 +310,42 @@ func (m *model) end(j uint32) int64 {
 	return m.Now + int64(m.Jobs.Limit[j])*1000
 }
 
-// mayUse returns whether job j may be put on node n as far as the reservation goes.
+// mayUse returns whether job j may be put on node n as far as the reservations go.
 func (m *model) mayUse(j uint32) func(n uint32) bool {
 	return func(n uint32) bool {
-		if !m.reserved || m.over(j) || !slices.Contains(m.reservedOn, n) {
-			return true
-		}
-		at, kinds := m.freeAt(m.shadow), m.Gres.Len()
-		for kind := range kinds {
-			reserved, asked := m.Needs(m.Jobs.Demand[m.job], n, kind), m.Needs(m.Jobs.Demand[j], n, kind)
-			if reserved > 0 && asked > 0 && at.Gres[int(n)*kinds+kind] < reserved+asked {
+		for i, p := range m.places {
+			if m.over(j, p) || !slices.Contains(p.on, n) {
+				continue
+			}
+			at, kinds := m.freeAt(p.shadow, i), m.Gres.Len()
+			for kind := range kinds {
+				reserved, asked := m.Needs(m.Jobs.Demand[p.job], n, kind), m.Needs(m.Jobs.Demand[j], n, kind)
+				if reserved > 0 && asked > 0 && at.Gres[int(n)*kinds+kind] < reserved+asked {
+					return false
+				}
+			}
+			if at.CPUs[n] < m.Jobs.CPUs[p.job]+m.Jobs.CPUs[j] || at.Memory[n] < m.Jobs.Memory[p.job]+m.Jobs.Memory[j] {
 				return false
 			}
 		}
-		return at.CPUs[n] >= m.Jobs.CPUs[m.job]+m.Jobs.CPUs[j] && at.Memory[n] >= m.Jobs.Memory[m.job]+m.Jobs.Memory[j]
+		return true
 	}
 }
 
-// over reports whether a job that starts now has ended when the reserved one starts.
-func (m *model) over(j uint32) bool { return m.Jobs.Limit[j] != abi.NoLimit && m.end(j) <= m.shadow }
+// over reports whether a job that starts now has ended when a reserved one starts.
+func (m *model) over(j uint32, p place) bool {
+	return m.Jobs.Limit[j] != abi.NoLimit && m.end(j) <= p.shadow
+}
 
 // permits says whether the limits let another start happen, or else tells why not.
 func (m *model) permits(j uint32) bool {
 	kept := map[uint32]uint64{}
-	if m.reserved && !m.over(j) {
-		limits, amounts := m.Limits.Takes(m.Jobs.Takes[m.job])
-		for i, limit := range limits {
-			kept[limit] = amounts[i]
+	if slices.ContainsFunc(m.places, func(p place) bool { return !m.over(j, p) }) {
+		for _, p := range m.places {
+			limits, amounts := m.Limits.Takes(m.Jobs.Takes[p.job])
+			for i, limit := range limits {
+				kept[limit] += amounts[i]
+			}
 		}
 	}
 	limits, amounts := m.Limits.Takes(m.Jobs.Takes[j])
@@ -340,11 +364,11 @@ func (m *model) permits(j uint32) bool {
 }
 
 // freeAt returns what is free at that time if every job runs to its limit. One without limit that
-// was started behind the reservation does not end, even if the reserved time is never.
-func (m *model) freeAt(at int64) cycle.Free {
+// was started behind the given reservation does not end, even if the reserved time is never.
+func (m *model) freeAt(at int64, place int) cycle.Free {
 	free := cycle.Free{CPUs: slices.Clone(m.Free.CPUs), Memory: slices.Clone(m.Free.Memory), Gres: slices.Clone(m.Free.Gres)}
 	for _, h := range m.held {
-		if h.end <= at && !(h.behind && h.end == abi.Never) {
+		if h.end <= at && !(h.behind > place && h.end == abi.Never) {
 			free.CPUs[h.node] += h.cpus
 			free.Memory[h.node] += h.memory
 			for kind := range m.Gres.Len() {
@@ -400,10 +424,31 @@ func (m *model) compare(j, a, b uint32, free cycle.Free) int {
 	return tightness
 }
 
+// covered reports whether every node of a job's set is in that of a reserved job.
+func (m *model) covered(j uint32, timed bool) bool {
+	for n := range uint32(m.Nodes.Len()) {
+		covers := func(p place) bool { return in(m.Picture, p.job, n) && !(timed && p.shadow == abi.Never) }
+		if in(m.Picture, j, n) && !slices.ContainsFunc(m.places, covers) {
+			return false
+		}
+	}
+	return true
+}
+
 func (m *model) wait(j uint32) {
-	if m.reserved {
+	first, unlimited := len(m.places) == 0, m.Jobs.Limit[j] == abi.NoLimit
+	retry := !first && m.covered(j, false)
+	if !first && (m.covered(j, true) || slices.Contains(m.settled, m.Jobs.Set[j])) || retry && (unlimited || m.retries == 8) {
 		m.Skip(j, abi.BecausePriority)
 		return
+	}
+	if retry {
+		m.retries++
+	}
+	open := func(n uint32) bool {
+		return !slices.ContainsFunc(m.places, func(p place) bool {
+			return slices.Contains(p.on, n) && (unlimited || p.shadow != abi.Never)
+		})
 	}
 	ends := []int64{}
 	for _, h := range m.held {
@@ -411,16 +456,22 @@ func (m *model) wait(j uint32) {
 	}
 	slices.Sort(ends)
 	for _, end := range ends {
-		on := m.choose(j, m.freeAt(end), func(uint32) bool { return true })
+		on := m.choose(j, m.freeAt(end, len(m.places)), open)
 		if on == nil {
 			continue
 		}
-		m.reserved, m.job, m.shadow, m.reservedOn = true, j, end, on
-		if end != abi.Never {
-			m.Reserve(j, end, on...)
-			return
+		if retry && end == abi.Never || m.choose(j, m.Free, open) != nil {
+			break
 		}
-		break
+		m.places = append(m.places, place{j, end, on})
+		m.Reserve(j, end, on...)
+		return
 	}
-	m.Skip(j, abi.BecauseResources)
+	if first {
+		m.Skip(j, abi.BecauseResources)
+		return
+	}
+	if m.Skip(j, abi.BecausePriority); !retry {
+		m.settled = append(m.settled, m.Jobs.Set[j])
+	}
 }

@@ -48,3 +48,19 @@ func intersection(a, b []uint64) iter.Seq[uint32] {
 }
 
 func members(set []uint64) iter.Seq[uint32] { return intersection(set, set) }
+
+func subset(set, of []uint64) bool {
+	for i, word := range set {
+		if word&^of[i] != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// unite adds the nodes of other to set.
+func unite(set, other []uint64) {
+	for i, word := range other {
+		set[i] |= word
+	}
+}

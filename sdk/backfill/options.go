@@ -49,6 +49,7 @@ type Options struct {
 	NodeScore func(c *cycle.Cycle, node uint32) int64
 
 	// Select chooses the node set of a multi-node job: to start it, to reserve nodes for it and to preempt for it.
+	// It reads the node count from Jobs.Nodes, which differs between calls for a job with unequal shares.
 	// nil: Candidates.Best of all candidates.
 	Select func(c *cycle.Cycle, job uint32, from *Candidates) Selection
 
@@ -84,7 +85,7 @@ type Mode uint8
 
 // The backfill modes.
 const (
-	ModeEASY         Mode = iota // if it does not delay the first blocked job
+	ModeEASY         Mode = iota // if it delays the first blocked job of no node
 	ModeConservative             // if it delays none of the first blocked jobs; earlier plans' reservations are kept
 	ModeStrict                   // only if it can use none of the blocked job's nodes
 )

@@ -25,7 +25,7 @@ func (s *scheduler) startExpress(queue []uint32) []uint32 {
 	for _, job := range queue[:s.firstTier(queue)] {
 		r := requestOf(c, job)
 		for more := r.nodes > 0 && o.Express(c, job); more; {
-			more = c.Permits(job) && s.find(job, r, false) && s.start(job, r, false) && c.Left(job) > 0
+			more = c.Permits(job) && s.start(job, r, 0) && c.Left(job) > 0
 		}
 	}
 	return slices.DeleteFunc(queue, func(job uint32) bool { return c.Left(job) == 0 })

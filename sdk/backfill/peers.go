@@ -50,7 +50,7 @@ func (s *scheduler) preemptPeers(job uint32, r request) bool {
 	p.request, p.hunt.job, p.hunt.alone = r, job, c.Whole(r.more)
 	nodes, victims := s.o.PeerVictims(c, job, p.search)
 	p.budget -= len(victims) * c.Running.Len() / 4 // Cycle.Preempt scans the rows for each victim
-	return len(nodes) > 0 && s.evict(job, r, nodes, victims)
+	return len(nodes) > 0 && s.evict(job, r, division{nodes: nodes}, victims)
 }
 
 func (p *peerSearch) run(rows []uint32) (nodes, victims []uint32) {
@@ -129,7 +129,7 @@ func (p *peerSearch) result() (nodes, victims []uint32) {
 	on := func(n uint32) bag { return p.bags[slices.IndexFunc(p.bags, func(b bag) bool { return b.node == n })] }
 	rank := func(n uint32) pair { return pair{uint64(len(on(n).rows)), p.tie(n)} }
 	var chosen []bag
-	for _, n := range p.callSelect(p.hunt.job, &Candidates{p.found, p.c.Now, rank}).Nodes {
+	for _, n := range p.callSelect(p.hunt.job, &Candidates{Set: p.found, At: p.c.Now, rank: rank}).Nodes {
 		chosen = append(chosen, on(n))
 	}
 	return distinctVictims(p.c, chosen)

@@ -25,15 +25,17 @@ func (s *scheduler) preempt(job uint32, r request) bool {
 	if s.above == nil || !s.above[s.c.Jobs.Level[job]] || s.preempted == mostPreemptions {
 		return false
 	}
-	asked := r
-	asked.set = s.c.Jobs.Level[job]*uint32(len(s.c.Sets)/s.c.SetWords()) + r.set // the level counts as well
+	asked := attempt{request: r, level: s.c.Jobs.Level[job]}
+	if s.c.Splittable(job) {
+		asked.split = s.c.Jobs.Split[job]
+	}
 	if s.vain[asked] {
 		return false
 	}
-	nodes, victims := s.victims(job, r)
-	if nodes == nil || !s.evict(job, r, nodes, victims) {
+	d, victims := s.fewestVictims(job, r)
+	if d.nodes == nil || !s.evict(job, r, d, victims) {
 		if s.vain == nil {
-			s.vain = map[request]bool{}
+			s.vain = map[attempt]bool{}
 		}
 		s.vain[asked] = s.o.Filter == nil && s.o.Victims == nil && !s.selector.refused(job)
 		return false
@@ -41,13 +43,34 @@ func (s *scheduler) preempt(job uint32, r request) bool {
 	return true
 }
 
+// attempt is what decides whether preemption can make room for a job.
+type attempt struct {
+	request
+	level, split uint32
+}
+
+// fewestVictims prefers equal shares, unless unequal ones preempt fewer jobs.
+func (s *scheduler) fewestVictims(job uint32, r request) (d division, victims []uint32) {
+	d.nodes, victims = s.victims(job, r)
+	x := s.splitterOf(job, r)
+	if x == nil || s.o.Victims != nil || d.nodes != nil && len(victims) == 0 {
+		return d, victims
+	}
+	scattered, fewer := x.victims(without(x.allowed(), s.reserved))
+	if scattered.nodes != nil && (d.nodes == nil || len(fewer) < len(victims)) {
+		return scattered, fewer
+	}
+	return d, victims
+}
+
 // evict proposes a preemption and books the resources that the job will get.
-func (s *scheduler) evict(job uint32, r request, nodes, victims []uint32) bool {
+func (s *scheduler) evict(job uint32, r request, d division, victims []uint32) bool {
+	nodes := d.nodes
 	s.before = s.before[:0]
 	for _, n := range nodes {
 		s.before = append(s.before, roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n]))
 	}
-	if !s.c.Preempt(job, nodes, victims) {
+	if !s.c.PreemptShares(job, nodes, d.shares, victims) {
 		return false
 	}
 	for i, n := range nodes {
@@ -62,7 +85,7 @@ func (s *scheduler) evict(job uint32, r request, nodes, victims []uint32) bool {
 		s.blocked.close(r.set, s.c.Sets, s.c.SetWords())
 	}
 	s.preempted++
-	s.keep(job, nodes)
+	s.keep(nodes)
 	return true
 }
 

@@ -8,12 +8,12 @@ import "slices"
 
 // promise is a place that the last plan gave to a job that still waits.
 type promise struct {
-	request
+	even request
+	division
 	job      uint32
 	turn     int // its place in the queue of that plan
 	at       int64
 	duration int64
-	nodes    []uint32
 	booked   bool
 	from     int64 // for which it is booked: at, or later if somebody who ends late is in the way
 }
@@ -31,10 +31,14 @@ func (s *scheduler) recall() {
 			continue
 		}
 		p := promise{
-			request: requestOf(s.c, job), job: job, turn: turn, at: max(told.At[turn], s.c.Now),
-			duration: lasting(s.c.Jobs.Limit[job]), nodes: told.Nodes(turn),
+			even: requestOf(s.c, job), job: job, turn: turn, at: max(told.At[turn], s.c.Now),
+			duration: lasting(s.c.Jobs.Limit[job]), division: division{nodes: told.Nodes(turn), shares: told.Shares(turn)},
 		}
-		if len(p.nodes) == int(p.request.nodes) && !slices.ContainsFunc(p.nodes, func(n uint32) bool { return !s.allows(job, n) }) {
+		valid := p.shares == nil && len(p.nodes) == int(p.even.nodes)
+		if x := s.splitterOf(job, p.even); x != nil && len(p.shares) == len(p.nodes) && x.Allows(p.shares) {
+			p.division, valid = x.withParts(p.division), true
+		}
+		if valid && !slices.ContainsFunc(p.nodes, func(n uint32) bool { return !s.allows(job, n) }) {
 			s.promises = append(s.promises, p)
 		}
 	}
@@ -64,7 +68,7 @@ func (s *scheduler) uphold(job uint32) {
 		s.giveBack(s.c.Promises.Len())
 		s.promises = nil
 	}
-	s.unmetSpare.forget()
+	s.forgetReserved()
 	s.impossible.forget()
 }
 
@@ -75,8 +79,8 @@ func (s *scheduler) giveBack(turn int) {
 		if !p.booked || p.turn >= turn {
 			continue
 		}
-		for _, n := range p.nodes {
-			s.booked.book(n, p.request, p.from, p.duration, given)
+		for at, n := range p.nodes {
+			s.booked.book(n, p.part(at, p.even), p.from, p.duration, given)
 		}
 		p.booked = false
 	}
@@ -85,16 +89,14 @@ func (s *scheduler) giveBack(turn int) {
 // rebook books a promise, later if it must be, unless its nodes are no longer to be had.
 func (s *scheduler) rebook(p *promise) {
 	p.from, p.booked = p.at, true
-	if slices.ContainsFunc(p.nodes, func(n uint32) bool { return !s.booked.holds(n, p.request, p.at, p.duration) }) {
-		set := make([]uint64, s.c.SetWords())
-		for _, n := range p.nodes {
-			set[n/64] |= 1 << (n % 64)
-		}
-		p.from, p.booked = s.booked.earliest(p.request, set, p.duration)
+	if p.parts != nil {
+		p.from, p.booked = s.booked.earliestOn(&p.division, p.at, p.duration)
+	} else if slices.ContainsFunc(p.nodes, func(n uint32) bool { return !s.booked.holds(n, p.even, p.at, p.duration) }) {
+		p.from, p.booked = s.booked.earliest(p.even, setOf(p.nodes, s.c.SetWords()), p.duration)
 	}
-	for _, n := range p.nodes {
+	for i, n := range p.nodes {
 		if p.booked {
-			s.booked.take(n, p.request, p.from, p.duration)
+			s.booked.take(n, p.part(i, p.even), p.from, p.duration)
 		}
 	}
 }

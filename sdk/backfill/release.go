@@ -51,15 +51,24 @@ func newTimeline(r request, set []uint64, free cycle.Free) *timeline {
 	return t
 }
 
-// advance goes to the first time at which enough nodes have room, if every job runs to its limit. It reports false if
+// future is free resources that releases can be added to and taken back from.
+type future interface {
+	release(ended []release)
+	restore(ended []release)
+	suffices() bool
+}
+
+func (t *timeline) suffices() bool { return t.fits >= t.nodes }
+
+// advance goes to the first time at which the resources suffice, if every job runs to its limit. It reports false if
 // there is none. It seeks that time as quickselect does, so that most releases are only looked at, and leaves them in
 // another order.
-func (t *timeline) advance(releases []release) (at int64, found bool) {
+func advance(t future, releases []release) (at int64, found bool) {
 	for len(releases) > 0 {
 		at = soon(releases)
 		sooner := before(at, releases)
 		t.release(releases[:sooner])
-		if t.fits >= t.nodes {
+		if t.suffices() {
 			t.restore(releases[:sooner])
 			releases = releases[:sooner]
 			continue
@@ -67,7 +76,7 @@ func (t *timeline) advance(releases []release) (at int64, found bool) {
 		releases = releases[sooner:]
 		then := before(at+1, releases)
 		t.release(releases[:then])
-		if t.fits >= t.nodes {
+		if t.suffices() {
 			return at, true
 		}
 		releases = releases[then:]

@@ -5,43 +5,59 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// reservation is the place kept for the first job that has to wait: the nodes it will
+// reservation is the place kept for a job that has to wait: the nodes it will
 // get at the shadow time, and what each of them has over then.
 type reservation struct {
 	made   bool
 	shadow int64 // Unix milliseconds, or abi.Never
 	nodes  []uint32
-	spare  []room // by node: what a job that is still running at the shadow time may use
-	stock  *stock // what of generic resources; nil: all
+	shares []abi.Share // nil: equal
+	spare  []room      // by node: what a job that is still running at the shadow time may use
+	stock  *stock      // what of generic resources; nil: all
 }
 
 // unbounded is what nodes have to spare that are not reserved.
 const unbounded = ^room(0)
 
-// forecast finds where and when the job could start, if every job runs to its limit. made is false if it never could; if it
-// could now, there are no nodes.
-func (s *scheduler) forecast(job uint32, r request) reservation {
+// forecast finds where and when the job could start, if every job runs to its limit, on other nodes than those taken.
+// made is false if it never could; if it could now, there may be no nodes.
+func (s *scheduler) forecast(job uint32, r request, taken []uint64) (v reservation) {
+	x := s.splitterOf(job, r)
+	if x == nil || s.selects(r) { // the search with Select is exhaustive only for equal shares
+		v = s.forecastEven(job, r, taken)
+	}
+	if x != nil && !v.made {
+		v = x.forecast(without(x.allowed(), taken))
+	}
+	return v
+}
+
+func (s *scheduler) forecastEven(job uint32, r request, taken []uint64) (v reservation) {
 	if s.impossible.cover(r, 0) {
-		return reservation{}
+		return v
 	}
-	if s.selects(r) {
-		return s.forecastSelected(job, r)
+	set := s.allowed(job, r)
+	if taken != nil {
+		set = without(set, taken)
 	}
-	if r.more != 0 && (s.c.Gres.Len() > 0 || s.c.Whole(r.more)) {
-		return s.forecastMore(job, r)
-	}
-	t := newTimeline(r, s.allowed(job, r), s.c.Free)
-	if t.fits >= r.nodes {
-		return reservation{made: true}
-	}
-	shadow, found := t.advance(s.releases)
-	if !found {
-		if s.o.Filter == nil {
-			s.impossible.add(r, 0)
+	switch {
+	case s.selects(r):
+		return s.forecastSelected(job, r, set)
+	case r.more != 0 && (s.c.Gres.Len() > 0 || s.c.Whole(r.more)):
+		v = s.forecastMore(job, r, set)
+	default:
+		t := newTimeline(r, set, s.c.Free)
+		if t.fits >= r.nodes {
+			return reservation{made: true}
 		}
-		return reservation{}
+		if shadow, found := advance(t, s.releases); found {
+			v = t.reserve(shadow, s.ranking(job, r))
+		}
 	}
-	return t.reserve(shadow, s.ranking(job, r))
+	if !v.made && s.o.Filter == nil && taken == nil {
+		s.impossible.add(r, 0)
+	}
+	return v
 }
 
 // reserve chooses the first-ranking nodes of those that have room by now.

@@ -35,12 +35,12 @@ func Schedule(c *cycle.Cycle, o Options) {
 			s.uphold(order[0])
 		}
 		s.consider(order[0], c.Left(order[0]))
-		if reorder && s.place.made {
+		if reorder && s.places.list != nil {
 			reorder = false
 			SortBy(order[1:], func(job uint32) int64 { return o.BackfillPriority(c, job) })
 			byTier(c.Picture, order[1:])
 		}
-		if order = order[1:]; s.place.made && o.PeerVictims == nil {
+		if order = order[1:]; s.places.list != nil && o.PeerVictims == nil {
 			order = s.passOver(order)
 		}
 	}
@@ -77,18 +77,18 @@ type scheduler struct {
 	o        Options
 	nodes    index
 	chooses  bool      // among all nodes that have room: the index alone does not say which is used
-	releases []release // up to the first job that waits; in ModeStrict all
+	releases []release // of the running and the started jobs, until there are bookings
 
-	place    reservation // of ModeEASY
-	booked   *bookings   // of ModeConservative; nil until a job waits
-	promised int         // reservations among them
-	promises []promise   // of the last plan, to jobs whose turn has not come; by time
-	blocked  blockade    // of ModeStrict
+	places   places    // of ModeEASY
+	booked   *bookings // of ModeConservative; nil until a job waits
+	promised int       // reservations among them
+	promises []promise // of the last plan, to jobs whose turn has not come; by time
+	blocked  blockade  // of ModeStrict
 
 	above     []bool           // by level: somebody may make way for its jobs; nil: nobody ever does
 	reserved  []uint64         // a node set: those of which a place is kept
 	awaited   []uint64         // those of them that are reserved for a later start, not freed by preemption
-	vain      map[request]bool // that nobody can make way for
+	vain      map[attempt]bool // that nobody can make way for
 	preempted int
 
 	kept []uint64 // by limit: what those take that a place is kept for; nil: nothing
@@ -96,6 +96,7 @@ type scheduler struct {
 	unmet      failures // requests that what is free cannot meet
 	unmetSpare failures // nor what is free and not reserved
 	impossible failures // nor the whole set with every job ended
+	scattering scattering
 
 	runTimes []uint32    // by job: the estimate, or else the time limit
 	selector *selector   // nil without Select and NodeScore
@@ -116,12 +117,16 @@ func newScheduler(c *cycle.Cycle, o Options) *scheduler {
 	} else {
 		o.NodeScore = nil
 	}
+	if o.Select != nil && c.Splits.Len() > 0 { // splitter.best changes the column, which is the input's
+		c.Jobs.Nodes = slices.Clone(c.Jobs.Nodes)
+	}
 	sets := len(c.Sets) / c.SetWords()
 	return &scheduler{
 		c: c, o: o, nodes: newIndex(c, o.Placement), chooses: o.Filter != nil || o.ranks(),
 		releases: releasesOf(c), blocked: newBlockade(sets),
 		unmet: newFailures(sets), unmetSpare: newFailures(sets), impossible: newFailures(sets),
-		picked: make([]uint32, 0, 64), above: levelsAbove(c), runTimes: runTimesOf(c, o), selector: newSelector(c, o),
+		scattering: newScattering(c.Free.CPUs, sets),
+		picked:     make([]uint32, 0, 64), above: levelsAbove(c), runTimes: runTimesOf(c, o), selector: newSelector(c, o),
 	}
 }
 
@@ -147,9 +152,9 @@ func (s *scheduler) consider(job, left uint32) {
 		s.standBehind(job, r)
 		return
 	}
-	outlasts := s.place.outlasts(s.c.Now, s.runTimes[job])
-	beside := outlasts || s.booked != nil
-	for left > 0 && s.permits(job, beside) && s.find(job, r, outlasts) && s.start(job, r, outlasts) {
+	passed := s.places.passedBy(s.c.Now, s.runTimes[job])
+	beside := passed > 0 || s.booked != nil
+	for left > 0 && s.permits(job, beside) && s.start(job, r, passed) {
 		left--
 	}
 	switch {
@@ -175,18 +180,25 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 	if len(order) == 0 {
 		return order
 	}
-	if r := requestOf(s.c, order[0]); !s.unmet.cover(r, 0) && !s.unmetSpare.cover(r, 0) {
+	if r := requestOf(s.c, order[0]); !s.unmet.cover(r, 0) && !s.unmetSpare.cover(r, abi.NoLimit) {
 		return order // as below, without taking out the columns
 	}
 	sets, nodes, cpus, memory := s.c.Jobs.Set, s.c.Jobs.Nodes, s.c.Jobs.CPUs, s.c.Jobs.Memory
-	limits, more := s.runTimes, s.c.Jobs.Demand
-	known, above := 0, s.above
+	limits, more, splits, settled := s.runTimes, s.c.Jobs.Demand, s.c.Jobs.Split, s.places.settled
+	known, above, now := 0, s.above, s.c.Now
+	if s.scattering.freeCPUs == 0 {
+		splits = nil
+	}
 	for _, job := range order {
 		r := request{sets[job], nodes[job], roomOf(cpus[job], memory[job]), more[job]}
-		if above != nil && above[s.c.Jobs.Level[job]] {
+		if above != nil && above[s.c.Jobs.Level[job]] || r.nodes == 0 || !settled[r.set] && s.mayReserve(job) {
 			break
 		}
-		if r.nodes == 0 || !s.unmet.cover(r, 0) && !(s.place.outlasts(s.c.Now, limits[job]) && s.unmetSpare.cover(r, 0)) {
+		if !s.unmet.cover(r, 0) && !s.unmetSpare.cover(r, uint32(s.places.passedBy(now, limits[job]))) {
+			break
+		}
+		if len(splits) > 0 && splits[job] != 0 && s.hasCPUsFor(splits[job]-1) &&
+			s.mayScatter(job, s.places.passedBy(now, limits[job])) {
 			break
 		}
 		known++
@@ -195,35 +207,42 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 	return order[known:]
 }
 
-// start proposes the job on the picked nodes and books what it takes.
-func (s *scheduler) start(job uint32, r request, spare bool) bool {
+// start proposes the job if it has room beside the reservations that it outlasts, and books what it takes.
+func (s *scheduler) start(job uint32, r request, passed int) bool {
+	d := s.place(job, r, passed)
 	s.before = s.before[:0]
-	for _, n := range s.picked {
+	for _, n := range d.nodes {
 		s.before = append(s.before, roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n]))
 	}
-	if !s.c.Start(job, s.picked...) {
+	if len(d.nodes) == 0 || !s.c.StartShares(job, d.nodes, d.shares) {
 		return false
 	}
 	limit := s.c.Jobs.Limit[job]
 	end := endOf(s.c.Now, limit)
-	for i, n := range s.picked {
-		free := roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n])
+	for i, n := range d.nodes {
+		part, free := d.part(i, r), roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n])
 		s.shrink(n, s.before[i], free)
-		if spare {
-			s.place.take(n, r)
+		for k := range passed {
+			s.places.list[k].take(n, part)
 		}
-		switch {
-		case s.booked != nil:
-			s.booked.take(n, r, s.c.Now, lasting(limit))
-		case !s.place.made:
-			s.releases = append(s.releases, release{end: end, node: n, held: s.before[i] - free, more: r.more})
+		if s.booked != nil {
+			s.booked.take(n, part, s.c.Now, lasting(limit))
+		} else {
+			s.releases = append(s.releases, release{end: end, node: n, held: s.before[i] - free, more: part.more})
 		}
 	}
 	return true
 }
 
+// forgetReserved drops the failures that depend on reservations, after those have changed.
+func (s *scheduler) forgetReserved() {
+	s.unmetSpare.forget()
+	clear(s.scattering.ceilings)
+}
+
 // shrink notes that a node has less free.
 func (s *scheduler) shrink(n uint32, before, free room) {
+	s.scattering.freeCPUs -= uint64(before.cpus() - free.cpus())
 	if s.o.NodeScore == nil { // else s.nodes is not searched
 		if moved := s.nodes.shrink(n, before, free); moved.less(s.last.at) {
 			s.last.at = moved
@@ -246,25 +265,12 @@ func (s *scheduler) wait(job uint32, r request) {
 	}
 }
 
-// reserve keeps a place for the first job that could start later.
-func (s *scheduler) reserve(job uint32, r request) {
-	if s.place.made {
-		s.c.Skip(job, abi.BecausePriority)
-		return
-	}
-	if place := s.forecast(job, r); place.nodes != nil { // else nothing that ends would help it
-		s.place = place
-		s.await(job, place.nodes)
-	}
-	s.expect(job, s.place.shadow, s.place.nodes)
-}
-
-// expect tells when and where a job that waits is expected to start, if there is such a
-// time.
-func (s *scheduler) expect(job uint32, at int64, nodes []uint32) {
-	if len(nodes) == 0 || at == abi.Never {
+// expect tells when and where a waiting job is expected to start. Nodes without a time tell other policies what it
+// waits for.
+func (s *scheduler) expect(job uint32, at int64, nodes []uint32, shares []abi.Share) {
+	if len(nodes) == 0 {
 		s.c.Skip(job, abi.BecauseResources)
 		return
 	}
-	s.c.Reserve(job, at, nodes...)
+	s.c.ReserveShares(job, min(at, abi.Never), nodes, shares)
 }

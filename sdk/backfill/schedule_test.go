@@ -101,8 +101,8 @@ func TestWaitingForAJobWithoutLimitHasNoTime(t *testing.T) {
 		)
 	result := easy(t, c).Waits(2, abi.BecauseResources).Waits(3, abi.BecausePriority).Starts(4, 0).Starts(5, 0)
 	for _, proposal := range result.Plan.Proposals {
-		if proposal.Kind == abi.Reserve {
-			t.Errorf("a reservation without a time: %+v", proposal)
+		if proposal.Kind == abi.Reserve && proposal.At != abi.Never {
+			t.Errorf("a reservation with a time: %+v", proposal)
 		}
 	}
 }

@@ -138,14 +138,20 @@ func (x *selector) explain(job uint32) {
 
 func (s *scheduler) selects(r request) bool { return r.nodes > 1 && s.o.Select != nil }
 
-// callSelect calls Options.Select and validates its answer.
+// callSelect calls Options.Select for the job's equal shares, and keeps the reason of a refusal.
 func (s *scheduler) callSelect(job uint32, from *Candidates) Selection {
+	chosen := s.validSelection(job, from)
+	if chosen.Nodes == nil && (from.At == s.c.Now || from.At == abi.Never) {
+		s.selector.job, s.selector.reason = job+1, chosen.Reason
+	}
+	return chosen
+}
+
+// validSelection calls Options.Select and validates its answer.
+func (s *scheduler) validSelection(job uint32, from *Candidates) Selection {
 	chosen := s.o.Select(s.c, job, from)
 	if len(chosen.Nodes) == 0 {
-		if from.At == s.c.Now || from.At == abi.Never {
-			s.selector.job, s.selector.reason = job+1, chosen.Reason
-		}
-		return Selection{Retry: chosen.Retry}
+		return Selection{Reason: chosen.Reason, Retry: chosen.Retry}
 	}
 	foreign := func(n uint32) bool { return !has(from.Set, n) }
 	if len(chosen.Nodes) != int(s.c.Jobs.Nodes[job]) || slices.ContainsFunc(chosen.Nodes, foreign) {
@@ -155,14 +161,14 @@ func (s *scheduler) callSelect(job uint32, from *Candidates) Selection {
 }
 
 // selectNow is find with Select or NodeScore.
-func (s *scheduler) selectNow(job uint32, r request, spare bool) bool {
+func (s *scheduler) selectNow(job uint32, r request, passed int) bool {
 	c, set := s.c, s.selector.withRoom(r)
 	if sizeOf(set) < r.nodes {
 		s.unmet.add(r, 0)
 		return false
 	}
-	if s.excludeReserved(set, job, r, spare); (spare || s.booked != nil) && sizeOf(set) < r.nodes {
-		s.unmetSpare.add(r, s.counted(job))
+	if s.excludeReserved(set, job, r, passed); (passed > 0 || s.booked != nil) && sizeOf(set) < r.nodes {
+		s.unmetSpare.add(r, s.counted(job, passed))
 		return false
 	}
 	if s.o.Filter != nil {
@@ -180,17 +186,18 @@ func (s *scheduler) selectNow(job uint32, r request, spare bool) bool {
 		return true
 	}
 	rank := s.ranking(job, r)
-	from := &Candidates{set, c.Now, func(n uint32) pair { return rank(n, roomOf(c.Free.CPUs[n], c.Free.Memory[n])) }}
+	from := &Candidates{Set: set, At: c.Now}
+	from.rank = func(n uint32) pair { return rank(n, roomOf(c.Free.CPUs[n], c.Free.Memory[n])) }
 	s.picked = append(s.picked[:0], s.callSelect(job, from).Nodes...)
 	return len(s.picked) > 0
 }
 
 // excludeReserved removes the nodes on which the job would delay a reservation.
-func (s *scheduler) excludeReserved(set []uint64, job uint32, r request, spare bool) {
+func (s *scheduler) excludeReserved(set []uint64, job uint32, r request, passed int) {
 	switch {
-	case spare:
+	case passed > 0:
 		for n := range intersection(set, s.awaited) {
-			if !s.place.spare[n].holds(r.need) || r.more != 0 && !s.place.suits(s.c, n, r.more) {
+			if !s.beside(n, r, passed) {
 				exclude(set, n)
 			}
 		}

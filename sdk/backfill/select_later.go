@@ -15,16 +15,16 @@ func (s *scheduler) selectable(job uint32, r request) bool {
 	x.allCPUs.keepAtLeast(set, r.need.cpus())
 	x.allMemory.keepAtLeast(set, r.need.memory())
 	rank := func(n uint32) pair { return pair{second: s.tie(n)} }
-	return sizeOf(set) >= r.nodes && s.callSelect(job, &Candidates{set, abi.Never, rank}).Nodes != nil
+	return sizeOf(set) >= r.nodes && s.callSelect(job, &Candidates{Set: set, At: abi.Never, rank: rank}).Nodes != nil
 }
 
 // forecastSelected is forecast with Options.Select.
-func (s *scheduler) forecastSelected(job uint32, r request) reservation {
+func (s *scheduler) forecastSelected(job uint32, r request, set []uint64) reservation {
 	if !s.selectable(job, r) {
 		return reservation{}
 	}
 	b := s.newBookings()
-	at, nodes := s.selectLater(b, job, r, forever)
+	at, nodes := s.selectLater(b, job, r, set, forever)
 	if nodes == nil {
 		return reservation{made: at != 0}
 	}
@@ -33,8 +33,8 @@ func (s *scheduler) forecastSelected(job uint32, r request) reservation {
 
 // selectLater finds the first time at which Select accepts the nodes that are free for the duration. It returns 0 if
 // there is none, and no nodes if the job does not wait for another to end.
-func (s *scheduler) selectLater(b *bookings, job uint32, r request, duration int64) (at int64, nodes []uint32) {
-	edges, rank := b.edgesOf(r, s.allowed(job, r), duration), s.ranking(job, r)
+func (s *scheduler) selectLater(b *bookings, job uint32, r request, set []uint64, duration int64) (int64, []uint32) {
+	edges, rank := b.edgesOf(r, set, duration), s.ranking(job, r)
 	from := &Candidates{Set: make([]uint64, s.c.SetWords())}
 	from.rank = func(n uint32) pair { return rank(n, b.free(n, from.At)) }
 	for count, retry := uint32(0), forever; len(edges) > 0 || retry != forever; {
@@ -70,7 +70,7 @@ func (s *scheduler) selectLater(b *bookings, job uint32, r request, duration int
 func (s *scheduler) selectPreemptible(job uint32, r request, set []uint64) []uint64 {
 	h, victims := hunt{c: s.c, job: job, alone: s.c.Whole(r.more)}, make([]int, s.c.Nodes.Len())
 	rank := func(n uint32) pair { return pair{uint64(victims[n]), s.tie(n)} }
-	from := &Candidates{make([]uint64, len(set)), s.c.Now, rank}
+	from := &Candidates{Set: make([]uint64, len(set)), At: s.c.Now, rank: rank}
 	for _, most := range []int{0, 1, anyNumber} {
 		for n := range members(without(set, from.Set)) {
 			if rows, enough := h.on(n, most); enough {

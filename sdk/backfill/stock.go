@@ -112,13 +112,10 @@ func (s *stock) stepsOf(n, demand uint32) [][]step {
 }
 
 // forecastMore is forecast for a job that needs generic resources, or whole nodes.
-func (s *scheduler) forecastMore(job uint32, r request) reservation {
-	b, set := s.newBookings(), s.allowed(job, r)
+func (s *scheduler) forecastMore(job uint32, r request, set []uint64) reservation {
+	b := s.newBookings()
 	at, found := b.earliest(r, set, forever)
 	if !found {
-		if s.o.Filter == nil {
-			s.impossible.add(r, 0)
-		}
 		return reservation{}
 	}
 	if at == s.c.Now && s.c.Whole(r.more) { // what it waits for is not that something ends

@@ -38,17 +38,17 @@ func (b *blockade) close(set uint32, all []uint64, words int) {
 
 // block lets nobody overtake a job that could start later.
 func (s *scheduler) block(job uint32, r request) {
-	place := s.forecast(job, r)
+	place := s.forecast(job, r, nil)
 	if place.made {
 		s.blocked.close(r.set, s.c.Sets, s.c.SetWords())
 	}
-	s.expect(job, place.shadow, place.nodes)
+	s.expect(job, place.shadow, place.nodes, place.shares)
 }
 
 // standBehind lets a job wait for one ahead of it, and those behind it that could use its
 // nodes for both.
 func (s *scheduler) standBehind(job uint32, r request) {
-	if !s.blocked.closed[r.set] && s.forecast(job, r).made {
+	if !s.blocked.closed[r.set] && s.forecast(job, r, nil).made {
 		s.blocked.close(r.set, s.c.Sets, s.c.SetWords())
 	}
 	s.c.Skip(job, abi.BecausePriority)

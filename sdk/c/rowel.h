@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* BEGIN GENERATED version: go test ./sdk/abi -update */
-#define ROWEL_MINOR 3
+#define ROWEL_MINOR 4
 /* END GENERATED */
 
 #define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))
@@ -136,6 +136,7 @@ typedef struct {
 	const uint32_t *node_labels; /* input "labels", a list of pairs */
 	const uint32_t *node_features; /* input "labels", a list of pairs */
 	const uint32_t *node_load; /* input "load" */
+	const uint32_t *job_split; /* input "shares" */
 	const uint32_t *job_peers; /* input "peers" */
 	const uint32_t *job_account; /* input "jobs", a string */
 	const uint32_t *job_qos; /* input "jobs", a string */
@@ -154,6 +155,8 @@ typedef struct {
 	const uint32_t *running_user; /* input "running", a string */
 	const int64_t *running_start; /* input "running" */
 	const uint32_t *running_peers; /* input "peers" */
+	const uint32_t *promise_tasks; /* input "shares" */
+	const uint32_t *promise_gres; /* input "shares" */
 	const uint32_t *pair_end; /* optional */
 	const uint32_t *pair_key; /* optional */
 	const uint32_t *pair_value; /* optional */
@@ -184,6 +187,21 @@ typedef struct {
 	const uint32_t *finished_limit; /* input "finished" */
 	const uint32_t *finished_nodes; /* input "finished" */
 	const uint32_t *finished_cpus; /* input "finished" */
+	const uint32_t *split_min_nodes; /* input "shares" */
+	const uint32_t *split_max_nodes; /* input "shares" */
+	const uint32_t *split_tasks; /* input "shares" */
+	const uint32_t *split_max_tasks; /* input "shares" */
+	const uint32_t *split_gres; /* input "shares" */
+	const uint32_t *split_min_cpus; /* input "shares" */
+	const uint32_t *split_task_cpus; /* input "shares" */
+	const uint32_t *split_unit_cpus; /* input "shares" */
+	const uint32_t *split_core_use; /* input "shares" */
+	const uint32_t *split_core_cpus; /* input "shares" */
+	const uint32_t *split_memory; /* input "shares" */
+	const uint32_t *split_memory_per_cpu; /* input "shares" */
+	const uint32_t *split_unit_memory; /* input "shares" */
+	const uint32_t *split_demand; /* input "shares" */
+	const uint32_t *split_unit_demand; /* input "shares" */
 	/* END GENERATED */
 } rowel_picture;
 
@@ -261,6 +279,7 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 7: p->node_labels = at; break;
 		case 8: p->node_features = at; break;
 		case 9: p->node_load = at; break;
+		case 18: p->job_split = at; break;
 		case 19: p->job_peers = at; break;
 		case 33: p->job_account = at; break;
 		case 34: p->job_qos = at; break;
@@ -279,6 +298,8 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 56: p->running_user = at; break;
 		case 57: p->running_start = at; break;
 		case 58: p->running_peers = at; break;
+		case 104: p->promise_tasks = at; break;
+		case 105: p->promise_gres = at; break;
 		case 110: p->pair_end = at; break;
 		case 112: p->pair_key = at; break;
 		case 113: p->pair_value = at; break;
@@ -306,6 +327,21 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 150: p->finished_limit = at; break;
 		case 151: p->finished_nodes = at; break;
 		case 152: p->finished_cpus = at; break;
+		case 160: p->split_min_nodes = at; break;
+		case 161: p->split_max_nodes = at; break;
+		case 162: p->split_tasks = at; break;
+		case 163: p->split_max_tasks = at; break;
+		case 164: p->split_gres = at; break;
+		case 165: p->split_min_cpus = at; break;
+		case 166: p->split_task_cpus = at; break;
+		case 167: p->split_unit_cpus = at; break;
+		case 168: p->split_core_use = at; break;
+		case 169: p->split_core_cpus = at; break;
+		case 170: p->split_memory = at; break;
+		case 171: p->split_memory_per_cpu = at; break;
+		case 172: p->split_unit_memory = at; break;
+		case 173: p->split_demand = at; break;
+		case 174: p->split_unit_demand = at; break;
 		/* END GENERATED */
 		}
 	}

@@ -27,6 +27,8 @@ type Cycle struct {
 	calls  uint32
 	plan   abi.Plan
 
+	sums map[[3]uint32]uint32 // the rows that NeedOf added to Demands
+
 	reasons  map[string]uint16 // the numbers of plan.Reasons
 	deferred []bool            // by job; nil: none is
 }
@@ -84,7 +86,10 @@ func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 		list = append(list, n)
 	}
 	if demand != 0 || c.busy != nil || c.Jobs.Takes[job] != 0 {
-		c.takeMore(job, nodes)
+		c.takeLimits(job)
+		for _, n := range nodes {
+			c.takeDemand(n, demand)
+		}
 	}
 	c.left[job]--
 	c.plan.Nodes = list
@@ -96,7 +101,7 @@ func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 // Reserve records a backfill reservation: the job is waiting for resources and is expected to start on the
 // nodes at that time, in Unix milliseconds. It is informational and holds no resources.
 func (c *Cycle) Reserve(job uint32, at int64, nodes ...uint32) {
-	c.plan.Add(abi.Proposal{Kind: abi.Reserve, Reason: abi.BecauseResources, Job: job, At: at}, nodes...)
+	c.ReserveShares(job, at, nodes, nil)
 }
 
 // Skip gives the reason why the job, or the rest of an array, stays pending.

@@ -77,29 +77,28 @@ func (c *Cycle) Needs(demand, node uint32, kind int) uint32 {
 	return c.Demands.Gres[int(demand)*kinds+kind]
 }
 
-// takeMore takes what a start needs besides CPUs and memory.
-func (c *Cycle) takeMore(job uint32, nodes []uint32) {
+func (c *Cycle) takeLimits(job uint32) {
 	limits, amounts := c.Limits.Takes(c.Jobs.Takes[job])
 	for i, limit := range limits {
 		c.Free.Limits[limit] -= amounts[i]
 	}
-	demand, kinds := c.Jobs.Demand[job], c.Gres.Len()
+}
+
+// takeDemand takes what a start needs of a node besides CPUs and memory.
+func (c *Cycle) takeDemand(n, demand uint32) {
 	if c.busy != nil {
-		for _, n := range nodes {
-			c.busy[n] = true
-		}
+		c.busy[n] = true
 	}
 	if demand == 0 {
 		return
 	}
-	for _, n := range nodes {
-		free := c.Free.Gres[int(n)*kinds:][:kinds]
-		for kind := range free {
-			free[kind] -= c.Needs(demand, n, kind)
-		}
-		if c.Whole(demand) {
-			c.Free.CPUs[n], c.Free.Memory[n] = 0, 0
-			clear(free)
-		}
+	kinds := c.Gres.Len()
+	free := c.Free.Gres[int(n)*kinds:][:kinds]
+	for kind := range free {
+		free[kind] -= c.Needs(demand, n, kind)
+	}
+	if c.Whole(demand) {
+		c.Free.CPUs[n], c.Free.Memory[n] = 0, 0
+		clear(free)
 	}
 }

@@ -75,13 +75,18 @@ func (c *Cycle) Releasing() []uint64 { return c.makeWay().soon }
 // Asked appends the resource vector that a job needs on a node. An exclusive job needs all its CPUs and
 // memory.
 func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
-	if c.Whole(c.Jobs.Demand[job]) {
-		to = append(to, uint64(c.Nodes.CPUs[node]), uint64(c.Nodes.Memory[node]))
+	return c.Vector(c.evenNeed(job), node, to)
+}
+
+// Vector is Asked for any need.
+func (c *Cycle) Vector(need Need, node uint32, to []uint64) []uint64 {
+	if c.Whole(need.Demand) {
+		to = append(to, uint64(max(c.Nodes.CPUs[node], need.CPUs)), uint64(max(c.Nodes.Memory[node], need.Memory)))
 	} else {
-		to = append(to, uint64(c.Jobs.CPUs[job]), uint64(c.Jobs.Memory[job]))
+		to = append(to, uint64(need.CPUs), uint64(need.Memory))
 	}
 	for kind := range c.Gres.Len() {
-		to = append(to, uint64(c.Needs(c.Jobs.Demand[job], node, kind)))
+		to = append(to, uint64(c.Needs(need.Demand, node, kind)))
 	}
 	return to
 }
@@ -117,7 +122,13 @@ func (c *Cycle) give(row uint32, all bool) {
 // victims, the job waits for jobs that are already ending. Preempt returns false and proposes nothing if the
 // controller would reject the proposal or it would not free enough.
 func (c *Cycle) Preempt(job uint32, nodes, victims []uint32) bool {
-	if c.left[job] == 0 || len(nodes) != int(c.Jobs.Nodes[job]) || len(nodes) == 0 || !c.Permits(job) ||
+	return c.PreemptShares(job, nodes, nil, victims)
+}
+
+// PreemptShares is Preempt with a share for each node. With nil shares it is Preempt.
+func (c *Cycle) PreemptShares(job uint32, nodes []uint32, shares []abi.Share, victims []uint32) bool {
+	needs := c.needsOf(job, len(nodes), shares)
+	if c.left[job] == 0 || needs == nil || !c.Permits(job) || !c.eligible(job, nodes) ||
 		slices.ContainsFunc(victims, func(row uint32) bool { return !c.MayPreempt(job, row) && !c.MayPreemptPeer(job, row) }) {
 		return false
 	}
@@ -132,7 +143,7 @@ func (c *Cycle) Preempt(job uint32, nodes, victims []uint32) bool {
 			}
 		}
 	}
-	if !c.roomSoon(job, nodes) {
+	if !c.roomSoon(nodes, needs) {
 		for _, row := range rows {
 			m.going[row] = false
 		}
@@ -140,36 +151,35 @@ func (c *Cycle) Preempt(job uint32, nodes, victims []uint32) bool {
 		return false
 	}
 	at := c.Now
-	for _, n := range nodes {
-		c.keep(job, n)
+	for i, n := range nodes {
+		c.keep(needs[i], n)
 		for _, row := range m.on[n] {
 			if c.Running.Ending[row] != 0 {
 				at = max(at, c.Running.End[row])
 			}
 		}
 	}
+	c.takeLimits(job)
 	c.left[job]--
 	if len(victims) == 0 {
-		c.Reserve(job, at, nodes...)
+		c.ReserveShares(job, at, nodes, shares)
 		return true
 	}
 	first := uint32(len(c.plan.Victims))
 	c.plan.Victims = append(c.plan.Victims, victims...)
-	c.plan.Add(abi.Proposal{Kind: abi.Preempt, Job: job, FirstVictim: first, VictimCount: uint32(len(victims))}, nodes...)
+	proposal := abi.Proposal{Kind: abi.Preempt, Job: job, FirstVictim: first, VictimCount: uint32(len(victims))}
+	c.plan.AddShares(proposal, nodes, shares)
 	return true
 }
 
-// roomSoon reports whether the nodes, all different, will have room for the job.
-func (c *Cycle) roomSoon(job uint32, nodes []uint32) bool {
-	set, whole := c.Set(c.Jobs.Set[job]), c.Whole(c.Jobs.Demand[job])
-	c.calls++
-	for _, n := range nodes {
-		if int(n) >= len(c.stamps) || c.stamps[n] == c.calls || set[n/64]>>(n%64)&1 == 0 || whole && !c.emptySoon(n) {
+// roomSoon reports whether the nodes will have room for the needs.
+func (c *Cycle) roomSoon(nodes []uint32, needs []Need) bool {
+	for at, n := range nodes {
+		if c.Whole(needs[at].Demand) && !c.emptySoon(n) {
 			return false
 		}
-		c.stamps[n] = c.calls
 		soon := c.Soon(n, nil)
-		for i, need := range c.Asked(job, n, nil) {
+		for i, need := range c.Vector(needs[at], n, nil) {
 			if soon[i] < need {
 				return false
 			}
@@ -187,13 +197,13 @@ func (c *Cycle) emptySoon(node uint32) bool {
 }
 
 // keep takes what a job needs of a node: what is free first, and the rest of what will be.
-func (c *Cycle) keep(job, node uint32) {
+func (c *Cycle) keep(asked Need, node uint32) {
 	soon, kinds := c.making.soon[int(node)*c.Amounts():], c.Gres.Len()
 	free := append([]*uint32{&c.Free.CPUs[node], &c.Free.Memory[node]}, make([]*uint32, kinds)...)
 	for kind := range kinds {
 		free[2+kind] = &c.Free.Gres[int(node)*kinds+kind]
 	}
-	for i, need := range c.Asked(job, node, nil) {
+	for i, need := range c.Vector(asked, node, nil) {
 		now := min(uint64(*free[i]), need)
 		*free[i] -= uint32(now)
 		soon[i] -= need - now

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
 )
@@ -32,7 +33,7 @@ const commonProperties = `
 // Policy composes a policy and its configuration schema. The keys of the main part and of backfill.FromConfig are at
 // the top level. An optional part is enabled by an object under its name. Optional parts apply first, in order.
 func Policy(info sdk.Info, main Part, optional ...Part) sdk.Policy {
-	properties, inputs := commonProperties, slices.Clone(main.Inputs)
+	properties, inputs := commonProperties, append(slices.Clone(main.Inputs), abi.InputShares)
 	if main.Properties != "" {
 		properties += "," + main.Properties
 	}

@@ -29,27 +29,37 @@ func Check(p *abi.Picture, plan *abi.Plan) error {
 			continue
 		}
 		j, on := proposal.Job, plan.NodesOf(proposal)
-		id := p.Jobs.ID[j]
+		id, shares := p.Jobs.ID[j], plan.SharesOf(proposal)
+		var split abi.Split
+		if p.Splittable(j) {
+			split = p.SplitOf(j)
+		}
 		switch {
 		case left[j] == 0:
 			return fmt.Errorf("job %d is started more than %d times", id, p.Jobs.Count[j])
-		case len(on) != int(p.Jobs.Nodes[j]):
+		case shares != nil && !split.Allows(shares):
+			return fmt.Errorf("job %d is started with shares that are not its request", id)
+		case shares == nil && len(on) != int(p.Jobs.Nodes[j]):
 			return fmt.Errorf("job %d is started on %d nodes, but requests %d", id, len(on), p.Jobs.Nodes[j])
 		}
 		left[j]--
 		named := map[uint32]bool{}
-		for _, n := range on {
+		for i, n := range on {
+			needCPUs, needMemory := p.Jobs.CPUs[j], p.Jobs.Memory[j]
+			if shares != nil {
+				needCPUs, needMemory = split.Cost.Of(shares[i])
+			}
 			switch {
 			case named[n]:
 				return fmt.Errorf("job %d is started twice on node %d", id, n)
 			case p.Set(p.Jobs.Set[j])[n/64]>>(n%64)&1 == 0:
 				return fmt.Errorf("job %d is started on node %d, which is not eligible for it", id, n)
-			case cpus[n] < p.Jobs.CPUs[j] || memory[n] < p.Jobs.Memory[j]:
+			case cpus[n] < needCPUs || memory[n] < needMemory:
 				return fmt.Errorf("job %d is started on node %d, which has %d CPUs and %d MiB left", id, n, cpus[n], memory[n])
 			}
 			named[n] = true
-			cpus[n] -= p.Jobs.CPUs[j]
-			memory[n] -= p.Jobs.Memory[j]
+			cpus[n] -= needCPUs
+			memory[n] -= needMemory
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ func Stranded(p *abi.Picture, plan *abi.Plan) (jobs []uint32) {
 	explained := make([]bool, p.Jobs.Len())
 	for _, proposal := range plan.Proposals {
 		if proposal.Kind == abi.Start {
-			a.Start(proposal.Job, plan.NodesOf(proposal)...)
+			a.StartShares(proposal.Job, plan.NodesOf(proposal), plan.SharesOf(proposal))
 		}
 		if proposal.Kind == abi.Preempt || proposal.Reason == abi.BecausePolicy && plan.ReasonOf(proposal) != "" {
 			explained[proposal.Job] = true

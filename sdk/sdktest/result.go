@@ -48,7 +48,7 @@ func propose(t testing.TB, p *abi.Picture, policy sdk.Policy, config string) *Re
 	}
 	account := cycle.New(p)
 	for _, proposal := range plan.Proposals {
-		if proposal.Kind == abi.Start && !account.Start(proposal.Job, plan.NodesOf(proposal)...) {
+		if proposal.Kind == abi.Start && !account.StartShares(proposal.Job, plan.NodesOf(proposal), plan.SharesOf(proposal)) {
 			t.Fatalf("the controller would drop the start of job %d: it lacks generic resources or exclusive nodes, or exceeds a limit", p.Jobs.ID[proposal.Job])
 		}
 	}

@@ -46,6 +46,7 @@ type Job struct {
 	Tier      uint32            // partition tier; it can preempt jobs of a lower tier if their Preempt allows
 	Preempt   uint8             // preemption mode, from abi.PreemptNever (the default) to abi.PreemptSuspend
 	Peers     uint32            // jobs with the same number, other than 0, are in a partition that sets preempt_peers
+	MaxNodes  uint32            // if set, a pending job's Nodes x CPUs one-CPU tasks may be split unevenly over up to so many
 	Ending    bool              // the running job is being terminated
 
 	Account, QOS, Partition, Name, Comment string
@@ -151,6 +152,7 @@ func (c *Cluster) Picture() *abi.Picture {
 	c.addTakes(&p)
 	c.addLevels(&p)
 	c.addInputs(&p)
+	c.addSplits(&p)
 	words := p.SetWords()
 	p.Sets = make([]uint64, len(c.sets)*words)
 	for i, set := range c.sets {

@@ -133,3 +133,21 @@ func (c *Cluster) addPairs(p *abi.Picture, pairs map[string]string) uint32 {
 	p.Pairs.End = append(p.Pairs.End, uint32(len(p.Pairs.Key)))
 	return uint32(len(p.Pairs.End) - 1)
 }
+
+func (c *Cluster) addSplits(p *abi.Picture) {
+	for row, j := range c.pending {
+		if j.MaxNodes == 0 {
+			continue
+		}
+		if p.Jobs.Split == nil {
+			p.Jobs.Split = make([]uint32, len(c.pending))
+		}
+		tasks, cost := j.Nodes*j.CPUs, abi.ShareCost{MinCPUs: 1, TaskCPUs: 1, Memory: j.Memory}
+		if len(p.Jobs.Demand) > 0 {
+			cost.Demand = p.Jobs.Demand[row]
+		}
+		p.Jobs.Split[row] = p.Splits.Add(abi.Split{
+			MinNodes: j.Nodes, MaxNodes: min(j.MaxNodes, tasks), Tasks: tasks, MaxTasks: tasks, Cost: cost,
+		})
+	}
+}

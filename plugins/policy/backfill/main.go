@@ -7,6 +7,7 @@ import (
 	_ "embed"
 
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
 )
@@ -22,6 +23,7 @@ var policy = sdk.Policy{
 		Name: "backfill", Version: "0.2.0", ConfigSchema: schema,
 		Description: "Priority order, best fit, EASY backfill.",
 	},
+	Inputs: []string{abi.InputShares},
 	Configure: func(v json.Value) error {
 		options = backfill.FromConfig(v)
 		return nil

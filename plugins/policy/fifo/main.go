@@ -6,6 +6,7 @@ import (
 	_ "embed"
 
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
 )
@@ -21,6 +22,7 @@ var policy = sdk.Policy{
 		Name: "fifo", Version: "0.1.0", ConfigSchema: schema,
 		Description: "First submitted, first started: no job overtakes another.",
 	},
+	Inputs: []string{abi.InputShares},
 	Configure: func(v json.Value) error {
 		placement = backfill.FromConfig(v).Placement
 		return nil

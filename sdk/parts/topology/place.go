@@ -95,6 +95,9 @@ func (p *placer) largestDomains(c *sdk.Cycle, set uint32) []int {
 // choose implements backfill.Options.Select.
 func (p *placer) choose(c *sdk.Cycle, job uint32, from *backfill.Candidates) (chosen backfill.Selection) {
 	h, nodes, sizes := p.hints[c.Jobs.Hints[job]], int(c.Jobs.Nodes[job]), p.largestDomains(c, c.Jobs.Set[job])
+	if h.segment > 0 && nodes%h.segment != 0 {
+		return chosen
+	}
 	want := constraint{nodes: nodes, segment: max(h.segment, 1), leaves: nodes, height: len(p.levels) - 1}
 	confined := p.enforce && h.segment == 0 && p.confine(&want, sizes)
 	if deadline := c.Jobs.Submitted[job] + 1000*h.wait; h.switches > 0 && h.switches < want.leaves && from.At < deadline {

@@ -1,7 +1,7 @@
 //! The columns of the scheduling input: number, name, type and type code.
 
 // BEGIN GENERATED columns: go test ./sdk/abi -update
-pub const MINOR: u16 = 3;
+pub const MINOR: u16 = 4;
 
 crate::picture::columns! {
     1 node_cpus: u32 = 3,
@@ -58,6 +58,8 @@ crate::picture::columns! {
     8 node_features: u32 = 3,
     /// With the input "load".
     9 node_load: u32 = 3,
+    /// With the input "shares".
+    18 job_split: u32 = 3,
     /// With the input "peers".
     19 job_peers: u32 = 3,
     /// With the input "jobs", a string.
@@ -94,6 +96,10 @@ crate::picture::columns! {
     57 running_start: i64 = 5,
     /// With the input "peers".
     58 running_peers: u32 = 3,
+    /// With the input "shares".
+    104 promise_tasks: u32 = 3,
+    /// With the input "shares".
+    105 promise_gres: u32 = 3,
     110 pair_end: u32 = 3,
     112 pair_key: u32 = 3,
     113 pair_value: u32 = 3,
@@ -145,5 +151,35 @@ crate::picture::columns! {
     151 finished_nodes: u32 = 3,
     /// With the input "finished".
     152 finished_cpus: u32 = 3,
+    /// With the input "shares".
+    160 split_min_nodes: u32 = 3,
+    /// With the input "shares".
+    161 split_max_nodes: u32 = 3,
+    /// With the input "shares".
+    162 split_tasks: u32 = 3,
+    /// With the input "shares".
+    163 split_max_tasks: u32 = 3,
+    /// With the input "shares".
+    164 split_gres: u32 = 3,
+    /// With the input "shares".
+    165 split_min_cpus: u32 = 3,
+    /// With the input "shares".
+    166 split_task_cpus: u32 = 3,
+    /// With the input "shares".
+    167 split_unit_cpus: u32 = 3,
+    /// With the input "shares".
+    168 split_core_use: u32 = 3,
+    /// With the input "shares".
+    169 split_core_cpus: u32 = 3,
+    /// With the input "shares".
+    170 split_memory: u32 = 3,
+    /// With the input "shares".
+    171 split_memory_per_cpu: u32 = 3,
+    /// With the input "shares".
+    172 split_unit_memory: u32 = 3,
+    /// With the input "shares".
+    173 split_demand: u32 = 3,
+    /// With the input "shares".
+    174 split_unit_demand: u32 = 3,
 }
 // END GENERATED
