@@ -35,5 +35,6 @@ type ExpectedStart struct {
 	At    time.Time // zero: not known
 	Nodes []string
 
-	Partition string // the one chosen, if the job names several; empty: its own
+	Partition string  // the one chosen, if the job names several; empty: its own
+	Shares    []Share // on each node; nil: even. Only the scheduler has them
 }

@@ -87,32 +87,6 @@ type ArraySpec struct {
 	Description string   `json:"description"`           // as typed: "0-15%4"
 }
 
-// PerNode returns the job's request per node for a node count of at least 1. Tasks are spread evenly; if they
-// do not divide, every node is charged as much as the fullest. An exclusive job also takes the rest of each
-// node.
-func (s *JobSpec) PerNode(nodes uint32) Resources {
-	tasks := (s.Tasks + nodes - 1) / nodes
-	on := s.On()
-	sharing := tasks
-	if on.Overcommit {
-		sharing = 1
-	}
-	need := Resources{CPUs: max(sharing*s.CPUsPerTask, on.CPUsPerNode), MemoryMiB: s.MemoryMiB, Gres: s.Gres}
-	if on.GresPerTask != "" || on.GresPerJob != "" {
-		need.Gres = need.Gres.Plus(on.GresPerTask.Times(tasks)).Plus(on.GresPerJob.Over(nodes))
-	}
-	if on.CPUsPerGPU > 0 {
-		need.CPUs = max(need.CPUs, uint32(min(uint64(on.CPUsPerGPU)*uint64(need.Gres.Count("gpu")), MaxTasksPerJob)))
-	}
-	if s.MemPerCPU > 0 {
-		need.MemoryMiB = s.MemPerCPU * uint64(need.CPUs)
-	}
-	if on.MemPerGPU > 0 {
-		need.MemoryMiB = on.MemPerGPU * uint64(need.Gres.Count("gpu"))
-	}
-	return need
-}
-
 // MostNodes returns the job's maximum node count.
 func (s *JobSpec) MostNodes() uint32 { return max(s.Nodes, s.MaxNodes) }
 
@@ -149,7 +123,8 @@ func (p *Payload) Size() int {
 type Placement struct {
 	Node string `json:"node"`
 	Resources
-	Usage Usage `json:"-"` // of its tasks on this node, unless it is the first; included in Job.Usage
+	Tasks uint32 `json:"-"` // 0: the job's tasks are spread evenly. It is set from feature level 5
+	Usage Usage  `json:"-"` // of its tasks on this node, unless it is the first; included in Job.Usage
 
 	// SystemTime is the job's CPU time in the kernel on this node, also on the first. It is recorded from feature
 	// level 4. As a field of Usage it would enlarge every pending job.

@@ -25,8 +25,9 @@ type Plan struct {
 // Start allocates nodes to a pending record. A plan may start an array's record several times; each start
 // takes the lowest unstarted index.
 type Start struct {
-	Job   JobID
-	Nodes []string // rank order
+	Job    JobID
+	Nodes  []string // rank order
+	Shares []Share  // on each node; nil: even. Feature level 5
 
 	Partition string        // the one chosen, if the job names several; empty: its own
 	TimeLimit time.Duration // a reduced limit in whole seconds, if the job accepts one; 0: its own
@@ -53,6 +54,8 @@ type Promise struct {
 	At        time.Time
 	Nodes     string // host list; empty: removes the reservation
 	Partition string // the one chosen, if the job names several; empty: its own
+
+	Shares PackedShares // in the order of the host list. Feature level 5
 }
 
 // Empty reports whether applying the plan would change nothing.

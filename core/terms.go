@@ -23,7 +23,7 @@ type Terms struct {
 	// Resources in addition to the CPUs, memory and generic resources per node.
 	Licenses     Gres   `json:"licenses,omitempty"`       // cluster-wide
 	GresPerTask  Gres   `json:"gres_per_task,omitempty"`  // per task, on the task's node
-	GresPerJob   Gres   `json:"gres_per_job,omitempty"`   // spread evenly over its nodes
+	GresPerJob   Gres   `json:"gres_per_job,omitempty"`   // on all its nodes together
 	CPUsPerGPU   uint32 `json:"cpus_per_gpu,omitempty"`   // minimum CPUs per GPU
 	MemPerGPU    uint64 `json:"mem_per_gpu,omitempty"`    // MiB per GPU, instead of another memory request
 	TasksPerNode uint32 `json:"tasks_per_node,omitempty"` // as requested; passed to the job's environment
@@ -58,6 +58,9 @@ type Terms struct {
 	Layout CPULayout `json:"layout,omitzero"` // feature level 4
 
 	ExclusiveUser bool `json:"exclusive_user,omitempty"` // shares its nodes only with its user's jobs; feature level 4
+
+	TasksPerGPU uint32 `json:"tasks_per_gpu,omitempty"` // the tasks are placed with the GPUs of GresPerJob; feature level 5
+	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
 }
 
 // noTerms is what On returns of a job without any. It is never changed.

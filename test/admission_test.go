@@ -146,8 +146,11 @@ func (c *cluster) checkAllocations(t *testing.T, ref core.JobRef, nodes []*core.
 		count := uint32(bits.OnesCount(set))
 		possible := count >= s.Nodes && count <= s.MostNodes()
 		var held core.Resources // all CPUs, and the most memory on one node
+		shares := s.Needs(count, nil)
 		for i, node := range nodes {
-			if share := s.PerNode(count); set&(1<<i) != 0 {
+			if set&(1<<i) != 0 {
+				share := shares[0]
+				shares = shares[1:]
 				possible = possible && share.FitsIn(node.Capacity) && node.Name != s.On().Exclude
 				if s.Exclusive {
 					share = node.Capacity

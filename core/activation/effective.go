@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -100,8 +101,37 @@ func (t *target) fewestNodes() uint32 {
 	return least
 }
 
+// largestShare returns the most that unequal shares can give the job on one registered node, as a job of its own. It
+// returns false if that is no more than an even share on the fewest nodes.
+func (t *target) largestShare(fewest uint32) (target, bool) {
+	split, flexible := cluster.SplitOf(&t.spec)
+	if !flexible || t.spec.Exclusive {
+		return *t, false
+	}
+	var tasks, gres uint32
+	seen := map[core.Resources]bool{}
+	for node := range t.view.Rules().Candidates(&t.spec, t.view.Nodes()) {
+		if !seen[node.Capacity] {
+			seen[node.Capacity] = true
+			fitTasks, fitGres := split.Capacity(cluster.Room{Free: node.Capacity})
+			tasks, gres = max(tasks, fitTasks), max(gres, fitGres)
+		}
+	}
+	others := split.MinNodes - 1 // each has at least one
+	share := split.Share(min(tasks, max(split.Tasks, split.MinNodes)-others), min(gres, max(split.Gres, others)-others))
+	if even := t.spec.EvenShare(0, fewest); share.Tasks == 0 || share.Tasks <= even.Tasks && share.Gres <= even.Gres {
+		return *t, false
+	}
+	alone, terms := *t, *t.spec.On()
+	if total := t.spec.SharedGres().Count; total > 0 {
+		terms.GresPerJob = terms.GresPerJob.Over(total).Times(share.Gres)
+	}
+	alone.spec.Nodes, alone.spec.MaxNodes, alone.spec.Tasks, alone.spec.Terms = 1, 0, share.Tasks, &terms
+	return alone, true
+}
+
 // peaks returns the node counts above from, up to to, with the most nodes, CPUs, memory and GPUs.
-// They can differ because every node is charged for the fullest one.
+// They can differ because a rule counts every node as the fullest one.
 func (t *target) peaks(from, to uint32) []uint32 {
 	counts := []uint32{to, to, to, to}
 	var cpus, memory, gpus uint64

@@ -64,7 +64,25 @@ func (r *review) confirmAll(amended *core.JobSpec) error {
 			return err
 		}
 		amended.MaxNodes = min(amended.MaxNodes, widest)
+		if err := r.confirmShares(&t, fewest, amended); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// confirmShares keeps a job to even shares if the rule refuses the largest share that one node could get.
+func (r *review) confirmShares(t *target, fewest uint32, amended *core.JobSpec) error {
+	largest, uneven := t.largestShare(fewest)
+	if !uneven {
+		return nil
+	}
+	err := r.confirm(&largest, 1)
+	if core.KindOf(err) != core.Denied {
+		return err
+	}
+	terms := *amended.On()
+	terms.EvenShares, amended.Terms = true, &terms
 	return nil
 }
 

@@ -94,3 +94,16 @@ func TestReviewHoldsAmendingRulesToTheirResult(t *testing.T) {
 		}
 	}
 }
+
+func TestJobKeepsEvenSharesIfARuleRefusesALargerOne(t *testing.T) {
+	for most, even := range map[uint32]bool{3: true, 5: false} {
+		asked := job("a").Spec
+		asked.Nodes, asked.Tasks = 2, 6
+		r := review{view: fourNodes(t), rule: "site", call: func(j abi.Submission) (plugin.Ruling, error) {
+			return plugin.Ruling{Admitted: j.Tasks <= most*j.Nodes}, nil
+		}}
+		if result, err := r.run(core.Submission{Spec: asked}); err != nil || result.Spec.On().EvenShares != even {
+			t.Errorf("at most %d tasks per node: even shares %v, %v", most, result.Spec.On().EvenShares, err)
+		}
+	}
+}

@@ -113,6 +113,7 @@ func (a *Agent) hello() *wire.AgentHello {
 		running = append(running, key.Message())
 	}
 	return &wire.AgentHello{
+		UnequalShares: true,
 		Node: wire.FromRegisterNode(core.RegisterNode{
 			Name:     a.cfg.NodeName,
 			Labels:   a.cfg.Labels,

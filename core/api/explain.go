@@ -49,12 +49,16 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 		})
 }
 
-// Expected lists the starts that the last plan expects.
+// Expected lists the starts that the last plan expects, and the estimates for further jobs if the Forecast has any.
 func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
 	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Expected,
 		func(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
 			answer, view, sight := &wire.ExpectedResponse{}, s.config.View(), s.sightOf(ctx)
-			for _, start := range s.config.Forecast.Expected() {
+			expected := s.config.Forecast.Expected
+			if estimator, ok := s.config.Forecast.(interface{ Estimates() []core.ExpectedStart }); ok {
+				expected = estimator.Estimates
+			}
+			for _, start := range expected() {
 				if job := view.Job(start.Job); job == nil || sight.look([]*core.Job{job}) != nil {
 					continue
 				}

@@ -34,6 +34,7 @@ type Class struct {
 	Partition *Partition // nil: there is none
 	Level     Level
 	forbidden Verdict // why its jobs may not be here at all
+	roundsUp  bool    // see Classes.RoundUp
 
 	held     []Limit // counts that what runs takes of
 	queued   []Limit // counts of jobs that are not over
@@ -92,7 +93,7 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	if len(c.perJob)+len(c.held) == 0 && job.On().Licenses == "" {
 		return Verdict{}
 	}
-	demand := Asked(job, nodes)
+	demand := c.Asked(job, nodes)
 	for _, limits := range [][]Limit{c.perJob, c.held} {
 		for i := range limits {
 			if asked := limits[i].amount(&demand); asked > limits[i].Most {

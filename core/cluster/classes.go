@@ -17,6 +17,9 @@ type Classes struct {
 	// The owner then bounds the memory by replacing the value.
 	Unbounded bool
 
+	// RoundUp counts requests as clusters below SharesLevel do. It must be set before the first call of Of.
+	RoundUp bool
+
 	rules   *Rules
 	known   map[Key]*Class
 	lastKey Key // the last answer: neighbours in the queue are often alike
@@ -45,7 +48,8 @@ func (c *Classes) number(limits []Limit) {
 // Of returns the class of a job by the rules.
 func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	if c.rules != rules || !c.Unbounded && len(c.known) > maxClasses {
-		*c = Classes{Unbounded: c.Unbounded, rules: rules, known: map[Key]*Class{}, numbers: map[Count]uint32{}}
+		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, rules: rules}
+		c.known, c.numbers = map[Key]*Class{}, map[Count]uint32{}
 	}
 	key := KeyOf(job)
 	if c.last != nil && key == c.lastKey {
@@ -54,7 +58,7 @@ func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	class := c.known[key]
 	if class == nil {
 		class = rules.Class(key)
-		class.licenses = slices.Clone(class.licenses)
+		class.licenses, class.roundsUp = slices.Clone(class.licenses), c.RoundUp
 		c.number(class.held)
 		c.number(class.licenses)
 		c.known[key] = class

@@ -57,7 +57,14 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 		}
 		count = found
 	}
-	return false
+	split, flexible := SplitOf(job)
+	return flexible && split.FewestNodes(func(yield func(Room) bool) {
+		for node := range r.Candidates(job, nodes) {
+			if !yield(Room{node.Capacity, node.ThreadsPerCore()}) {
+				return
+			}
+		}
+	}) > 0
 }
 
 // missingNode returns a required node that the job's partition does not have, or "".

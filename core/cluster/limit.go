@@ -155,14 +155,39 @@ func (d *Demand) wall() uint64 {
 	return uint64(d.Time / time.Second)
 }
 
-// Asked returns what a job asks for if it gets that many nodes, at least 1. One that
-// wants its nodes for itself may hold more.
+// Asked returns what a job asks for if it is spread evenly over that many nodes, at least 1. An exclusive job may hold
+// more.
 func Asked(job *core.JobSpec, nodes uint32) Demand {
+	if job.On().GresPerJob == "" && (job.Tasks <= nodes || job.Tasks%nodes == 0) || nodes == 1 {
+		return roundedUp(job, nodes)
+	}
+	return Total(job, job.Needs(nodes, nil))
+}
+
+// roundedUp is Asked with every node charged as much as the fullest.
+func roundedUp(job *core.JobSpec, nodes uint32) Demand {
 	need := job.PerNode(nodes)
 	return Demand{
 		Nodes: uint64(nodes), CPUs: uint64(nodes) * uint64(need.CPUs), MemoryMiB: uint64(nodes) * need.MemoryMiB,
 		Gres: need.Gres.Times(nodes), Licenses: job.On().Licenses, Time: job.TimeLimit,
 	}
+}
+
+// Asked is the function Asked, at the feature level of the class.
+func (c *Class) Asked(job *core.JobSpec, nodes uint32) Demand {
+	if c.roundsUp {
+		return roundedUp(job, nodes)
+	}
+	return Asked(job, nodes)
+}
+
+// Total returns what a job with these resources on its nodes holds.
+func Total(job *core.JobSpec, needs []core.Resources) Demand {
+	d := Demand{Nodes: uint64(len(needs)), Licenses: job.On().Licenses, Time: job.TimeLimit}
+	for _, need := range needs {
+		d.CPUs, d.MemoryMiB, d.Gres = d.CPUs+uint64(need.CPUs), d.MemoryMiB+need.MemoryMiB, d.Gres.Plus(need.Gres)
+	}
+	return d
 }
 
 // Held returns what a job holds on its nodes.

@@ -51,7 +51,12 @@ type followed struct {
 }
 
 // Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same picture.
-func (f followed) Inputs() []string { return slices.Concat(f.policy.Inputs(), f.by.shadow.Inputs()) }
+func (f followed) Inputs() []string {
+	shadow := slices.Clone(f.by.shadow.Inputs())
+	// That input changes which jobs are eligible, which a shadow must not.
+	shadow = slices.DeleteFunc(shadow, func(input string) bool { return input == abi.InputShares })
+	return slices.Concat(f.policy.Inputs(), shadow)
+}
 
 // Cycle implements scheduler.Policy.
 func (f followed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {

@@ -39,7 +39,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 		registration.Address = host(s.address)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
-	s.queries.supported = hello.GetStepQueries()
+	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
 	if err := s.tenure.checkCluster(hello); err != nil {
 		return err
 	}

@@ -47,6 +47,7 @@ type session struct {
 
 	removed bool // the node was missing at the last tick; only serve's goroutine
 
+	evenOnly       bool // the agent is too old for unequal shares; set before admit
 	setsTimeLimits bool // the agent obeys SetTimeLimit; set before the router gets the session
 }
 

@@ -31,6 +31,7 @@ type tenure struct {
 
 	mu         sync.Mutex
 	sessions   map[string]*session // guarded by mu; by node
+	evenOnly   map[string]bool     // guarded by mu; the nodes of sessions whose agent is too old for unequal shares
 	duplicates map[string]string   // guarded by mu; for each node admitted so far, the last agent refused as its duplicate
 
 	refused   map[string]bool // guarded by mu; nodes whose refusal was logged since refusedAt
@@ -61,6 +62,7 @@ func newTenure(d *Dispatch, done <-chan struct{}) *tenure {
 		routed:     newRouted(),
 		sessions:   make(map[string]*session),
 		began:      time.Now(),
+		evenOnly:   make(map[string]bool),
 		duplicates: make(map[string]string),
 	}
 	t.reports.steps.history = d.config.History
@@ -86,6 +88,9 @@ func (t *tenure) admit(s *session) error {
 			s.node, old.address, old.silence().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s
+	if delete(t.evenOnly, s.node); s.evenOnly {
+		t.evenOnly[s.node] = true
+	}
 	if _, seen := t.duplicates[s.node]; !seen {
 		t.duplicates[s.node] = ""
 	}
@@ -101,6 +106,7 @@ func (t *tenure) leave(s *session) {
 	defer t.mu.Unlock()
 	if t.sessions[s.node] == s {
 		delete(t.sessions, s.node)
+		delete(t.evenOnly, s.node)
 	}
 }
 

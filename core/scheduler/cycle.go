@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // Cycle runs one whole cycle on the newest view and returns when its plan is applied.
@@ -28,6 +30,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	if s.reserved.byPolicy == nil {
 		s.reserved.byPolicy, s.reserved.all = map[Policy][]core.ExpectedStart{}, s.reserved.stored.Load(view, s.clock())
 	}
+	s.assigned.Store(&assignments)
 	force = s.absent.refresh(view, s.clock()) || force
 	due := s.throttle.Due(s.clock(), force)
 	fingerprints := make(map[Policy]uint64, len(assignments))
@@ -57,6 +60,12 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 type assignment struct {
 	policy     Policy
 	partitions []string // nil: all
+	splits     bool     // the policy can give jobs unequal shares
+}
+
+func assignmentOf(policy Policy) assignment {
+	reader, declares := policy.(InputReader)
+	return assignment{policy: policy, splits: declares && slices.Contains(reader.Inputs(), abi.InputShares)}
 }
 
 // assign returns the active policies, ordered by their partitions' highest tier, and a function that releases them.
@@ -69,7 +78,7 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 		releases = append(releases, done)
 		at := slices.IndexFunc(assignments, func(a assignment) bool { return a.policy == policy })
 		if at < 0 {
-			at, assignments = len(assignments), append(assignments, assignment{policy: policy})
+			at, assignments = len(assignments), append(assignments, assignmentOf(policy))
 		}
 		assignments[at].partitions = append(assignments[at].partitions, partition.Name)
 	}
@@ -83,11 +92,15 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 	}
 }
 
-func (a assignment) scope(view *state.View, now time.Time, hidden map[string]bool) eligible.Scope {
+// scopeOf returns the subject of an assignment's cycle.
+func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligible.Scope {
 	if now.Before(view.Time()) { // this controller's clock is behind an earlier leader's
 		now = view.Time()
 	}
-	return eligible.Scope{Source: view, Now: now, Partitions: a.partitions, Hidden: hidden}
+	scope := eligible.Scope{Source: view, Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel}
+	agents, known := s.absent.agents.(interface{ TakeUnequalShares() bool })
+	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())
+	return scope
 }
 
 func (s *Scheduler) pipelineOf(policy Policy) *pipeline {
@@ -100,7 +113,7 @@ func (s *Scheduler) pipelineOf(policy Policy) *pipeline {
 // reservations are the backfill reservations of the last plans.
 type reservations struct {
 	byPolicy map[Policy][]core.ExpectedStart // nil until a new leader has loaded the stored ones
-	all      []core.ExpectedStart
+	all      []core.ExpectedStart            // those with a start time
 	stored   commit.Reservations
 }
 
@@ -118,6 +131,7 @@ func (r *reservations) keepOnly(assignments []assignment) {
 	for _, a := range assignments {
 		r.byPolicy[a.policy], r.all = old[a.policy], append(r.all, old[a.policy]...)
 	}
+	r.all = slices.DeleteFunc(r.all, hasNoTime)
 }
 
 // storeReservations commits the reservations and then publishes them, so that users see none that a failover would lose.
@@ -139,5 +153,6 @@ func (s *Scheduler) storeReservations(ctx context.Context, view *state.View, due
 }
 
 func sameStart(a, b core.ExpectedStart) bool {
-	return a.Job == b.Job && a.At.Equal(b.At) && a.Partition == b.Partition && slices.Equal(a.Nodes, b.Nodes)
+	return a.Job == b.Job && a.At.Equal(b.At) && a.Partition == b.Partition && slices.Equal(a.Nodes, b.Nodes) &&
+		slices.Equal(a.Shares, b.Shares)
 }

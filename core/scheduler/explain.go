@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"slices"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 )
@@ -22,7 +24,15 @@ func (s *Scheduler) Explain(job *core.Job) core.Explanation {
 func (s *Scheduler) Foresee(job *core.Job) core.Explanation { return s.explain(job, true) }
 
 func (s *Scheduler) explain(job *core.Job, forecast bool) core.Explanation {
-	return eligible.Explain(eligible.Scope{Source: s.view(), Now: s.clock(), Hidden: s.absent.hiddenNodes()}, job, forecast)
+	var own assignment
+	if assignments := s.assigned.Load(); assignments != nil {
+		for _, a := range *assignments {
+			own.splits = own.splits || a.splits && (a.partitions == nil || slices.Contains(a.partitions, job.Spec.Partition))
+		}
+	}
+	scope := s.scopeOf(own, s.view(), s.clock())
+	scope.Hidden = s.absent.hiddenNodes()
+	return eligible.Explain(scope, job, forecast)
 }
 
 // Expected returns when and where the last plans expect pending jobs to start. A policy reserves for the first few.

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,7 @@ type pipeline struct {
 	input     input.Builder
 	validator validate.Validator
 	stranded  strandedJobs
+	claims    []eligible.Claim // its reservations, as other policies must respect them
 
 	turn   int // of the window's rotating share
 	turned time.Time
@@ -39,6 +41,28 @@ func (p *pipeline) selectJobs(scope eligible.Scope, maxJobs int) {
 
 func (p *pipeline) check(plan *abi.Plan) error {
 	return p.validator.Check(&p.window, &p.input.Picture, plan)
+}
+
+// reservations returns the backfill reservations of the last plan, and those that jobs keep while they lack licenses.
+func (p *pipeline) reservations() (starts []core.ExpectedStart) {
+	for _, claim := range p.queue.Carried {
+		starts = append(starts, claim.ExpectedStart)
+	}
+	return append(starts, p.validator.Expected...)
+}
+
+// claimsOf returns those of the reservations whose jobs are still eligible, or lack only licenses.
+func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
+	claims, byJob := slices.Clone(p.queue.Carried), make(map[core.JobID]core.ExpectedStart, len(starts))
+	for _, start := range starts {
+		byJob[start.Job] = start
+	}
+	for _, c := range p.window.Jobs {
+		if start, reserved := byJob[c.ID]; reserved {
+			claims = append(claims, eligible.Claim{ExpectedStart: start, Rank: c.Rank()})
+		}
+	}
+	return claims
 }
 
 // prepare runs the stages before the call. view supplies the policy's state and feeds.
@@ -60,7 +84,14 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		p.turn, p.turned = p.turn+1, now
 	}
 	s.number = max(s.number+1, view.Index()) // so it also exceeds the numbers of earlier leaders
-	scope := a.scope(view, now, s.absent.hiddenNodes())
+	scope := s.scopeOf(a, view, now)
+	scope.Hidden = s.absent.hiddenNodes()
+	for policy, other := range s.pipelines {
+		if policy != a.policy {
+			scope.Claims = append(scope.Claims, other.claims...)
+			scope.LicenseWaits = append(scope.LicenseWaits, other.queue.Claimants()...)
+		}
+	}
 	p.queue.Backfill.Load(s.reserved.of(a.policy))
 	s.prepare(p, a.policy, scope, view, s.number)
 
@@ -81,8 +112,11 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 			plan, err = s.decide(ctx, p, a.policy, view, &out)
 		}
 		if err == nil && !out.FellBack { // the fallback reserves nothing in the policy's name
-			s.reserved.byPolicy[a.policy] = p.validator.Expected
+			s.reserved.byPolicy[a.policy] = p.reservations()
 		}
+	}
+	if p.claims = nil; a.partitions != nil {
+		p.claims = p.claimsOf(s.reserved.of(a.policy))
 	}
 
 	usage := p.queue.Limits.Usage

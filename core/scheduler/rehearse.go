@@ -31,7 +31,9 @@ func (s *Scheduler) Rehearse(ctx context.Context, policy Policy) error {
 
 func (s *Scheduler) rehearse(ctx context.Context, policy Policy, source eligible.Source, view *state.View) error {
 	var p pipeline
-	s.prepare(&p, policy, eligible.Scope{Source: source, Now: s.clock()}, view, view.Index())
+	scope := s.scopeOf(assignmentOf(policy), view, s.clock())
+	scope.Source = source
+	s.prepare(&p, policy, scope, view, view.Index())
 	plan, err := policy.Cycle(ctx, &p.input.Picture)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -58,7 +59,8 @@ type Policies interface {
 	Changed() <-chan struct{}
 }
 
-// Agents knows the leader's connections to agents.
+// Agents knows the leader's connections to agents. If it has a method TakeUnequalShares() bool, jobs get even shares
+// while that returns false.
 type Agents interface {
 	// Connected reports whether the agent that registered the node is connected. It must not block.
 	Connected(node *core.Node) bool
@@ -147,6 +149,9 @@ type Scheduler struct {
 	absent    absentNodes
 	caller    call.Caller
 	committer commit.Committer
+
+	estimates estimates
+	assigned  atomic.Pointer[[]assignment] // in the last cycle; for Explain, which must not call their policies
 
 	active sync.Mutex // held throughout Run, and by Standby while it fills the caches
 

@@ -34,7 +34,7 @@ func (s *Scheduler) warm(view *state.View) {
 	pipelines := make(map[Policy]*pipeline, len(assignments))
 	for _, a := range assignments {
 		pipelines[a.policy] = s.pipelineOf(a.policy)
-		pipelines[a.policy].selectJobs(a.scope(view, s.clock(), nil), s.config.MaxJobs)
+		pipelines[a.policy].selectJobs(s.scopeOf(a, view, s.clock()), s.config.MaxJobs)
 	}
 	s.pipelines = pipelines
 }

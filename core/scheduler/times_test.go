@@ -58,3 +58,17 @@ func TestPolicyIsNotShownJobsThatDependOnOthers(t *testing.T) {
 		t.Error("the second does not run after the first")
 	}
 }
+
+func TestDeadlineEndsHeldAndDependentJobs(t *testing.T) {
+	c := newCluster(t, size(1, 0))
+	end, other := start.Add(2*time.Hour), c.occupy("n1", 1)
+	held := c.submit(1, terms(core.Terms{End: end}), func(s *core.JobSpec) { s.Hold = true })
+	dependent := c.submit(1, terms(core.Terms{End: end, Dependencies: []core.Dependency{{Kind: core.AfterOK, On: core.JobRef{ID: other}}}}))
+	s := c.scheduler(scheduler.Config{}, newPolicy("honest@1.0.0", firstFit), nil)
+	c.runCycles(s)
+	c.wants(held, core.JobPending)
+	c.pass(time.Hour)
+	c.runCycles(s)
+	c.wants(held, core.JobDeadline)
+	c.wants(dependent, core.JobDeadline)
+}

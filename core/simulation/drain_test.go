@@ -10,7 +10,7 @@ import (
 )
 
 // queues are the sizes that are measured. A policy is shown the first 10,000 jobs of each.
-var queues = []struct{ nodes, jobs int }{{1_000, 10_000}, {1_000, 100_000}, {10_000, 10_000}, {10_000, 100_000}}
+var queues = []struct{ nodes, jobs int }{{1_000, 10_000}, {1_000, 100_000}, {5_000, 10_000}, {10_000, 10_000}, {10_000, 100_000}}
 
 const nodeCPUs = 64
 

@@ -23,7 +23,7 @@ type Job struct {
 	Run    time.Duration // what it takes if nobody ends it
 	Limit  time.Duration // what its owner asked for; core.Unlimited
 
-	Nodes       uint32 // 0: as few as hold its tasks
+	Nodes       uint32 // 0: any number
 	Tasks       uint32
 	CPUsPerTask uint32
 	MemPerCPU   uint64 // MiB; 0: not constrained
@@ -48,13 +48,16 @@ func (t *Trace) sort() {
 
 // spec returns what the job asks a cluster of nodes of one size for.
 func (j *Job) spec(cpus uint32) core.JobSpec {
-	nodes := j.Nodes
+	nodes, most := j.Nodes, uint32(0)
 	if nodes == 0 {
 		perNode := max(cpus/j.CPUsPerTask, 1)
-		nodes = (j.Tasks + perNode - 1) / perNode
+		if nodes = (j.Tasks + perNode - 1) / perNode; j.Tasks > nodes {
+			most = min(j.Tasks, core.MaxNodesPerJob)
+		}
 	}
 	return core.JobSpec{
-		Name: "trace", User: j.User, Partition: core.DefaultPartition, Nodes: nodes, Tasks: max(j.Tasks, nodes), CPUsPerTask: j.CPUsPerTask,
+		Name: "trace", User: j.User, Partition: core.DefaultPartition,
+		Nodes: nodes, MaxNodes: most, Tasks: max(j.Tasks, nodes), CPUsPerTask: j.CPUsPerTask,
 		MemoryMiB: j.MemoryMiB, MemPerCPU: j.MemPerCPU, TimeLimit: j.Limit, Nice: j.Nice,
 		Account: j.Account, Gres: j.Gres, Terms: j.Terms,
 	}
@@ -69,10 +72,13 @@ func FromHistory(jobs []*core.Job) *Trace {
 			t.LeftOut++
 			continue
 		}
-		s := job.Spec
+		s, nodes := job.Spec, job.Spec.Nodes
+		if nodes == 1 && s.MaxNodes >= s.Tasks && s.On().GresPerJob == "" { // as for --ntasks without --nodes
+			nodes = 0
+		}
 		t.Jobs = append(t.Jobs, Job{
 			Submit: time.Duration(job.SubmittedAt.Unix()) * time.Second, Run: job.EndedAt.Sub(job.StartedAt), Limit: s.TimeLimit,
-			Nodes: s.Nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemPerCPU: s.MemPerCPU, MemoryMiB: s.MemoryMiB, Nice: s.Nice, User: s.User,
+			Nodes: nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemPerCPU: s.MemPerCPU, MemoryMiB: s.MemoryMiB, Nice: s.Nice, User: s.User,
 			Account: s.Account, Gres: s.Gres, Terms: simulatedTerms(s.Terms),
 		})
 	}

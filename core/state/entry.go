@@ -254,3 +254,8 @@ func collect[R any](txn *memdb.Txn, table, index string, prefix []byte) []*R {
 	}
 	return records
 }
+
+// setLevel sets the cluster's feature level, before the first command.
+func (e *entry) setLevel(level uint32) {
+	e.level, e.classes.RoundUp = level, level < cluster.SharesLevel
+}

@@ -38,7 +38,7 @@ func modelLimits() []modelLimit {
 	small := func(s *core.JobSpec) bool { return s.QOS == "small" }
 	one := func(*core.JobSpec) uint64 { return 1 }
 	return []modelLimit{
-		{6, false, small, everybody, func(s *core.JobSpec) uint64 { return uint64(s.Nodes * s.PerNode(s.Nodes).CPUs) }},
+		{6, false, small, everybody, func(s *core.JobSpec) uint64 { return uint64(s.Tasks * s.CPUsPerTask) }},
 		{2, false, small, sameUser, one},
 		{25, true, small, sameUser, one},
 		{5, false, func(s *core.JobSpec) bool { return s.Account == "top" || s.Account == "low" }, everybody, func(s *core.JobSpec) uint64 { return uint64(s.Nodes) }},

@@ -51,7 +51,7 @@ func (m *model) preempt(p core.Preempt, out *planned) {
 			if !e.state.Allocated() || !slices.Contains(e.nodes, node) || e.state == core.JobCompleting {
 				continue
 			}
-			held := e.holds()
+			held := e.holds(node)
 			if slices.Contains(victims, name) {
 				if e.fate() != core.PreemptSuspend {
 					continue
@@ -106,7 +106,7 @@ func (m *model) resume() {
 		e := m.elements[name]
 		if !slices.ContainsFunc(e.nodes, func(node string) bool {
 			used, _ := m.used(node)
-			return m.nodes[node].capacity.Minus(used).CPUs < e.spec.PerNode(e.spec.Nodes).CPUs
+			return m.nodes[node].capacity.Minus(used).CPUs < modelShare(e.spec, slices.Index(e.nodes, node)).CPUs
 		}) {
 			e.state, e.stopped, e.makesWay = core.JobRunning, false, false
 		}

@@ -189,7 +189,7 @@ func (m *model) startable(start core.Start, used func(node string) (core.Resourc
 		}
 		// A node that shrank below what its jobs hold has nothing left of that, and still
 		// takes a job that asks for none of it.
-		if used, _ := used(name); !spec.PerNode(spec.Nodes).FitsIn(node.capacity.Minus(used)) {
+		if used, _ := used(name); !modelShare(spec, i).FitsIn(node.capacity.Minus(used)) {
 			return elementName{}, false
 		}
 	}
@@ -202,15 +202,22 @@ func (m *model) used(node string) (core.Resources, uint32) {
 	var jobs uint32
 	for _, e := range m.elements {
 		if e.state.Allocated() && slices.Contains(e.nodes, node) {
-			used = used.Plus(e.holds())
+			used = used.Plus(e.holds(node))
 			jobs++
 		}
 	}
 	return used, jobs
 }
 
-func (e *modelElement) holds() core.Resources {
-	held := e.spec.PerNode(e.spec.Nodes)
+// modelShare deals a job's tasks to its nodes in turn, and returns what node i gets.
+func modelShare(spec *core.JobSpec, i int) core.Resources {
+	alone := *spec
+	alone.Tasks = (spec.Tasks + spec.Nodes - 1 - uint32(i)) / spec.Nodes
+	return alone.PerNode(1)
+}
+
+func (e *modelElement) holds(node string) core.Resources {
+	held := modelShare(e.spec, slices.Index(e.nodes, node))
 	if e.stopped {
 		held.CPUs = 0
 	}

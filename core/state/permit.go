@@ -11,8 +11,8 @@ const levelOfAllocationLimits = 4
 
 // permits returns why the rules forbid to start a job now on nodes that could hold it, or
 // nil.
-func (e *entry) permits(job *core.Job, nodes []string) error {
-	class := e.classes.Of(e.rules, job.Spec)
+func (e *entry) permits(job *core.Job, start core.Start) error {
+	class, nodes := e.classes.Of(e.rules, job.Spec), start.Nodes
 	if v := class.Standing(job.Spec, uint32(len(nodes))); v != (cluster.Verdict{}) {
 		return v.Error(core.Conflict)
 	}
@@ -31,7 +31,7 @@ func (e *entry) permits(job *core.Job, nodes []string) error {
 	if err := e.suits(job, nodes); err != nil {
 		return err
 	}
-	held := cluster.Held(job.Spec, e.placements(job.Spec, nodes))
+	held := cluster.Held(job.Spec, e.placements(job.Spec, start))
 	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
 		return v.Error(core.Conflict)
 	}

@@ -1,6 +1,11 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
 
 // applyPlan admits the starts that still fit, one after another, then has jobs make way, and notes
 // why the rest waits. The plan was made from an older state, by a plugin nobody need trust.
@@ -57,13 +62,12 @@ func (e *entry) admits(start core.Start) error {
 		return err
 	}
 	job := e.job(start.Job)
-	need := job.Spec.PerNode(uint32(len(start.Nodes)))
-	for _, name := range start.Nodes {
-		if err := e.nodeAdmits(name, e.needOn(name, job.Spec, need), job.Spec.Exclusive); err != nil {
+	for i, need := range e.needs(job.Spec, start) {
+		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.Exclusive); err != nil {
 			return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 		}
 	}
-	if err := e.permits(job, start.Nodes); err != nil {
+	if err := e.permits(job, start); err != nil {
 		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 	}
 	return e.sharesNodes(job, start.Nodes)
@@ -91,6 +95,12 @@ func (e *entry) mayStart(start core.Start) error {
 	if twice, ok := repeated(start.Nodes); ok {
 		return core.Errorf(core.Invalid, "job %s is given node %q twice", job.DisplayID(), twice)
 	}
+	if start.Shares != nil {
+		split, flexible := cluster.SplitOf(job.Spec)
+		if !flexible || len(start.Shares) != len(start.Nodes) || !split.Allows(start.Shares) {
+			return core.Errorf(core.Invalid, "job %s is given shares that are not its request", job.DisplayID())
+		}
+	}
 	return nil
 }
 
@@ -115,12 +125,21 @@ func (e *entry) arrayFull(job *core.Job) bool {
 	return running >= job.Spec.Array.MaxAtOnce
 }
 
-// needOn returns what a job's request for each node takes on one of them.
-func (e *entry) needOn(name string, spec *core.JobSpec, need core.Resources) core.Resources {
-	if layout := spec.On().Layout; layout.ThreadsPerCore > 0 && e.node(name) != nil {
-		return layout.On(e.node(name), need)
+// needs returns what a start takes on each of its nodes.
+func (e *entry) needs(spec *core.JobSpec, start core.Start) (needs []core.Resources) {
+	if count := uint32(len(start.Nodes)); e.level < cluster.SharesLevel {
+		needs = slices.Repeat([]core.Resources{spec.PerNode(count)}, int(count))
+	} else {
+		needs = spec.Needs(count, start.Shares)
 	}
-	return need
+	if layout := spec.On().Layout; layout.ThreadsPerCore > 0 {
+		for i, name := range start.Nodes {
+			if node := e.node(name); node != nil {
+				needs[i] = layout.On(node, needs[i])
+			}
+		}
+	}
+	return needs
 }
 
 func (e *entry) nodeAdmits(name string, need core.Resources, alone bool) error {
@@ -169,7 +188,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	job.Attempt = max(job.Attempt, e.restores*core.AttemptsBetweenRestores) + 1
 	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle}
 	job.StartedAt = e.at
-	job.Placements = e.placements(job.Spec, start.Nodes)
+	job.Placements = e.placements(job.Spec, start)
 	for _, placement := range job.Placements {
 		node := e.editNode(placement.Node)
 		node.Allocated = node.Allocated.Plus(placement.Resources)
@@ -185,14 +204,20 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 }
 
 // placements returns what a job gets on nodes that can hold it.
-func (e *entry) placements(spec *core.JobSpec, nodes []string) []core.Placement {
-	need := spec.PerNode(uint32(len(nodes)))
-	placements := make([]core.Placement, len(nodes))
-	for i, name := range nodes {
-		free := e.node(name).Free()
-		placements[i] = core.Placement{Node: name, Resources: free}
+func (e *entry) placements(spec *core.JobSpec, start core.Start) []core.Placement {
+	count := uint32(len(start.Nodes))
+	placements, uneven := make([]core.Placement, count), spec.TasksPerGres() > 0
+	for i, need := range e.needs(spec, start) {
+		free := e.node(start.Nodes[i]).Free()
+		placements[i] = core.Placement{Node: start.Nodes[i], Resources: free}
 		if !spec.Exclusive {
-			placements[i].Resources = e.needOn(name, spec, need).From(free)
+			placements[i].Resources = need.From(free)
+		}
+		uneven = uneven || start.Shares != nil && start.Shares[i].Tasks != spec.EvenShare(uint32(i), count).Tasks
+	}
+	for i := uint32(0); uneven && i < count; i++ {
+		if placements[i].Tasks = spec.EvenShare(i, count).Tasks; start.Shares != nil {
+			placements[i].Tasks = start.Shares[i].Tasks
 		}
 	}
 	return placements

@@ -74,7 +74,8 @@ func TestApplyPlanSpreadsAJobOverAsManyNodesAsItAllows(t *testing.T) {
 	id := r.submit(spec)[0]
 	want(t, "refused on one node", len(r.plan(core.Start{Job: id, Nodes: []string{"n1"}}).Refused), 1)
 	r.mustStart(id, "n1", "n2")
-	want(t, "CPUs on each", r.View().Job(id).Placements[1].CPUs, 4)
+	want(t, "CPUs on the first", r.View().Job(id).Placements[0].CPUs, 4)
+	want(t, "CPUs on the second", r.View().Job(id).Placements[1].CPUs, 3)
 }
 
 func TestApplyPlanRefusesAndChangesNothing(t *testing.T) {
@@ -201,4 +202,24 @@ func TestApplyPlanShortensLongMessage(t *testing.T) {
 	id := r.submit(job())[0]
 	r.apply(core.ApplyPlan{Plan: core.Plan{Waits: []core.Wait{{Job: id, Message: strings.Repeat("é", 1000) + "x"}}}})
 	want(t, "message", r.View().Job(id).Message, strings.Repeat("é", 512))
+}
+
+func TestApplyPlanValidatesShares(t *testing.T) {
+	r := newReplica(t)
+	r.addNode("n1", 8, 0)
+	r.addNode("n2", 4, 0)
+	id := r.submit(job(func(s *core.JobSpec) { s.Tasks, s.Nodes, s.MaxNodes = 10, 1, 10 }))[0]
+	start := func(tasks ...uint32) core.Start {
+		s := core.Start{Job: id, Nodes: []string{"n1", "n2"}}
+		for _, count := range tasks {
+			s.Shares = append(s.Shares, core.Share{Tasks: count})
+		}
+		return s
+	}
+	invalid := []core.Start{start(), start(10), start(7, 2), start(7, 4), start(10, 0), start(5, 5), start(6, 3, 1), start(1<<32-1, 11)}
+	want(t, "refused", len(r.plan(invalid...).Refused), len(invalid))
+	r.plan(start(7, 3))
+	want(t, "placements", r.View().Job(id).Placements, []core.Placement{
+		{Node: "n1", Resources: core.Resources{CPUs: 7}, Tasks: 7}, {Node: "n2", Resources: core.Resources{CPUs: 3}, Tasks: 3},
+	})
 }

@@ -24,14 +24,14 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 			return err
 		}
 	}
-	need := job.Spec.PerNode(uint32(len(p.Nodes)))
-	for _, name := range p.Nodes {
-		if !e.suffices(name, p.Victims, e.needOn(name, job.Spec, need), job.Spec.Exclusive) || !e.sharesAfter(job, name, p.Victims) {
+	needs := e.needs(job.Spec, p.Start)
+	for i, name := range p.Nodes {
+		if !e.suffices(name, p.Victims, needs[i], job.Spec.Exclusive) || !e.sharesAfter(job, name, p.Victims) {
 			return core.Errorf(core.Conflict, "job %s: node %.80s would have too few resources even after preempting %d jobs",
 				job.DisplayID(), name, len(p.Victims))
 		}
 	}
-	if err := e.permits(job, p.Nodes); err != nil {
+	if err := e.permits(job, p.Start); err != nil {
 		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 	}
 	for _, id := range p.Victims {

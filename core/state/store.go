@@ -80,7 +80,8 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 		return nil, nil
 	}
 	e := newEntry(base, index, at, &s.hasher, s.codec)
-	e.level, e.steps = s.level, &s.steps
+	e.setLevel(s.level)
+	e.steps = &s.steps
 	results := make([]core.Result, 0, len(commands))
 	for i, data := range commands {
 		command, err := wire.DecodeCommand(data)

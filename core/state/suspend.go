@@ -113,3 +113,6 @@ func (e *entry) hasCPUsFor(job *core.Job) bool {
 		return node == nil || node.Free().CPUs < p.CPUs
 	})
 }
+
+// HasSuspendedJobs reports whether any job is suspended.
+func (v *View) HasSuspendedJobs() bool { return v.counts.Of(core.JobSuspended) > 0 }

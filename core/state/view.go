@@ -80,7 +80,7 @@ func (v *View) Members() []core.Member {
 // Try returns what applying a command next would give, and changes nothing.
 func (v *View) Try(command core.Command) core.Result {
 	e := newEntry(v, v.index+1, v.at, &hasher{}, &payloadCodec{})
-	e.level = v.level
+	e.setLevel(v.level)
 	defer e.txn.Abort()
 	if result := e.apply(command); e.broken == nil {
 		return result
@@ -92,7 +92,7 @@ func (v *View) Try(command core.Command) core.Result {
 // be refused, and changes nothing.
 func (v *View) TrySubmit(job core.Submission, at time.Time) (*core.Job, error) {
 	e := newEntry(v, v.index+1, at, &hasher{}, &payloadCodec{})
-	e.level = v.level
+	e.setLevel(v.level)
 	submitted, err := e.submitJobs(core.SubmitJobs{RequestKey: "try", Jobs: []core.Submission{job}})
 	if err != nil {
 		e.txn.Abort()

@@ -337,11 +337,12 @@ func (*AgentMessage_StepAnswer) isAgentMessage_Kind() {}
 type AgentHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                              // all jobs whose end has not been acknowledged
-	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                              // not set: the node has never registered, or its agent is older than this field
-	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"`     // not set: the node cannot change the time limit of a running job
-	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"` // the agent answers StepQuery
-	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                 // not set: neither managed steps nor direct links
+	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                                    // all jobs whose end has not been acknowledged
+	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                                    // not set: the node has never registered, or its agent is older than this field
+	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"`           // not set: the node cannot change the time limit of a running job
+	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"`       // the agent answers StepQuery
+	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                       // not set: neither managed steps nor direct links
+	UnequalShares bool                   `protobuf:"varint,50,opt,name=unequal_shares,json=unequalShares,proto3" json:"unequal_shares,omitempty"` // the agent reads Placement.tasks
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,6 +417,13 @@ func (x *AgentHello) GetSteps() *StepSupport {
 		return x.Steps
 	}
 	return nil
+}
+
+func (x *AgentHello) GetUnequalShares() bool {
+	if x != nil {
+		return x.UnequalShares
+	}
+	return false
 }
 
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
@@ -1914,7 +1922,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vstep_answer\x18\x1e \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswer\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xa9\x02\n" +
+	"\x04kind\"\xd0\x02\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -1924,7 +1932,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"timeLimits\x12!\n" +
 	"\fstep_queries\x18\x1e \x01(\bR\vstepQueries\x12+\n" +
 	"\x05steps\x18\n" +
-	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\"a\n" +
+	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\x12%\n" +
+	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +

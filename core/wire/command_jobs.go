@@ -92,22 +92,47 @@ func toApplyPlan(m *ApplyPlan) (_ core.Command, err error) {
 
 // FromPromise returns the promise's message.
 func FromPromise(p core.Promise) *Promise {
-	return &Promise{Job: uint64(p.Job), At: FromTime(p.At), Nodes: p.Nodes, Partition: p.Partition}
+	return &Promise{
+		Job: uint64(p.Job), At: FromTime(p.At), Nodes: p.Nodes, Partition: p.Partition, Shares: fromShares(p.Shares.Unpack()),
+	}
 }
 
 // ToPromise returns the promise in m.
 func ToPromise(m *Promise) (core.Promise, error) {
 	at, err := ToTime(m.GetAt())
-	return core.Promise{Job: core.JobID(m.GetJob()), At: at, Nodes: m.GetNodes(), Partition: m.GetPartition()}, err
+	return core.Promise{
+		Job: core.JobID(m.GetJob()), At: at, Nodes: m.GetNodes(), Partition: m.GetPartition(),
+		Shares: core.PackShares(toShares(m.GetShares())),
+	}, err
 }
 
 func fromStart(s core.Start) *Start {
-	return &Start{Job: uint64(s.Job), Nodes: s.Nodes, Partition: s.Partition, TimeLimitSeconds: fromTimeLimit(s.TimeLimit)}
+	return &Start{
+		Job: uint64(s.Job), Nodes: s.Nodes, Partition: s.Partition, TimeLimitSeconds: fromTimeLimit(s.TimeLimit),
+		Shares: fromShares(s.Shares),
+	}
 }
 
 func toStart(m *Start) (core.Start, error) {
 	limit, err := toTimeLimit(m.GetTimeLimitSeconds())
-	return core.Start{Job: core.JobID(m.GetJob()), Nodes: m.GetNodes(), Partition: m.GetPartition(), TimeLimit: limit}, err
+	return core.Start{
+		Job: core.JobID(m.GetJob()), Nodes: m.GetNodes(), Partition: m.GetPartition(), TimeLimit: limit,
+		Shares: toShares(m.GetShares()),
+	}, err
+}
+
+func fromShares(shares []core.Share) (messages []*NodeShare) {
+	for _, share := range shares {
+		messages = append(messages, &NodeShare{Tasks: share.Tasks, Gres: share.Gres})
+	}
+	return messages
+}
+
+func toShares(messages []*NodeShare) (shares []core.Share) {
+	for _, m := range messages {
+		shares = append(shares, core.Share{Tasks: m.GetTasks(), Gres: m.GetGres()})
+	}
+	return shares
 }
 
 func fromReportJobs(c core.ReportJobs) (*ReportJobs, error) {

@@ -165,7 +165,7 @@ func fromPlacements(placements []core.Placement) []*Placement {
 	var messages []*Placement
 	for _, p := range placements {
 		messages = append(messages, &Placement{
-			Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage, p.SystemTime),
+			Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage, p.SystemTime), Tasks: p.Tasks,
 		})
 	}
 	return messages
@@ -175,7 +175,7 @@ func toPlacements(messages []*Placement) []core.Placement {
 	var placements []core.Placement
 	for _, m := range messages {
 		placements = append(placements, core.Placement{
-			Node: m.GetNode(), Resources: ToResources(m.GetResources()),
+			Node: m.GetNode(), Resources: ToResources(m.GetResources()), Tasks: m.GetTasks(),
 			Usage: toUsage(m.GetUsage()), SystemTime: toSystemTime(m.GetUsage()),
 		})
 	}

@@ -47,7 +47,9 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobSpec.submit_host":  true,
 	"rowel.v1.RequeueJobs.finished": true, // only running jobs can be requeued
 
-	"rowel.v1.JobSpec.attached": true, // the job outlives its client
+	"rowel.v1.JobSpec.attached":    true, // the job outlives its client
+	"rowel.v1.Terms.tasks_per_gpu": true, // shares are even, and rounded up
+	"rowel.v1.Terms.even_shares":   true,
 
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
 

@@ -2038,6 +2038,7 @@ type Promise struct {
 	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
 	Nodes         string                 `protobuf:"bytes,3,opt,name=nodes,proto3" json:"nodes,omitempty"`         // host list; empty: the reservation is withdrawn
 	Partition     string                 `protobuf:"bytes,4,opt,name=partition,proto3" json:"partition,omitempty"` // chosen among the job's eligible partitions; empty: its current one
+	Shares        []*NodeShare           `protobuf:"bytes,5,rep,name=shares,proto3" json:"shares,omitempty"`       // in the order of the host list; none: even
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2100,6 +2101,13 @@ func (x *Promise) GetPartition() string {
 	return ""
 }
 
+func (x *Promise) GetShares() []*NodeShare {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
+}
+
 // Preempts running jobs for a job that then starts.
 type Preempt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2159,6 +2167,7 @@ type Start struct {
 	Nodes            []string               `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	Partition        string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"`                                          // chosen among the job's eligible partitions; empty: its current one
 	TimeLimitSeconds uint64                 `protobuf:"varint,4,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: the job's own limit
+	Shares           []*NodeShare           `protobuf:"bytes,5,rep,name=shares,proto3" json:"shares,omitempty"`                                                // on each node; none: even
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2221,6 +2230,66 @@ func (x *Start) GetTimeLimitSeconds() uint64 {
 	return 0
 }
 
+func (x *Start) GetShares() []*NodeShare {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
+}
+
+// A job's part on one node.
+type NodeShare struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tasks         uint32                 `protobuf:"varint,1,opt,name=tasks,proto3" json:"tasks,omitempty"`
+	Gres          uint32                 `protobuf:"varint,2,opt,name=gres,proto3" json:"gres,omitempty"` // of the generic resource that the job requests as a total
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeShare) Reset() {
+	*x = NodeShare{}
+	mi := &file_core_wire_log_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeShare) ProtoMessage() {}
+
+func (x *NodeShare) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
+func (*NodeShare) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *NodeShare) GetTasks() uint32 {
+	if x != nil {
+		return x.Tasks
+	}
+	return 0
+}
+
+func (x *NodeShare) GetGres() uint32 {
+	if x != nil {
+		return x.Gres
+	}
+	return 0
+}
+
 type Wait struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -2232,7 +2301,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2313,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2326,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2290,7 +2359,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2371,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2384,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2347,7 +2416,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2428,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2441,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2483,7 +2552,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2495,7 +2564,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2508,7 +2577,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -2534,7 +2603,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2615,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2628,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -2582,7 +2651,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2663,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2676,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2654,7 +2723,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2735,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2748,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -2750,7 +2819,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2762,7 +2831,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2775,7 +2844,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DrainNode) GetName() string {
@@ -2815,7 +2884,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +2896,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +2909,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -2862,7 +2931,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +2943,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +2956,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeMark) GetName() string {
@@ -2927,7 +2996,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3008,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3021,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -2975,7 +3044,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2987,7 +3056,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3069,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3048,7 +3117,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3060,7 +3129,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3073,7 +3142,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3100,7 +3169,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3181,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3194,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3151,7 +3220,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3163,7 +3232,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3245,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3198,7 +3267,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3279,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3223,7 +3292,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3266,7 +3335,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3278,7 +3347,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3291,7 +3360,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3338,7 +3407,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3350,7 +3419,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3363,7 +3432,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3453,7 +3522,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3534,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3547,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -3882,7 +3951,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3894,7 +3963,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +3976,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -3973,7 +4042,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3985,7 +4054,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3998,7 +4067,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4050,7 +4119,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4062,7 +4131,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4075,7 +4144,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4124,7 +4193,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4136,7 +4205,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4149,7 +4218,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4178,7 +4247,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4190,7 +4259,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4203,7 +4272,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4240,7 +4309,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4321,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4334,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -4310,7 +4379,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4322,7 +4391,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4335,7 +4404,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -4385,7 +4454,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4397,7 +4466,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4410,7 +4479,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -4445,7 +4514,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4457,7 +4526,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4470,7 +4539,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -4505,7 +4574,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4517,7 +4586,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4530,7 +4599,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -4705,20 +4774,25 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aexpired\x18\x05 \x03(\x04R\aexpired\x12-\n" +
 	"\bpreempts\x18\x06 \x03(\v2\x11.rowel.v1.PreemptR\bpreempts\x12-\n" +
 	"\bpromises\x18\a \x03(\v2\x11.rowel.v1.PromiseR\bpromises\x12+\n" +
-	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"{\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"\xa8\x01\n" +
 	"\aPromise\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
 	"\x05nodes\x18\x03 \x01(\tR\x05nodes\x12\x1c\n" +
-	"\tpartition\x18\x04 \x01(\tR\tpartition\"J\n" +
+	"\tpartition\x18\x04 \x01(\tR\tpartition\x12+\n" +
+	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\"J\n" +
 	"\aPreempt\x12%\n" +
 	"\x05start\x18\x01 \x01(\v2\x0f.rowel.v1.StartR\x05start\x12\x18\n" +
-	"\avictims\x18\x02 \x03(\x04R\avictims\"{\n" +
+	"\avictims\x18\x02 \x03(\x04R\avictims\"\xa8\x01\n" +
 	"\x05Start\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\tR\tpartition\x12,\n" +
-	"\x12time_limit_seconds\x18\x04 \x01(\x04R\x10timeLimitSeconds\"J\n" +
+	"\x12time_limit_seconds\x18\x04 \x01(\x04R\x10timeLimitSeconds\x12+\n" +
+	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\"5\n" +
+	"\tNodeShare\x12\x14\n" +
+	"\x05tasks\x18\x01 \x01(\rR\x05tasks\x12\x12\n" +
+	"\x04gres\x18\x02 \x01(\rR\x04gres\"J\n" +
 	"\x04Wait\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
@@ -4914,7 +4988,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -4940,76 +5014,77 @@ var (
 		(*Promise)(nil),               // 21: rowel.v1.Promise
 		(*Preempt)(nil),               // 22: rowel.v1.Preempt
 		(*Start)(nil),                 // 23: rowel.v1.Start
-		(*Wait)(nil),                  // 24: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 25: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 26: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 27: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 28: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 29: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 30: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 31: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 32: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 33: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 34: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 35: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 36: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 37: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 38: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 39: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 40: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 41: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 42: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 43: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 44: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 45: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 46: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 47: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 48: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 49: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 50: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 51: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 52: rowel.v1.SnapshotEnd
-		nil,                           // 53: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 54: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 55: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 56: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 57: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 58: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 59: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 60: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 61: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 62: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 63: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 64: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 65: rowel.v1.ClearPluginState
-		(*AuditEvent)(nil),            // 66: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 67: rowel.v1.Token
-		(*Certificate)(nil),           // 68: rowel.v1.Certificate
-		(*Revocation)(nil),            // 69: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 70: rowel.v1.JobSpec
-		(*Payload)(nil),               // 71: rowel.v1.Payload
-		(*StateChange)(nil),           // 72: rowel.v1.StateChange
-		(*JobRef)(nil),                // 73: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 74: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 75: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 76: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 77: google.protobuf.Timestamp
-		JobState(0),                   // 78: rowel.v1.JobState
-		(*Usage)(nil),                 // 79: rowel.v1.Usage
-		(*StepRecord)(nil),            // 80: rowel.v1.StepRecord
-		(*Resources)(nil),             // 81: rowel.v1.Resources
-		(*Member)(nil),                // 82: rowel.v1.Member
-		(*Node)(nil),                  // 83: rowel.v1.Node
-		(*Job)(nil),                   // 84: rowel.v1.Job
-		(*Plugin)(nil),                // 85: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 86: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 87: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 88: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 89: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 90: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 91: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 92: rowel.v1.StoredStateEntry
-		(*StepBatch)(nil),             // 93: rowel.v1.StepBatch
+		(*NodeShare)(nil),             // 24: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 25: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 26: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 27: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 28: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 29: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 30: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 32: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 33: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 34: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 35: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 36: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 37: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 38: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 39: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 40: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 41: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 42: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 43: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 44: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 45: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 46: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 47: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 48: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 49: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 50: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 51: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
+		nil,                           // 54: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 55: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 56: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 57: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 58: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 59: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 60: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 61: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 62: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 63: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 64: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 65: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 66: rowel.v1.ClearPluginState
+		(*AuditEvent)(nil),            // 67: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 68: rowel.v1.Token
+		(*Certificate)(nil),           // 69: rowel.v1.Certificate
+		(*Revocation)(nil),            // 70: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 71: rowel.v1.JobSpec
+		(*Payload)(nil),               // 72: rowel.v1.Payload
+		(*StateChange)(nil),           // 73: rowel.v1.StateChange
+		(*JobRef)(nil),                // 74: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 75: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 76: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 77: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 78: google.protobuf.Timestamp
+		JobState(0),                   // 79: rowel.v1.JobState
+		(*Usage)(nil),                 // 80: rowel.v1.Usage
+		(*StepRecord)(nil),            // 81: rowel.v1.StepRecord
+		(*Resources)(nil),             // 82: rowel.v1.Resources
+		(*Member)(nil),                // 83: rowel.v1.Member
+		(*Node)(nil),                  // 84: rowel.v1.Node
+		(*Job)(nil),                   // 85: rowel.v1.Job
+		(*Plugin)(nil),                // 86: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 87: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 88: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 89: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 90: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 91: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 92: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 93: rowel.v1.StoredStateEntry
+		(*StepBatch)(nil),             // 94: rowel.v1.StepBatch
 	}
 )
 
@@ -5017,121 +5092,123 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	12,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
 	20,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	25,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	30,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	31,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	32,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	37,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	38,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	26,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	31,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	32,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	33,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	38,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	39,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	13,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	14,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	15,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	18,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	54,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	55,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	56,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	57,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	58,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	59,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	60,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	61,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	62,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	63,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	64,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	65,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	39,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	40,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	55,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	56,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	57,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	58,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	59,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	60,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	61,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	62,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	63,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	64,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	65,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	66,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	40,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	41,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	16,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	17,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	34,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	36,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	35,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	37,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	9,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	28,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	27,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	29,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	28,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	5,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	66,  // 41: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	67,  // 42: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	68,  // 43: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	68,  // 44: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	68,  // 45: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	69,  // 46: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	66,  // 47: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	70,  // 48: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	71,  // 49: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	67,  // 41: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	68,  // 42: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	69,  // 43: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	69,  // 44: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	69,  // 45: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	70,  // 46: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	67,  // 47: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	71,  // 48: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	72,  // 49: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	10,  // 50: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	72,  // 51: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	73,  // 52: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	74,  // 53: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	75,  // 54: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 55: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 56: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 57: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 58: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	72,  // 59: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	75,  // 60: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 61: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	73,  // 51: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	74,  // 52: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	75,  // 53: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	76,  // 54: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 55: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 56: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 57: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 58: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	73,  // 59: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	76,  // 60: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	77,  // 61: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
 	19,  // 62: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
 	23,  // 63: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	24,  // 64: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	25,  // 64: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
 	22,  // 65: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
 	21,  // 66: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	72,  // 67: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	77,  // 68: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	23,  // 69: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	26,  // 70: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	78,  // 71: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	77,  // 72: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	79,  // 73: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	80,  // 74: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	29,  // 75: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	79,  // 76: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	53,  // 77: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	81,  // 78: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	33,  // 79: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	77,  // 80: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	35,  // 81: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	77,  // 82: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	82,  // 83: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	43,  // 84: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	82,  // 85: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	44,  // 86: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	48,  // 87: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	83,  // 88: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	84,  // 89: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	84,  // 90: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	49,  // 91: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	51,  // 92: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	85,  // 93: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	86,  // 94: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	87,  // 95: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	88,  // 96: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	89,  // 97: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	67,  // 98: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	66,  // 99: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	21,  // 100: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	90,  // 101: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	91,  // 102: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	92,  // 103: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	47,  // 104: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	45,  // 105: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	69,  // 106: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	46,  // 107: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	52,  // 108: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	68,  // 109: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	93,  // 110: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	71,  // 111: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	50,  // 112: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	113, // [113:113] is the sub-list for method output_type
-	113, // [113:113] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	73,  // 67: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	78,  // 68: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	24,  // 69: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	23,  // 70: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	24,  // 71: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	27,  // 72: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	79,  // 73: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	78,  // 74: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	80,  // 75: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	81,  // 76: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	30,  // 77: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	80,  // 78: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	54,  // 79: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	82,  // 80: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	34,  // 81: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	78,  // 82: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	36,  // 83: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	78,  // 84: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	83,  // 85: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	44,  // 86: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	83,  // 87: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	45,  // 88: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	49,  // 89: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	84,  // 90: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	85,  // 91: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	85,  // 92: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	50,  // 93: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	52,  // 94: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	86,  // 95: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	87,  // 96: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	88,  // 97: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	89,  // 98: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	90,  // 99: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	68,  // 100: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	67,  // 101: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	21,  // 102: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	91,  // 103: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	92,  // 104: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	93,  // 105: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	48,  // 106: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	46,  // 107: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	70,  // 108: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	47,  // 109: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	53,  // 110: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	69,  // 111: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	94,  // 112: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	72,  // 113: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	51,  // 114: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	115, // [115:115] is the sub-list for method output_type
+	115, // [115:115] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5189,7 +5266,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_RemoveNodes)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[12].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[42].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[43].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -5222,7 +5299,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -85,6 +85,9 @@ func fill(r *rand.Rand, v reflect.Value) {
 	case core.Gres:
 		v.SetString([]string{"", "gpu:2", "gpu:a100:1,nic:3"}[r.IntN(3)])
 		return
+	case core.PackedShares:
+		v.SetString(string(core.PackShares([]core.Share{{Tasks: r.Uint32(), Gres: r.Uint32()}, {Tasks: 1}}[:r.IntN(3)])))
+		return
 	case json.RawMessage:
 		v.SetBytes([]byte(`{"n":` + strconv.Itoa(r.Int()) + `}`))
 		return

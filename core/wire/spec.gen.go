@@ -120,6 +120,8 @@ func fromTerms(v *core.Terms) *Terms {
 		Hints:          v.Hints,
 		Layout:         fromLayout(v.Layout),
 		ExclusiveUser:  v.ExclusiveUser,
+		TasksPerGpu:    v.TasksPerGPU,
+		EvenShares:     v.EvenShares,
 	}
 }
 
@@ -159,6 +161,8 @@ func toTerms(m *Terms) (_ *core.Terms, err error) {
 		Hints:         m.Hints,
 		Layout:        toLayout(m.Layout),
 		ExclusiveUser: m.ExclusiveUser,
+		TasksPerGPU:   m.TasksPerGpu,
+		EvenShares:    m.EvenShares,
 	}
 	if v.Begin, err = ToTime(m.Begin); err != nil {
 		return nil, err

@@ -600,6 +600,8 @@ type Terms struct {
 	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                       // KEY=VALUE, for plugins
 	Layout         *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                     // not set: any CPUs
 	ExclusiveUser  bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"` // shares its nodes only with jobs of the same user
+	TasksPerGpu    uint32                 `protobuf:"varint,37,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`     // the tasks are placed with the GPUs of gres_per_job
+	EvenShares     bool                   `protobuf:"varint,38,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"`          // the job is never split unevenly over its nodes
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -882,6 +884,20 @@ func (x *Terms) GetLayout() *CPULayout {
 func (x *Terms) GetExclusiveUser() bool {
 	if x != nil {
 		return x.ExclusiveUser
+	}
+	return false
+}
+
+func (x *Terms) GetTasksPerGpu() uint32 {
+	if x != nil {
+		return x.TasksPerGpu
+	}
+	return 0
+}
+
+func (x *Terms) GetEvenShares() bool {
+	if x != nil {
+		return x.EvenShares
 	}
 	return false
 }
@@ -1192,7 +1208,8 @@ type Placement struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Resources     *Resources             `protobuf:"bytes,2,opt,name=resources,proto3" json:"resources,omitempty"`
-	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"` // usage of the tasks on this node, if the script runs on another
+	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`  // usage of the tasks on this node, if the script runs on another
+	Tasks         uint32                 `protobuf:"varint,4,opt,name=tasks,proto3" json:"tasks,omitempty"` // 0: the job's tasks are spread evenly
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1246,6 +1263,13 @@ func (x *Placement) GetUsage() *Usage {
 		return x.Usage
 	}
 	return nil
+}
+
+func (x *Placement) GetTasks() uint32 {
+	if x != nil {
+		return x.Tasks
+	}
+	return 0
 }
 
 type Job struct {
@@ -2555,7 +2579,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
-	"\battached\x18\x1d \x01(\bR\battached\"\x90\t\n" +
+	"\battached\x18\x1d \x01(\bR\battached\"\xd5\t\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2603,7 +2627,10 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\ano_kill\x18! \x01(\bR\x06noKill\x12\x14\n" +
 	"\x05hints\x18\" \x03(\tR\x05hints\x12+\n" +
 	"\x06layout\x18# \x01(\v2\x13.rowel.v1.CPULayoutR\x06layout\x12%\n" +
-	"\x0eexclusive_user\x18$ \x01(\bR\rexclusiveUser\"\xc4\x01\n" +
+	"\x0eexclusive_user\x18$ \x01(\bR\rexclusiveUser\x12\"\n" +
+	"\rtasks_per_gpu\x18% \x01(\rR\vtasksPerGpu\x12\x1f\n" +
+	"\veven_shares\x18& \x01(\bR\n" +
+	"evenShares\"\xc4\x01\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
@@ -2627,11 +2654,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\aPayload\x12\x16\n" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
-	"\venvironment\x18\x03 \x03(\tR\venvironment\"y\n" +
+	"\venvironment\x18\x03 \x03(\tR\venvironment\"\x8f\x01\n" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
-	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"\xb8\b\n" +
+	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xb8\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +

@@ -102,6 +102,7 @@ func (c *conversation) hello() *wire.AgentHello {
 	attempts := c.node.tracker.attempts(c.node.name)
 	hello := &wire.AgentHello{
 		Node: wire.FromRegisterNode(*c.registered), Cluster: c.node.binding(attempts), TimeLimits: &wire.TimeLimitSupport{},
+		UnequalShares: true,
 	}
 	for this := range attempts {
 		hello.Running = append(hello.Running, &wire.RunningJob{Job: uint64(this.job), Attempt: this.number})

@@ -168,7 +168,7 @@ func (n *node) endTurn() {
 }
 
 func (n *node) hello() *wire.AgentMessage {
-	hello := &wire.AgentHello{Node: &wire.RegisterNode{
+	hello := &wire.AgentHello{UnequalShares: true, Node: &wire.RegisterNode{
 		Name: n.name, Agent: n.name, BootId: n.name, Capacity: &wire.Resources{Cpus: nodeCPUs, MemoryMib: nodeMemoryMiB},
 	}}
 	n.mu.Lock()

@@ -94,5 +94,17 @@ func (r *Request) countGPUs(spec *core.JobSpec, terms *core.Terms) error {
 	case r.tasksPerGPU > 0:
 		terms.GresPerJob = core.Gres(fmt.Sprintf("gpu:%d", over(spec.Tasks, r.tasksPerGPU)))
 	}
+	gpus := terms.GresPerJob.Count("gpu")
+	switch {
+	case gpus > 0 && gpus < spec.Nodes:
+		return fmt.Errorf("%d GPUs are too few for %d nodes: request at least one GPU per node", gpus, spec.Nodes)
+	case r.gpusPerTask != "" && r.gpus != "" && r.gpus.Count("gpu") < r.gpusPerTask.Count("gpu")*spec.Tasks:
+		return fmt.Errorf("conflicting GPU counts: %d tasks with %d GPUs per task exceed the job's %d GPUs",
+			spec.Tasks, r.gpusPerTask.Count("gpu"), r.gpus.Count("gpu"))
+	case gpus > 0 && r.tasksPerGPU > 0:
+		if terms.TasksPerGPU = r.tasksPerGPU; spec.MaxNodes > gpus {
+			spec.MaxNodes = gpus
+		}
+	}
 	return nil
 }

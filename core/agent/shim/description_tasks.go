@@ -22,6 +22,8 @@ func (d Description) describeTasks(v *variables) {
 	for i := range perNode {
 		if impliedTasks {
 			perNode[i] = d.taskSlots(i)
+		} else if placed := d.Job.Placements[i].Tasks; placed > 0 {
+			perNode[i] = placed
 		} else if perNode[i] = tasks / uint32(len(perNode)); uint32(i) < tasks%uint32(len(perNode)) {
 			perNode[i]++
 		}

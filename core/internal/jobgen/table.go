@@ -27,7 +27,7 @@ var (
 	// abiByHand are the fields that core/plugin converts without generated code, or hides from admission rules.
 	abiByHand = []string{
 		"spec.User", "spec.UID", "spec.GID", "spec.Array", "spec.Terms", "spec.Origin",
-		"terms.Dependencies", "terms.AnyOf", "terms.Layout", "terms.Signal",
+		"terms.Dependencies", "terms.AnyOf", "terms.Layout", "terms.Signal", "terms.TasksPerGPU", "terms.EvenShares",
 	}
 
 	// computed are the fields of abi.Submission that core/plugin fills without generated code.

@@ -132,7 +132,7 @@ func (b *bounds) excess(job *abi.Submission) string {
 		what         string
 	}{
 		{b.max.nodes, uint64(job.Nodes), "nodes"},
-		{b.max.cpus, times(cpus, uint64(job.Nodes)), "CPUs"},
+		{b.max.cpus, times(uint64(max(job.Tasks, job.Nodes)), uint64(job.CPUsPerTask)), "CPUs"},
 		{b.max.memory, memory, "MiB of memory per node"},
 		{b.max.seconds, job.TimeSeconds, "seconds of run time"},
 		{b.max.elements, uint64(job.ArrayElements), "array elements"},
@@ -147,7 +147,7 @@ func (b *bounds) excess(job *abi.Submission) string {
 	return within(job.Partition) + " " + strings.Join(said, "; ")
 }
 
-// cpusPerNode is what the core books on each node: that of the fullest one.
+// cpusPerNode returns the CPUs on the fullest node.
 func cpusPerNode(job *abi.Submission) uint64 {
 	tasks, nodes := uint64(job.Tasks), max(uint64(job.Nodes), 1)
 	return (tasks + nodes - 1) / nodes * uint64(job.CPUsPerTask)

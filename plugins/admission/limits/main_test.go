@@ -35,7 +35,7 @@ func TestLimitsRefusesWhatIsAboveTheMost(t *testing.T) {
 		{func(j *abi.Submission) { j.Nodes, j.Tasks = 4, 4 }, ""},
 		{func(j *abi.Submission) { j.Nodes, j.Tasks = 5, 5 }, "in partition main the job requests 5 nodes, the limit is 4"},
 		{func(j *abi.Submission) { j.Tasks, j.CPUsPerTask = 2, 9 }, "in partition main the job requests 18 CPUs, the limit is 16"},
-		{func(j *abi.Submission) { j.Nodes, j.Tasks, j.CPUsPerTask = 2, 3, 5 }, "in partition main the job requests 20 CPUs, the limit is 16"},
+		{func(j *abi.Submission) { j.Nodes, j.Tasks, j.CPUsPerTask = 2, 3, 6 }, "in partition main the job requests 18 CPUs, the limit is 16"},
 		{func(j *abi.Submission) { j.MemoryMiB = 1001 }, "in partition main the job requests 1001 MiB of memory per node, the limit is 1000"},
 		{
 			func(j *abi.Submission) { j.MemoryMiB, j.MemPerCPU, j.CPUsPerTask = 0, 300, 4 },

@@ -34,7 +34,11 @@ func runInNewJob(c *cli.Context, r *batch.Request, argv []string, sender batch.S
 		}
 	}
 	return withAllocation(c, r, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
-		s.Environment, s.Options.Request.Asked.Tasks = append(submission.Payload.Environment, variables...), job.Spec.Tasks
+		tasks := job.Spec.Tasks
+		if s.Options.Request.Asked.Tasks == 0 { // each node of a range brings its own tasks
+			tasks = max(tasks, uint32(len(job.Placements)))
+		}
+		s.Environment, s.Options.Request.Asked.Tasks = append(submission.Payload.Environment, variables...), tasks
 		return allocationOf(job).runStep(ctx, c, r, s, argv)
 	})
 }

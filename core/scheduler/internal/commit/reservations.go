@@ -19,7 +19,9 @@ func (r *Reservations) Load(view *state.View, now time.Time) (starts []core.Expe
 	r.sent = nil
 	for stored := range view.Promises() {
 		if nodes, err := core.ExpandHosts(stored.Nodes); err == nil {
-			starts = append(starts, core.ExpectedStart{Job: stored.Job, At: stored.At, Nodes: nodes, Partition: stored.Partition})
+			starts = append(starts, core.ExpectedStart{
+				Job: stored.Job, At: stored.At, Nodes: nodes, Partition: stored.Partition, Shares: stored.Shares.Unpack(),
+			})
 		}
 	}
 	priorities := view.Priorities(now)
@@ -46,7 +48,10 @@ func (r *Reservations) Changes(view *state.View, starts []core.ExpectedStart) (c
 			continue
 		}
 		current[start.Job] = true
-		reservation := core.Promise{Job: start.Job, At: start.At, Nodes: core.FoldHosts(start.Nodes), Partition: start.Partition}
+		reservation := core.Promise{
+			Job: start.Job, At: start.At, Nodes: core.FoldHosts(start.Nodes), Partition: start.Partition,
+			Shares: core.PackShares(start.Shares),
+		}
 		if stored[start.Job] != reservation {
 			changes = append(changes, reservation)
 		}

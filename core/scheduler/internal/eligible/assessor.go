@@ -27,7 +27,7 @@ type Assessor struct {
 // begin starts a cycle. If the nodes were rebuilt, the caller must reset the caches.
 func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
-		!scope.Now.Before(a.Now)
+		!scope.Now.Before(a.Now) && a.RoundUp == scope.RoundUp && a.Splits == scope.Splits
 	a.Scope, a.Timed, a.available = scope, false, map[availableKey]int64{}
 	a.Limits.update(scope.Source)
 	a.Match.NextCycle()
@@ -37,7 +37,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 
 func (a *Assessor) resetCaches() {
 	a.Match.Reset(&a.Nodes, a.Limits.Rules)
-	a.Limits.classes = cluster.Classes{Unbounded: true}
+	a.Limits.classes = cluster.Classes{Unbounded: true, RoundUp: a.RoundUp}
 }
 
 // assessVariant assesses one variant of a submitted request. A Count of 0 comes with a reason or a reached limit.
@@ -46,7 +46,7 @@ func (a *Assessor) assessVariant(submitted, variant *core.JobSpec) (Request, clu
 	if refused(reason) {
 		return Request{}, reason
 	}
-	shape := a.shape(variant, region)
+	shape := a.withSplit(variant, a.shape(variant, region))
 	if !shape.Possible() {
 		return Request{}, a.Match.WhyImpossible(shape)
 	}
@@ -143,6 +143,9 @@ func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
 		r.spareCPUs = r.Need.CPUs - shape.Need.CPUs
 	}
 	r.Takes = a.Limits.takesOf(&r)
-	r.Count, r.reached = a.Limits.room(r.Takes)
+	if r.Count, r.reached = a.Limits.room(r.Takes); r.Split != nil {
+		a.limitSplit(&r)
+		r.Split = a.Match.Intern(r.Split)
+	}
 	return r
 }

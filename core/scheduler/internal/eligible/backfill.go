@@ -71,8 +71,9 @@ func (a *Assessor) covers(c *Candidate, reserved *core.ExpectedStart) bool {
 		row, known := a.Nodes.Rows[name]
 		return !known || !a.Match.Sets.Nodes(c.Set).Has(int(row))
 	}
-	return c.OtherPartition() == reserved.Partition && int(c.Nodes) == len(reserved.Nodes) &&
-		!slices.ContainsFunc(reserved.Nodes, outside)
+	accepts := reserved.Shares == nil && int(c.Nodes) == len(reserved.Nodes) ||
+		c.Split != nil && c.Split.Allows(reserved.Shares)
+	return c.OtherPartition() == reserved.Partition && accepts && !slices.ContainsFunc(reserved.Nodes, outside)
 }
 
 // onReservedNodes returns a request for exactly the reserved nodes, if the job can still run on them.
@@ -90,7 +91,13 @@ func (a *Assessor) onReservedNodes(
 	if refused(reason) {
 		return r, false
 	}
-	if shape, possible := a.Match.OnNodes(variants[at], region, reserved.Nodes); possible {
+	shape, possible := a.Match.OnNodes(variants[at], region, reserved.Nodes)
+	if reserved.Shares != nil {
+		if wide := a.withSplit(variants[at], a.shape(variants[at], region)); wide.Split != nil {
+			shape, possible = a.Match.SplitOn(wide, reserved.Nodes)
+		}
+	}
+	if possible {
 		r, _ = a.applyLimits(submitted, variants[at], shape)
 	}
 	return r, r.Count > 0

@@ -32,6 +32,14 @@ func (r *Request) Allocation() core.Resources {
 	return need
 }
 
+// least returns the smallest amounts that the job may take on a node.
+func (r *Request) least() core.Resources {
+	if r.Split != nil {
+		return r.Split.Least
+	}
+	return r.Need
+}
+
 // Candidate is an eligible job. It repeats some of the job's fields, because job records are far apart in memory.
 type Candidate struct {
 	Request

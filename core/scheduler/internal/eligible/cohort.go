@@ -125,11 +125,12 @@ func (q *Queue) reassess(c *cohort) {
 			next.Association = q.associations.of(next.Spec, q.Priorities)
 		}
 		e := &c.entry
-		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.TimeLimit != old.TimeLimit {
+		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.Split != old.Split ||
+			next.TimeLimit != old.TimeLimit {
 			e.Footprint, e.Bucket = q.Groups.of(&next, q.Limits.Level(next.Spec))
 		}
 		e.Tier, e.Set, e.Association = next.Tier, next.Set, next.Association
-		e.Memory, e.TimeLimit = MiB(next.Need.MemoryMiB), next.TimeLimit
+		e.Memory, e.TimeLimit = MiB(next.least().MemoryMiB), next.TimeLimit
 	}
 	c.request, c.refusal, c.volatile, c.generation = next, refusal, q.volatile, q.generation
 }

@@ -60,13 +60,18 @@ func jobsAhead(scope Scope, job *core.Job) (ahead uint32) {
 
 // forecast returns the first nodes to have room for a request. It has no time if they wait for a job without a limit.
 func (a *Assessor) forecast(id core.JobID, r *Request) core.ExpectedStart {
+	if r.Split != nil && (r.Uneven || a.availableAt(&Request{Shape: a.shape(r.Spec, r.Region), Whole: r.Whole}) > 0) {
+		return a.forecastSplit(id, r)
+	}
 	type room struct {
 		at   int64
 		node string
 	}
 	var rooms []room
 	for row := range a.Match.Sets.Nodes(r.Set).All() {
-		rooms = append(rooms, room{a.Nodes.AvailableAt(row, r.Need, r.Whole), a.Nodes.List[row].Name})
+		if node := a.Nodes.List[row]; r.Split == nil || r.Need.FitsIn(node.Capacity) {
+			rooms = append(rooms, room{a.Nodes.AvailableAt(row, r.Need, r.Whole), node.Name})
+		}
 	}
 	slices.SortStableFunc(rooms, func(x, y room) int { return cmp.Compare(x.at, y.at) })
 	start := core.ExpectedStart{Job: id}
@@ -74,6 +79,17 @@ func (a *Assessor) forecast(id core.JobID, r *Request) core.ExpectedStart {
 		start.At = time.UnixMilli(max(at, a.Now.UnixMilli())).UTC()
 		for _, room := range rooms[:r.Nodes] {
 			start.Nodes = append(start.Nodes, room.node)
+		}
+	}
+	return start
+}
+
+func (a *Assessor) forecastSplit(id core.JobID, r *Request) core.ExpectedStart {
+	start := core.ExpectedStart{Job: id}
+	if at, rows := a.Match.SplitForecast(r.Shape); at != inventory.Never {
+		start.At = time.UnixMilli(max(at, a.Now.UnixMilli())).UTC()
+		for _, row := range rows {
+			start.Nodes = append(start.Nodes, a.Nodes.List[row].Name)
 		}
 	}
 	return start

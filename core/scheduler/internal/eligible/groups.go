@@ -14,6 +14,10 @@ type Footprint struct {
 	Gres             core.Gres
 	Whole            bool
 	Level            cluster.Level
+
+	// A request with a split has its fewest nodes and its smallest share above, and here its totals.
+	AllCPUs uint64
+	AllGres core.Gres
 }
 
 // Groups numbers similar requests. A bucket is one footprint, with memory and time limit within a factor of two.
@@ -32,12 +36,17 @@ func (g *Groups) reset() {
 }
 
 func (g *Groups) of(r *Request, level cluster.Level) (footprint, bucket uint32) {
-	f := Footprint{r.Set, r.Nodes, r.Need.CPUs, r.Need.Gres, r.Whole, level}
+	need := r.least()
+	f := Footprint{Set: r.Set, Nodes: r.Nodes, CPUs: need.CPUs, Gres: need.Gres, Whole: r.Whole, Level: level}
+	if r.Split != nil {
+		all := cluster.Asked(r.Spec, r.Split.MinNodes)
+		f.Nodes, f.AllCPUs, f.AllGres = r.Split.MinNodes, all.CPUs, all.Gres
+	}
 	footprint, isNew := buffer.Number(g.footprints, f)
 	if isNew {
 		g.Footprints = append(g.Footprints, f)
 	}
-	key := [3]uint32{footprint, uint32(bits.Len64(r.Need.MemoryMiB)), uint32(bits.Len32(r.TimeLimit))}
+	key := [3]uint32{footprint, uint32(bits.Len64(need.MemoryMiB)), uint32(bits.Len32(r.TimeLimit))}
 	bucket, _ = buffer.Number(g.buckets, key)
 	return footprint, bucket
 }

@@ -34,7 +34,7 @@ func (l *Limits) takesOf(c *Request) []cluster.Take {
 	if !class.Limited(c.Spec) {
 		return nil
 	}
-	demand := cluster.Asked(c.Spec, c.Nodes)
+	demand := class.Asked(c.Spec, c.Nodes)
 	if c.Spec.On().Layout.ThreadsPerCore > 0 {
 		demand.CPUs = uint64(c.Nodes) * uint64(c.Allocation().CPUs)
 	}

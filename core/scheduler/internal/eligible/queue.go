@@ -32,11 +32,14 @@ type Queue struct {
 	Waits      []core.Wait  // the pending reasons that have changed; later stages add theirs
 	Expired    []core.JobID // the jobs that can no longer meet their deadline
 	Next       time.Time    // when the next cycle is due at the latest; zero: never
+	Carried    []Claim      // the backfill reservations of jobs that now lack licenses
 	Updates    uint64       // counts calls of Update
 
 	records      records
 	cohorts      cohorts
 	associations associations
+	claims       claims
+	licenses     []licenseClaim
 	generation   uint64 // counts resets of the caches
 	baseSize     int    // of the caches, after the first pass since their reset
 }
@@ -60,6 +63,8 @@ func (q *Queue) Update(scope Scope) {
 		q.allocate()
 	}
 	q.collect()
+	q.claimLicenses()
+	q.claims = newClaims(q.Carried, scope.Claims)
 	if q.baseSize == 0 {
 		q.baseSize = q.cacheSize()
 	}
@@ -80,6 +85,7 @@ func (q *Queue) allocate() {
 
 func (q *Queue) collect() {
 	q.Entries, q.Waits, q.Expired, q.Next = q.Entries[:0], q.Waits[:0], q.Expired[:0], time.Time{}
+	q.licenses = q.licenses[:0]
 	arrays := arrayCounts{source: q.Source}
 	q.records.beginPass()
 	for job := range q.Source.Pending() {
@@ -105,6 +111,9 @@ func (q *Queue) collect() {
 			e.Record = uint32(len(q.records.list) - 1)
 			e.Priority = q.Priorities.At(r.weight, q.associations.all[c.association].priority)
 			q.Entries = append(q.Entries, e)
+		} else if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense {
+			priority := q.Priorities.At(r.weight, q.associations.all[c.association].priority)
+			q.noteWaiting(LicenseWait{Rank{c.request.Tier, priority, r.id}, c.request.Spec}, c.request.Takes, false)
 		}
 	}
 	q.records.endPass()
@@ -164,5 +173,7 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 		q.Backfill.honour(&q.Assessor, c, q.variantsOf(r.cohort.submitted))
 		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}
-	c.Count = min(c.Count, r.starts)
+	if c.Count = min(c.Count, r.starts); len(q.claims.list) > 0 {
+		q.avoidClaims(c)
+	}
 }

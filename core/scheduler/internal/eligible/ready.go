@@ -17,19 +17,22 @@ type readiness struct {
 
 func checkReady(job *core.Job, now time.Time, arrays *arrayCounts) (r readiness) {
 	stored := cluster.Verdict{Reason: job.Reason, Message: job.Message}
-	from, known := job.Earliest()
-	switch {
-	case job.Held != core.NotHeld, !known:
-		return readiness{reason: stored} // the state sets these reasons
-	case from.After(now):
-		reason, message := core.TooEarly(from)
-		return readiness{reason: cluster.Verdict{Reason: reason, Message: message}, until: from}
-	}
 	if latest, limited := job.Latest(); limited {
 		if now.After(latest) {
 			return readiness{reason: stored, until: now, expired: true}
 		}
 		r.until = latest.Add(time.Millisecond)
+	}
+	from, known := job.Earliest()
+	switch {
+	case job.Held != core.NotHeld, !known:
+		r.reason = stored // the state sets these reasons
+		return r
+	case from.After(now):
+		if r.reason.Reason, r.reason.Message = core.TooEarly(from); r.until.IsZero() || from.Before(r.until) {
+			r.until = from
+		}
+		return r
 	}
 	if job.Startable() > 0 && !arrays.atLimit(job) {
 		r.starts = job.Startable()

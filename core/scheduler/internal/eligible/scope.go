@@ -22,10 +22,14 @@ type Source interface {
 
 // Scope is the subject of one policy's cycle.
 type Scope struct {
-	Source     Source
-	Now        time.Time
-	Partitions []string        // those that the policy schedules; nil: all
-	Hidden     map[string]bool // nodes to treat as down
+	Source       Source
+	Now          time.Time
+	Partitions   []string        // those that the policy schedules; nil: all
+	Hidden       map[string]bool // nodes to treat as down
+	Claims       []Claim         // of the other policies
+	LicenseWaits []LicenseWait   // likewise
+	RoundUp      bool            // see cluster.Classes
+	Splits       bool            // jobs may take unequal shares of their nodes
 }
 
 func (s *Scope) hasPartition(name string) bool {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 )
 
 // A job may leave choices open: one of several partitions, preferred features, or a shorter time limit. A policy sees one
@@ -102,20 +104,30 @@ type availableKey struct {
 	need          core.Resources
 	region, nodes uint32
 	whole         bool
+	split         *match.Split
 }
 
-// availableAt returns when enough nodes have room for a request, as inventory.Table.AvailableAt does for one.
+// availableAt returns when enough nodes have room for a request, as inventory.Table.AvailableAt does for one. It
+// considers unequal shares only for a start now.
 func (a *Assessor) availableAt(r *Request) int64 {
-	key := availableKey{r.Need, r.Region, r.Nodes, r.Whole}
+	key := availableKey{r.Need, r.Region, r.Nodes, r.Whole, r.Split}
 	at, known := a.available[key]
-	if !known {
-		var times []int64
-		for row := range a.Match.Sets.Nodes(r.Set).All() {
+	if known {
+		return at
+	}
+	var times []int64
+	for row := range a.Match.Sets.Nodes(r.Set).All() {
+		if r.Split == nil || r.Need.FitsIn(a.Nodes.List[row].Capacity) {
 			times = append(times, a.Nodes.AvailableAt(row, r.Need, r.Whole))
 		}
+	}
+	if at = inventory.Never; len(times) >= int(r.Nodes) {
 		slices.Sort(times)
 		at = times[r.Nodes-1]
-		a.available[key] = at
 	}
+	if at > 0 && r.Split != nil && a.Match.SplitFitsAt(r.Shape, 0) {
+		at = 0
+	}
+	a.available[key] = at
 	return at
 }

@@ -51,7 +51,9 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 	b.addRunning(q)
 	b.levels.write(&p.Levels, q.Limits.Rules)
 	b.addReservations(w)
-	b.Optional.add(p, &b.strings, w)
+	if b.Optional.add(p, &b.strings, w); b.Optional.Has(abi.InputShares) {
+		b.addSplits(w)
+	}
 }
 
 // addNodes rewrites the rows whose records have changed, and all rows if the table was rebuilt.
@@ -134,7 +136,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 			if !known {
 				continue
 			}
-			held := q.Nodes.Owners.Held(job, job.Placements[i])
+			held := q.Nodes.Held(job, job.Placements[i])
 			c.Job, c.Node = append(c.Job, uint64(job.ID)), append(c.Node, row)
 			c.CPUs, c.Memory = append(c.CPUs, held.CPUs), append(c.Memory, eligible.MiB(held.MemoryMiB))
 			c.End, c.Priority = append(c.End, end), append(c.Priority, priority)

@@ -16,6 +16,7 @@ func (b *Builder) Fingerprint() uint64 {
 	p.Jobs.Priority, p.Running.Priority, p.Nodes.Load, p.Usage.Used, p.Quotas.Used = nil, nil, nil, nil, nil
 	p.Running.End = nil // the time limits take its place
 	p.Promises.Job, p.Promises.At, p.Promises.End, p.Promises.Node = nil, nil, nil, nil
+	p.Promises.Tasks, p.Promises.Gres = nil, nil
 	hash := hashColumns(b.timeLimits, reflect.ValueOf(&p).Elem())
 	for _, feed := range p.Data.Feeds() {
 		hash = mix(mix(hash, feed.Version), uint64(feed.Updated))

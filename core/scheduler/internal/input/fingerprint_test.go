@@ -33,7 +33,7 @@ func eachColumn(name string, v reflect.Value, visit func(string, reflect.Value))
 func TestFingerprintCoversEveryColumn(t *testing.T) {
 	ignored := []string{
 		"Jobs.Priority", "Running.Priority", "Running.End", "Nodes.Load", "Usage.Used", "Quotas.Used",
-		"Promises.Job", "Promises.At", "Promises.End", "Promises.Node",
+		"Promises.Job", "Promises.At", "Promises.End", "Promises.Node", "Promises.Tasks", "Promises.Gres",
 	}
 	b, columns := build(synthetic.New(start), start), 0
 	eachColumn("", reflect.ValueOf(&b.Picture).Elem(), func(name string, column reflect.Value) {

@@ -26,7 +26,7 @@ func findOwners(source Source) (owners Owners) {
 		if owners == nil {
 			owners = Owners{}
 		}
-		until := expectedEnd(job)
+		until := ExpectedEnd(job)
 		for _, placement := range job.Placements {
 			if known := owners[placement.Node]; known == nil || known.Until < until {
 				owners[placement.Node] = &Owner{UID: job.Spec.UID, Until: until, job: job.ID}

@@ -36,13 +36,42 @@ func (t *Table) AvailableAt(row int, need core.Resources, whole bool) int64 {
 	return at
 }
 
+// FreeAt returns what a node has free at a time as AvailableAt gives it. With whole, that is nothing unless it is idle.
+func (t *Table) FreeAt(row int, at int64, whole bool) core.Resources {
+	free, jobs := t.Free[row], t.List[row].Jobs
+	if at > 0 && jobs > 0 {
+		if t.releases == nil {
+			t.listReleases()
+		}
+		for _, r := range t.releases[row] {
+			if r.at <= at {
+				free, jobs = free.Plus(r.resources), jobs-1
+			}
+		}
+	}
+	if whole && jobs > 0 {
+		return core.Resources{}
+	}
+	return free
+}
+
+// ReleaseTimes returns 0 and the times at which running jobs reach their limits, ascending.
+func (t *Table) ReleaseTimes() []int64 {
+	times := []int64{0}
+	for job := range t.source.Allocated() {
+		times = append(times, ExpectedEnd(job))
+	}
+	slices.Sort(times)
+	return slices.Compact(times)
+}
+
 func (t *Table) listReleases() {
 	t.releases = make([][]release, len(t.List))
 	for job := range t.source.Allocated() {
-		at := expectedEnd(job)
+		at := ExpectedEnd(job)
 		for _, placement := range job.Placements {
 			if row, known := t.Rows[placement.Node]; known {
-				t.releases[row] = append(t.releases[row], release{at, t.Owners.Held(job, placement)})
+				t.releases[row] = append(t.releases[row], release{at, t.Held(job, placement)})
 			}
 		}
 	}
@@ -51,7 +80,8 @@ func (t *Table) listReleases() {
 	}
 }
 
-func expectedEnd(job *core.Job) int64 {
+// ExpectedEnd returns when a running job reaches its time limit, in Unix milliseconds, or Never.
+func ExpectedEnd(job *core.Job) int64 {
 	if end, limited := job.ExpectedEnd(); limited {
 		return end.UnixMilli()
 	}

@@ -55,3 +55,11 @@ func (s Set) AddExcept(other, except Set) {
 		s[i] |= word &^ except[i]
 	}
 }
+
+// Len returns the number of rows.
+func (s Set) Len() (rows uint32) {
+	for _, word := range s {
+		rows += uint32(bits.OnesCount64(word))
+	}
+	return rows
+}

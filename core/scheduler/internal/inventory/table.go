@@ -27,15 +27,20 @@ type Table struct {
 	Version uint64 // counts rebuilds; between two, Free changes only in rows whose node record is replaced
 
 	source   Source
-	releases [][]release // by row, in time order; nil until needed
+	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
+	releases [][]release         // by row, in time order; nil until needed
 }
 
 // Update reads the nodes, with the hidden ones as down. It rebuilds the table if the nodes can now hold other jobs than
 // before, or if asked to, which a change of the rules requires. It reports whether it did.
 func (t *Table) Update(source Source, hidden map[string]bool, rebuild bool) (rebuilt bool) {
 	t.source, t.releases, t.Owners = source, nil, findOwners(source)
-	row := 0
+	suspended, row := findSuspended(source), 0
+	clear(t.claimed)
 	for node := range source.Nodes() {
+		if jobs := suspended[node.Name]; jobs != nil && t.Owners[node.Name] == nil {
+			node = t.withClaims(*node, jobs)
+		}
 		if hidden[node.Name] {
 			node = asDown(*node)
 		}

@@ -20,6 +20,9 @@ type Shape struct {
 	Region uint32
 	Set    uint32 // the nodes to choose from, a number in Matcher.Sets
 	Size   uint32 // of the set
+
+	Split  *Split // nil: it takes only even shares
+	Uneven bool   // the set may be too small for even shares
 }
 
 // Possible reports whether the set has enough nodes.
@@ -33,12 +36,14 @@ type Matcher struct {
 	regions regions
 	reasons reasons
 	threads threadCounts
+	splits  map[splitKey]*Split
 	choices map[query]choice // valid for one cycle
 }
 
 // Reset drops all regions and sets. It is required after the table was rebuilt.
 func (m *Matcher) Reset(nodes *inventory.Table, rules *cluster.Rules) {
 	m.nodes, m.threads, m.choices = nodes, threadCounts{most: map[uint32]uint32{}}, map[query]choice{}
+	m.splits = map[splitKey]*Split{}
 	m.regions.reset(nodes, rules)
 	m.Sets.reset(nodes, &m.regions)
 	m.reasons = newReasons(nodes, &m.regions)
@@ -48,7 +53,9 @@ func (m *Matcher) Reset(nodes *inventory.Table, rules *cluster.Rules) {
 func (m *Matcher) NextCycle() { clear(m.choices) }
 
 // CacheSize returns the number of cached results.
-func (m *Matcher) CacheSize() int { return m.Sets.Len() + len(m.regions.all) + len(m.reasons.known) }
+func (m *Matcher) CacheSize() int {
+	return m.Sets.Len() + len(m.regions.all) + len(m.reasons.known) + len(m.splits)
+}
 
 // Region returns the number of the region in which a job with these terms may run.
 func (m *Matcher) Region(partition *cluster.Partition, ground cluster.Ground, terms *core.Terms) uint32 {
@@ -66,15 +73,23 @@ func (m *Matcher) MaxNodes(spec *core.JobSpec) uint32 {
 	return max(spec.Nodes, min(spec.MostNodes(), uint32(len(m.nodes.List))))
 }
 
-// Narrowest returns the possible shape with the fewest nodes, or else the widest one. More nodes need less each, so a
-// request that fits on some number of nodes fits on any higher one.
+// Narrowest returns the possible shape with even shares on the fewest nodes, or else the widest one.
 func (m *Matcher) Narrowest(spec *core.JobSpec, region uint32) Shape {
-	least, most := spec.Nodes, m.MaxNodes(spec)
-	if shape := m.OnCount(spec, region, least); shape.Possible() || least == most {
-		return shape
+	most, coupled := m.MaxNodes(spec), m.regions.all[region].constraint.couplesNodes()
+	shape := m.OnCount(spec, region, spec.Nodes)
+	if coupled && shape.Nodes < most {
+		most = max(shape.Nodes, min(most, m.regions.all[region].nodes.Len()))
 	}
-	more := sort.Search(int(most-least), func(i int) bool { return m.OnCount(spec, region, least+1+uint32(i)).Possible() })
-	return m.OnCount(spec, region, min(least+1+uint32(more), most))
+	// More nodes need less each, so the set only grows. Until it does, a higher count is no more possible.
+	for !shape.Possible() && shape.Nodes < most {
+		next := shape.Nodes + 1
+		more := sort.Search(int(most-next), func(i int) bool {
+			wider := m.OnCount(spec, region, next+uint32(i))
+			return wider.Possible() || !coupled && wider.Size > shape.Size
+		})
+		shape = m.OnCount(spec, region, next+uint32(more))
+	}
+	return shape
 }
 
 // OnCount returns the shape of a request on a given number of nodes.

@@ -39,27 +39,27 @@ func (n *nodeAccounts) checkAllowed(c *eligible.Candidate, rows []uint32) error 
 }
 
 // checkCapacity checks CPUs and memory, which every policy must count.
-func (n *nodeAccounts) checkCapacity(c *eligible.Candidate, rows []uint32) error {
-	for _, row := range rows {
-		if c.Need.CPUs > n.free[row].CPUs || c.Need.MemoryMiB > n.free[row].MemoryMiB {
+func (n *nodeAccounts) checkCapacity(a *allocation) error {
+	for i, row := range a.rows {
+		if need := a.need(i); need.CPUs > n.free[row].CPUs || need.MemoryMiB > n.free[row].MemoryMiB {
 			return violationf(oversubscription, "job %s needs %v on node %s, which has %v left",
-				c.Job.DisplayID(), c.Need, n.queue.Nodes.List[row].Name, n.free[row])
+				a.Job.DisplayID(), need, n.queue.Nodes.List[row].Name, n.free[row])
 		}
 	}
 	return nil
 }
 
 // fits reports whether a node still has everything that a job needs.
-func (n *nodeAccounts) fits(c *eligible.Candidate, row int) bool {
+func (n *nodeAccounts) fits(c *eligible.Candidate, need core.Resources, row int) bool {
 	node, free := n.queue.Nodes.List[row], n.free[row]
-	return !n.closed[row] && (!c.Whole || node.Jobs == 0 && free == node.Capacity) && c.Need.FitsIn(free)
+	return !n.closed[row] && (!c.Whole || node.Jobs == 0 && free == node.Capacity) && need.FitsIn(free)
 }
 
 // enoughFit reports whether a job could still start.
 func (n *nodeAccounts) enoughFit(c *eligible.Candidate) bool {
 	missing := c.Nodes
 	for row := range n.queue.Match.Sets.Nodes(c.Set).All() {
-		if n.fits(c, row) {
+		if n.fits(c, c.Need, row) {
 			if missing--; missing == 0 {
 				return true
 			}
@@ -68,8 +68,8 @@ func (n *nodeAccounts) enoughFit(c *eligible.Candidate) bool {
 	return false
 }
 
-func (n *nodeAccounts) allocate(c *eligible.Candidate, rows []uint32) {
-	for _, row := range rows {
-		n.free[row], n.closed[row] = n.free[row].Minus(c.Need.From(n.free[row])), c.Whole
+func (n *nodeAccounts) allocate(a *allocation) {
+	for i, row := range a.rows {
+		n.free[row], n.closed[row] = n.free[row].Minus(a.need(i).From(n.free[row])), a.Whole
 	}
 }

@@ -45,8 +45,8 @@ func (v *Validator) fill(owned *ownedNodes, row uint32, c *eligible.Candidate) {
 		if nodes == nil {
 			return
 		}
-		owned.allocate(c, nodes)
-		v.addStart(row, c, nodes)
+		owned.allocate(c, nodes, nil)
+		v.addStart(row, &allocation{Candidate: c, rows: nodes}, c.Takes)
 	}
 }
 
@@ -79,7 +79,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 	}
 	rows := o.find(c)
 	if rows != nil {
-		start.Nodes = o.queue.Nodes.Names(rows)
+		start.Nodes, start.Shares = inHostOrder(o.queue.Nodes.Names(rows), nil)
 	} else {
 		for _, name := range start.Nodes {
 			row := o.queue.Nodes.Rows[name]
@@ -87,7 +87,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 			rows = append(rows, row)
 		}
 	}
-	o.allocate(c, rows)
+	o.allocate(c, rows, start.Shares)
 }
 
 // find returns enough owned nodes with room for a job, or nil.
@@ -108,10 +108,13 @@ func (o *ownedNodes) find(c *eligible.Candidate) (rows []uint32) {
 	return nil
 }
 
-func (o *ownedNodes) allocate(c *eligible.Candidate, rows []uint32) {
-	for _, row := range rows {
-		owner := o.owners[row]
-		owner.Free = owner.Free.Minus(c.Allocation().From(owner.Free))
+func (o *ownedNodes) allocate(c *eligible.Candidate, rows []uint32, shares []core.Share) {
+	for i, row := range rows {
+		owner, need := o.owners[row], c.Allocation()
+		if shares != nil {
+			need = c.Spec.On().Layout.Charge(c.Spec.Need(shares[i]), c.Split.Threads)
+		}
+		owner.Free = owner.Free.Minus(need.From(owner.Free))
 		if c.Spec.On().ExclusiveUser {
 			owner.Until = max(owner.Until, o.endIfStarted(c))
 		}

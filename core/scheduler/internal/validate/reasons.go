@@ -74,6 +74,14 @@ func (v *Validator) correctHeads() {
 }
 
 func describeNeed(c *eligible.Candidate) string {
+	if c.Split != nil {
+		all := cluster.Asked(c.Spec, c.Nodes)
+		total := core.Resources{CPUs: uint32(all.CPUs), MemoryMiB: all.MemoryMiB, Gres: all.Gres}
+		if c.Split.MinNodes == c.Split.MaxNodes {
+			return fmt.Sprintf("%v on %d nodes together", total, c.Split.MinNodes)
+		}
+		return fmt.Sprintf("%v on %d or more nodes together", total, c.Split.MinNodes)
+	}
 	if c.Nodes == 1 {
 		return c.Need.String() + " on one node"
 	}

@@ -76,62 +76,69 @@ func (v *Validator) checkProposal(i int, proposal abi.Proposal) error {
 	if end := uint64(proposal.FirstNode) + uint64(proposal.NodeCount); end > uint64(len(v.plan.Nodes)) {
 		return violationf(malformed, "proposal %d names nodes outside its plan", i)
 	}
-	c, rows := v.window.Jobs[proposal.Job], v.plan.NodesOf(proposal)
 	switch proposal.Kind {
 	case abi.Start:
-		return v.start(proposal.Job, c, rows)
+		return v.start(proposal)
 	case abi.Skip:
-		return v.skip(proposal, c)
+		return v.skip(proposal, v.window.Jobs[proposal.Job])
 	case abi.Preempt:
-		return v.preempt(proposal, c, rows)
+		return v.preempt(proposal)
 	case abi.Reserve:
-		v.reserve(proposal, c, rows)
+		v.reserve(proposal)
 		return nil
 	}
 	return violationf(unknownKind, "proposal %d has the unknown kind %d", i, proposal.Kind)
 }
 
-func (v *Validator) start(row uint32, c *eligible.Candidate, nodes []uint32) error {
+func (v *Validator) start(proposal abi.Proposal) error {
+	row, c := proposal.Job, v.window.Jobs[proposal.Job]
 	if v.jobs.started[row] == c.Count {
 		return violationf(duplicateStart, "job %s is started more than %s", c.Job.DisplayID(), match.Plural(c.Count, "time"))
 	}
-	if uint32(len(nodes)) != c.Nodes {
-		return violationf(wrongNodes, "job %s is started on %d nodes but requests %d", c.Job.DisplayID(), len(nodes), c.Nodes)
+	a, err := v.allocationOf(proposal)
+	if err == nil {
+		err = v.nodes.checkAllowed(c, a.rows)
 	}
-	if err := v.nodes.checkAllowed(c, nodes); err != nil {
+	if err == nil {
+		err = v.nodes.checkCapacity(&a)
+	}
+	if err != nil {
 		return err
 	}
-	if err := v.nodes.checkCapacity(c, nodes); err != nil {
-		return err
+	for i, node := range a.rows {
+		if !v.nodes.fits(c, a.need(i), int(node)) {
+			v.jobs.note(row, core.ReasonResources)
+			return nil
+		}
 	}
-	if slices.ContainsFunc(nodes, func(node uint32) bool { return !v.nodes.fits(c, int(node)) }) {
-		v.jobs.note(row, core.ReasonResources)
+	takes := c.Takes
+	if a.needs != nil {
+		var exceeded cluster.Verdict
+		if takes, exceeded = v.window.Queue.Limits.TakesFor(c.Spec, a.needs); exceeded != (cluster.Verdict{}) {
+			v.jobs.limited[row] = exceeded
+			return nil
+		}
+	}
+	if v.atLimit(row, takes) {
 		return nil
 	}
-	if v.atLimit(row, c) {
-		return nil
-	}
-	v.nodes.allocate(c, nodes)
-	v.addStart(row, c, nodes)
+	v.nodes.allocate(&a)
+	v.addStart(row, &a, takes)
 	if c.Spec.On().MinTime > 0 {
 		v.jobs.flexible[c.ID] = c
 	}
 	return nil
 }
 
-func (v *Validator) addStart(row uint32, c *eligible.Candidate, nodes []uint32) {
-	v.Usage.Add(c.Takes)
+func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
+	v.Usage.Add(takes)
 	v.jobs.started[row]++
-	v.Starts = append(v.Starts, v.startOf(c, nodes))
-}
-
-func (v *Validator) startOf(c *eligible.Candidate, nodes []uint32) core.Start {
-	return core.Start{Job: c.ID, Nodes: v.window.Queue.Nodes.Names(nodes), Partition: c.OtherPartition()}
+	v.Starts = append(v.Starts, v.startOf(a))
 }
 
 // atLimit reports whether earlier starts of the plan have used up one of a job's limits, and notes which.
-func (v *Validator) atLimit(row uint32, c *eligible.Candidate) bool {
-	_, limit := v.Usage.Room(c.Takes)
+func (v *Validator) atLimit(row uint32, takes []cluster.Take) bool {
+	_, limit := v.Usage.Room(takes)
 	if limit != nil {
 		v.jobs.limited[row] = limit.Verdict()
 	}
@@ -147,7 +154,7 @@ func (v *Validator) skip(proposal abi.Proposal, c *eligible.Candidate) error {
 	case abi.BecausePriority:
 		v.jobs.note(row, core.ReasonPriority)
 	case abi.BecauseLimit:
-		if !v.atLimit(row, c) {
+		if !v.atLimit(row, c.Takes) {
 			v.jobs.note(row, core.ReasonPriority)
 		}
 	default:
@@ -157,29 +164,35 @@ func (v *Validator) skip(proposal abi.Proposal, c *eligible.Candidate) error {
 }
 
 // reserve records a backfill reservation. No allocation depends on it, so an unknown node is left out.
-func (v *Validator) reserve(proposal abi.Proposal, c *eligible.Candidate, nodes []uint32) {
+func (v *Validator) reserve(proposal abi.Proposal) {
+	c := v.window.Jobs[proposal.Job]
+	a, _ := v.allocationOf(proposal) // without valid shares, it reserves only the nodes
 	expected, all := core.ExpectedStart{Job: c.ID, Partition: c.OtherPartition()}, v.window.Queue.Nodes.List
 	if proposal.At < abi.Never {
 		expected.At = time.UnixMilli(proposal.At).UTC()
 	}
-	for _, row := range nodes {
+	for _, row := range a.rows {
 		if uint64(row) < uint64(len(all)) {
 			expected.Nodes = append(expected.Nodes, all[row].Name)
+		} else {
+			a.shares = nil
 		}
 	}
+	expected.Nodes, expected.Shares = inHostOrder(expected.Nodes, a.shares)
 	v.jobs.note(proposal.Job, core.ReasonResources)
 	v.Expected = append(v.Expected, expected)
 }
 
 // preempt checks that the input allows the victims. Apply checks that they free enough.
-func (v *Validator) preempt(proposal abi.Proposal, c *eligible.Candidate, nodes []uint32) error {
-	name, running := c.Job.DisplayID(), &v.input.Running
-	if uint32(len(nodes)) != c.Nodes {
-		return violationf(wrongNodes, "the plan preempts for job %s on %d nodes, but the job requests %d", name, len(nodes), c.Nodes)
+func (v *Validator) preempt(proposal abi.Proposal) error {
+	a, err := v.allocationOf(proposal)
+	if err == nil {
+		err = v.nodes.checkAllowed(a.Candidate, a.rows)
 	}
-	if err := v.nodes.checkAllowed(c, nodes); err != nil {
+	if err != nil {
 		return err
 	}
+	name, running := a.Job.DisplayID(), &v.input.Running
 	end := uint64(proposal.FirstVictim) + uint64(proposal.VictimCount)
 	if end > uint64(len(v.plan.Victims)) || proposal.VictimCount == 0 {
 		return violationf(malformed, "the jobs to preempt for job %s are outside the plan", name)
@@ -197,7 +210,11 @@ func (v *Validator) preempt(proposal abi.Proposal, c *eligible.Candidate, nodes 
 		}
 		victims = append(victims, id)
 	}
+	if v.atLimit(proposal.Job, a.Takes) {
+		return nil
+	}
+	v.Usage.Add(a.Takes) // so that no later start takes what it needs
 	v.jobs.note(proposal.Job, core.ReasonResources)
-	v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(c, nodes), Victims: victims})
+	v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(&a), Victims: victims})
 	return nil
 }

@@ -58,12 +58,21 @@ func (v *vacancy) search(f *eligible.Footprint) int64 {
 		return -1
 	}
 	need, missing := core.Resources{CPUs: f.CPUs, Gres: f.Gres}, f.Nodes
+	cpus, gres := f.AllCPUs, uint64(0) // still missing
+	var scarce string                  // one generic resource stands for all
+	for _, item := range f.AllGres.Items() {
+		scarce, gres = item.Name, uint64(item.Count)
+	}
 	for _, row := range in.rows {
 		free := from.free[row]
 		if !need.FitsIn(free) || f.Whole && free.CPUs < v.queue.Nodes.List[row].Capacity.CPUs {
 			continue
 		}
-		if missing--; missing == 0 {
+		missing, cpus = missing-min(missing, 1), cpus-min(cpus, uint64(free.CPUs))
+		if gres > 0 {
+			gres -= min(gres, uint64(free.Gres.Count(scarce)))
+		}
+		if missing == 0 && cpus == 0 && gres == 0 {
 			return 1 + int64(eligible.MiB(free.MemoryMiB))
 		}
 	}
@@ -98,7 +107,7 @@ func (v *vacancy) freeAfterPreemption(by cluster.Level) []core.Resources {
 		}
 		for _, placement := range job.Placements {
 			if row, known := nodes.Rows[placement.Node]; known {
-				free[row] = free[row].Plus(nodes.Owners.Held(job, placement))
+				free[row] = free[row].Plus(nodes.Held(job, placement))
 			}
 		}
 	}

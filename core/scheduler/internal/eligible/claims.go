@@ -1,0 +1,98 @@
+package eligible
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// maxClaims bounds the claims that one cycle enforces, so that a set of them fits in a word.
+const maxClaims = 64
+
+// Claim is a backfill reservation that the cycle's policy cannot see: that of another policy, or of a job that is
+// waiting for licenses. Jobs that rank behind the claimant and may still run at its start time are kept off its nodes.
+type Claim struct {
+	core.ExpectedStart
+	Rank Rank
+}
+
+// Rank is a job's position in the queue.
+type Rank struct {
+	Tier, Priority uint32
+	ID             core.JobID
+}
+
+// Rank returns the candidate's position in the queue.
+func (c *Candidate) Rank() Rank { return Rank{c.Tier, c.Priority, c.ID} }
+
+func (r Rank) compare(other Rank) int {
+	return cmp.Or(cmp.Compare(other.Tier, r.Tier), cmp.Compare(other.Priority, r.Priority), cmp.Compare(r.ID, other.ID))
+}
+
+// outlasts reports whether a job that starts now may still run at a time in Unix milliseconds.
+func (q *Queue) outlasts(timeLimit uint32, at int64) bool {
+	return timeLimit == abi.NoLimit || q.Now.UnixMilli()+int64(timeLimit)*1000 > at
+}
+
+func (c *Claim) at() int64 {
+	if c.At.IsZero() {
+		return math.MaxInt64
+	}
+	return c.At.UnixMilli()
+}
+
+// claims holds the claims of one cycle, and the node sets that they leave.
+type claims struct {
+	list []Claim
+	sets map[[2]uint64]uint32 // by node set and claims, one bit each
+}
+
+func newClaims(lists ...[]Claim) claims {
+	list := slices.Concat(lists...)
+	if len(list) == 0 {
+		return claims{}
+	}
+	slices.SortStableFunc(list, func(a, b Claim) int { return a.Rank.compare(b.Rank) })
+	return claims{list[:min(len(list), maxClaims)], map[[2]uint64]uint32{}}
+}
+
+// avoidClaims removes from a candidate's set the nodes on which it could delay a claim.
+func (q *Queue) avoidClaims(c *Candidate) {
+	var binding uint64
+	for i := range q.claims.list {
+		claim := &q.claims.list[i]
+		if claim.Job != c.ID && claim.Rank.compare(c.Rank()) < 0 && q.outlasts(c.TimeLimit, claim.at()) {
+			binding |= 1 << i
+		}
+	}
+	if binding == 0 {
+		return
+	}
+	key := [2]uint64{uint64(c.Set), binding}
+	set, known := q.claims.sets[key]
+	if !known {
+		set = q.withoutClaimed(c.Set, binding)
+		q.claims.sets[key] = set
+	}
+	c.Set = set
+}
+
+func (q *Queue) withoutClaimed(set uint32, binding uint64) uint32 {
+	claimed, left := q.Nodes.NewSet(), q.Nodes.NewSet()
+	for i := range (inventory.Set{binding}).All() {
+		for _, name := range q.claims.list[i].Nodes {
+			if row, known := q.Nodes.Rows[name]; known {
+				claimed.Insert(int(row))
+			}
+		}
+	}
+	if !claimed.Overlaps(q.Match.Sets.Nodes(set)) {
+		return set
+	}
+	left.AddExcept(q.Match.Sets.Nodes(set), claimed)
+	return q.Match.Sets.AddRows(slices.Collect(left.All()))
+}

@@ -1,0 +1,54 @@
+package inventory
+
+import "github.com/rowelhq/rowel/core"
+
+// A suspended job that is waiting to resume claims the free CPUs of its nodes, up to its own count. A policy sees them
+// as held by that job, so only a job that may preempt it can take them.
+
+// suspendedJobs lists the jobs that wait to resume on each node, by ID. It is nil if there are none.
+type suspendedJobs map[string][]*core.Job
+
+func findSuspended(source Source) (suspended suspendedJobs) {
+	if view, ok := source.(interface{ HasSuspendedJobs() bool }); ok && !view.HasSuspendedJobs() {
+		return nil // without a pass over all running jobs
+	}
+	for job := range source.Allocated() {
+		if job.State != core.JobSuspended || job.Held != core.NotHeld {
+			continue
+		}
+		if suspended == nil {
+			suspended = suspendedJobs{}
+		}
+		for _, placement := range job.Placements {
+			suspended[placement.Node] = append(suspended[placement.Node], job)
+		}
+	}
+	return suspended
+}
+
+type claimKey struct {
+	job  core.JobID
+	node string
+}
+
+// withClaims returns a node's record with the claimed CPUs allocated, and notes each job's part.
+func (t *Table) withClaims(node core.Node, jobs []*core.Job) *core.Node {
+	if t.claimed == nil {
+		t.claimed = map[claimKey]uint32{}
+	}
+	for _, job := range jobs {
+		cpus := min(node.Free().CPUs, job.ShareOf(node.Name).CPUs)
+		t.claimed[claimKey{job.ID, node.Name}] = cpus
+		node.Allocated.CPUs += cpus
+	}
+	return &node
+}
+
+// Held returns a job's resources on a node as a policy sees them.
+func (t *Table) Held(job *core.Job, placement core.Placement) core.Resources {
+	held := t.Owners.Held(job, placement)
+	if job.State == core.JobSuspended {
+		held.CPUs += t.claimed[claimKey{job.ID, placement.Node}]
+	}
+	return held
+}
