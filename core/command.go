@@ -88,6 +88,9 @@ type JobReport struct {
 
 	EndedAt time.Time     // by the agent's clock in its report, by the leader's in a command; zero: now
 	Ran     time.Duration // from launch to end, by a monotonic clock; 0: not measured
+
+	// Completing means that the job's processes have exited, and that a final report follows its epilogs. Feature level 5.
+	Completing bool
 }
 
 // Reported is the result of ReportJobs.

@@ -142,6 +142,11 @@ type Job struct {
 	// Interactive marks an allocation of salloc or srun, which has no batch script. It is set from feature level 4.
 	Interactive bool
 
+	// These are set from feature level 5.
+	Result       JobState // the final state of a COMPLETING job whose processes have exited by themselves; else 0
+	FailedStarts uint8    // attempts of which nothing ran, through no fault of a node
+	ArrayFailed  bool     // a forgotten element of its array has failed
+
 	Reason   Reason
 	Message  string // explains Reason, with names and values; may be empty
 	Priority uint32

@@ -14,7 +14,7 @@ const (
 	JobPending     JobState = 1  // waiting to start
 	JobRunning     JobState = 2  // its nodes are allocated
 	JobSuspended   JobState = 3  // paused; can be resumed
-	JobCompleting  JobState = 4  // being terminated; its processes have not all exited
+	JobCompleting  JobState = 4  // being terminated, or running its epilog
 	JobCompleted   JobState = 5  // exited with code 0
 	JobCancelled   JobState = 6  // cancelled by a user
 	JobFailed      JobState = 7  // ended with another exit code or by a signal, or could not start

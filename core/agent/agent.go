@@ -53,6 +53,7 @@ type Agent struct {
 	shares   *shares
 	registry *registry
 	outbox   *outbox
+	epilogs  epilogNews
 	records  *stepOutbox
 	relay    *relay
 	vitals   vitals

@@ -160,6 +160,9 @@ func (s *fakeStream) reports() []core.JobReport {
 func (s *fakeStream) report() core.JobReport {
 	s.t.Helper()
 	reports := s.reports()
+	for len(reports) == 0 { // an epilog has begun
+		reports = s.reports()
+	}
 	if len(reports) != 1 {
 		s.t.Fatalf("%d reports, want one: %v", len(reports), reports)
 	}

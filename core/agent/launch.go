@@ -247,6 +247,7 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	if report.Drain != "" {
 		a.logger.Error("node fault, the node will be drained", "job", attempt.Job, "error", report.Drain)
 	}
+	a.epilogs.end(attempt)
 	a.shares.release(attempt) // before the leader can give it to another
 	a.outbox.add(report)
 	a.logger.Debug("job ended", "job", attempt.Job, "attempt", attempt.Number, "state", report.State.String())

@@ -113,7 +113,6 @@ func (a *Agent) hello() *wire.AgentHello {
 		running = append(running, key.Message())
 	}
 	return &wire.AgentHello{
-		UnequalShares: true,
 		Node: wire.FromRegisterNode(core.RegisterNode{
 			Name:     a.cfg.NodeName,
 			Labels:   a.cfg.Labels,
@@ -129,7 +128,7 @@ func (a *Agent) hello() *wire.AgentHello {
 
 		TimeLimits: a.timeLimitSupport(),
 
-		StepQueries: true,
+		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "",
 	}
 }
 
@@ -139,6 +138,8 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 	outbox := c.agent.outbox
 	outbox.resend(time.Now()) // all that earlier streams may have lost
 	c.agent.records.resend(time.Now())
+	c.agent.epilogs.resend()
+	raise(outbox.wake)
 	heartbeat := time.NewTicker(interval)
 	defer heartbeat.Stop()
 	for {
@@ -194,6 +195,7 @@ func (c *conversation) sendSteps() error {
 }
 
 func (c *conversation) sendReports() error {
+	news := c.agent.epilogs.take() // first, so that it follows the reports that were due before it
 	due := c.agent.outbox.take(time.Now())
 	steps, more := c.agent.records.takeFinal(due)
 	for ; more; steps, more = c.agent.records.takeFinal(due) {
@@ -201,7 +203,10 @@ func (c *conversation) sendReports() error {
 			return err
 		}
 	}
-	return c.sendEnds(steps, due)
+	if err := c.sendEnds(steps, due); err != nil || news == nil {
+		return err
+	}
+	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: news}})
 }
 
 // sendEnds reports finished steps and jobs, if there are any.
@@ -317,8 +322,12 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 
 // terminate ends a job at the controller's word; one that does not run here is ignored.
 func (a *Agent) terminate(order *wire.Terminate) {
-	if j := a.running(order.GetJob(), order.GetAttempt()); j != nil {
+	j := a.running(order.GetJob(), order.GetAttempt())
+	if j != nil {
 		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause())
+	}
+	if order.GetConfirm() {
+		go a.confirmEnd(j, &wire.RunningJob{Job: order.GetJob(), Attempt: order.GetAttempt()})
 	}
 }
 

@@ -2,6 +2,7 @@ package api
 
 import (
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
@@ -26,6 +27,16 @@ func preferMostNodes(job *core.Submission) {
 		spec.Gres, terms.GresPerTask = spec.Gres.Plus(terms.GresPerTask.Times(perNode)), ""
 	}
 	spec.Terms = &terms
+}
+
+// checkDeadline refuses a job that could not finish by its deadline even if it started as early as it may.
+func checkDeadline(spec *core.JobSpec, now time.Time) error {
+	latest, limited := (&core.Job{Spec: spec}).Latest()
+	if !limited || !latest.Before(now) && !latest.Before(spec.On().Begin) {
+		return nil
+	}
+	return core.Errorf(core.Invalid, "Requested time limit is invalid: the job cannot finish by its deadline, %s; "+
+		"give a later --deadline, a shorter --time or an earlier --begin", spec.On().End.UTC().Format(time.RFC3339))
 }
 
 // checkFeasible adds a warning to notes if no registered nodes could ever run a job. In strict mode it refuses the job.

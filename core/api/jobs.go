@@ -140,6 +140,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 				unsent = []string{"no mail will be sent: mail.program is not set on the controllers"}
 			}
 		}
+		if err := checkDeadline(&job.Spec, time.Now()); err != nil {
+			return command, nil, err
+		}
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
 			return command, nil, core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
 		}

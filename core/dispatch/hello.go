@@ -40,6 +40,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
+	s.hasEpilog = hello.GetEpilog()
 	if err := s.tenure.checkCluster(hello); err != nil {
 		return err
 	}
@@ -61,6 +62,11 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	defer cancel()
 	if err := s.tenure.endJobsLostInOutage(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "end the lost jobs of node %s: %w", s.node, err)
+	}
+	if hello.GetSteps() != nil { // a Kubernetes node has none, and its capacity follows its other pods
+		if err := s.tenure.drainIfShrunk(register, registration); err != nil {
+			return core.Errorf(core.KindOf(err), "drain node %s: %w", s.node, err)
+		}
 	}
 	// Its success proves that this controller leads and that the view has all that was
 	// committed before: a job whose end another leader acknowledged is over in it.

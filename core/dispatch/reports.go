@@ -237,7 +237,11 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 			return core.Errorf(core.Invalid, "node %s reports on job %d: %w", s.node, message.GetJob(), err)
 		}
 		report = s.interpret(view, report)
+		report.Completing = false
 		subjects := s.subjectsOf(view, report)
+		if len(subjects) > 0 && subjects[0] == jobsEnd && s.holdForEpilogs(view, report) {
+			continue
+		}
 		for i, about := range subjects {
 			if about == otherNodesFault { // comes last; the rest of the report is filed already
 				about, report = jobsEnd, core.JobReport{

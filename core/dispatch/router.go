@@ -100,6 +100,7 @@ func (r *router) reconcile(join joining) {
 func (r *router) observe(view *state.View, job *core.Job) {
 	r.tenure.steps.jobs.observe(view, job)
 	r.settle(job)
+	r.tenure.epilogs.forget(job)
 	r.tenure.steps.settle(job)
 	s := r.joined[firstNode(job)]
 	if s == nil || !job.State.Allocated() {

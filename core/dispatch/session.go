@@ -47,6 +47,7 @@ type session struct {
 
 	removed bool // the node was missing at the last tick; only serve's goroutine
 
+	hasEpilog      bool // set before admit
 	evenOnly       bool // the agent is too old for unequal shares; set before admit
 	setsTimeLimits bool // the agent obeys SetTimeLimit; set before the router gets the session
 }
@@ -228,6 +229,8 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		return nil
 	case *wire.AgentMessage_Reports:
 		s.takeSteps(kind.Reports.GetSteps())
+		s.takeExits(kind.Reports.GetExits())
+		s.takeCleared(kind.Reports.GetCleared())
 		return s.takeReports(kind.Reports.GetReports())
 	case *wire.AgentMessage_Output:
 		if s.outputs.deliver(kind.Output) {

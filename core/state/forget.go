@@ -1,6 +1,10 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // forget drops what is over for long enough and safe in history, and the request keys
 // whose clients have stopped repeating, and uploads that came to nothing. It looks only at what is old enough.
@@ -10,11 +14,15 @@ func (e *entry) forget(c core.Forget) core.Forgotten {
 	e.expireUploads()
 	e.forgetBills()
 	var forgotten core.Forgotten
-	for _, job := range e.tables.jobs.endedBefore(c.EndedBefore) {
-		if job.ModifyIndex <= c.HistoryIndex {
-			e.forgetJob(job)
-			forgotten.Jobs++
-		}
+	old := e.tables.jobs.endedBefore(c.EndedBefore)
+	old = slices.DeleteFunc(old, func(job *core.Job) bool { return job.ModifyIndex > c.HistoryIndex })
+	gone, carriers := e.keepOutcomes(old)
+	for _, job := range gone {
+		e.forgetJob(job)
+		forgotten.Jobs++
+	}
+	for _, id := range carriers {
+		e.editJob(id).ArrayFailed = true
 	}
 	e.forgetAttempts(c.EndedBefore, c.HistoryIndex)
 	e.forgetSteps(c.EndedBefore, c.HistoryIndex)

@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // TestSnapshotsReadAsTheyWereFirstWritten restores what each version wrote. A later
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
-	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), busyWithAttachedJob(t)} // by version, from 1
+	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), busyAtLevel5(t)} // by version, from 1
 	if len(written) != snapshotVersion {
 		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshotVersion)
 	}
@@ -51,9 +51,20 @@ func atLevel(level uint32, r *replica) *replica {
 	return r
 }
 
-func busyWithAttachedJob(t *testing.T) *replica {
+func busyAtLevel5(t *testing.T) *replica {
 	r, spec := busyWithPluginData(t), job()
 	spec.Origin = &core.Origin{Attached: true}
 	r.submit(spec)
+
+	r.addNode("wide", 8, 0)
+	r.addNode("narrow", 4, 0)
+	tasks := job(func(s *core.JobSpec) { s.Tasks, s.MaxNodes = 12, 12 })
+	ids, shares := r.submit(tasks, tasks), []core.Share{{Tasks: 4}, {Tasks: 8}}
+	r.apply(core.ApplyPlan{Plan: core.Plan{
+		Starts:   []core.Start{{Job: ids[0], Nodes: []string{"narrow", "wide"}, Shares: shares}},
+		Promises: []core.Promise{{Job: ids[1], At: r.now, Nodes: "narrow,wide", Shares: core.PackShares(shares)}},
+	}})
+	r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: ids[0], Attempt: 1, State: core.JobFailed, Completing: true}}})
+	wantState(r, ids[0], core.JobCompleting)
 	return r
 }

@@ -62,14 +62,14 @@ func learn(a core.Awaited) core.Awaited {
 
 func failed(job *core.Job) bool { return job.State.Terminal() && job.State != core.JobCompleted }
 
-// anyFailed reports whether an element of an array that the state has not forgotten failed.
+// anyFailed reports whether an element of an array has failed.
 func (e *entry) anyFailed(array core.JobID) bool {
 	result, known := e.failures[array]
 	if known {
 		return result
 	}
 	for element := range e.tables.jobs.ofArray(array) {
-		if result = failed(element); result {
+		if result = showsFailure(element); result {
 			break
 		}
 	}

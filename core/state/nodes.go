@@ -138,7 +138,7 @@ func (e *entry) failJobsOn(node, fate string) { e.failJobsAsOf(node, fate, time.
 func (e *entry) failJobsAsOf(node, fate string, lost time.Time) {
 	e.flush()
 	for _, job := range slices.Collect(e.tables.jobs.on(node)) {
-		if job.Spec.On().NoKill && job.Placements[0].Node != node {
+		if (job.Spec.On().NoKill || job.Result != 0) && job.Placements[0].Node != node {
 			continue
 		}
 		e.failJob(job.ID, core.JobReport{Message: "node " + node + " " + fate, EndedAt: lost})
@@ -148,6 +148,10 @@ func (e *entry) failJobsAsOf(node, fate string, lost time.Time) {
 // failJob ends or requeues a job that has lost a node. end gives the message and the time.
 func (e *entry) failJob(id core.JobID, end core.JobReport) {
 	job := e.editJob(id)
+	if job.Result != 0 {
+		e.endAsReported(job, end)
+		return
+	}
 	end.State, end.Reason = core.JobNodeFail, core.ReasonNodeDown
 	end.EndedAt = e.backdate(job, end)
 	if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {

@@ -21,6 +21,10 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		if job == nil || !job.State.Allocated() || job.Attempt != report.Attempt {
 			continue // late: about an older attempt, or told already
 		}
+		if report.Completing {
+			e.complete(job, report)
+			continue
+		}
 		if report.Drain != "" {
 			e.drainAsReported(job.Placements[0].Node, report.Drain)
 		}
@@ -31,6 +35,24 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		reported.Ended = append(reported.Ended, report.Job)
 	}
 	return reported, nil
+}
+
+// CompletingLevel is the feature level from which a job is COMPLETING while its epilogs run.
+const CompletingLevel = 5
+
+// complete fixes the result of a job whose processes have exited. It keeps its resources until the final report.
+func (e *entry) complete(job *core.Job, report core.JobReport) {
+	if job.State == core.JobCompleting || report.Unstarted || report.State == core.JobNodeFail {
+		return // a job that may be requeued can still be cancelled
+	}
+	job = e.editJob(job.ID)
+	e.transition(job, core.JobCompleting)
+	pause := job.Paused()
+	pause.PreemptedBy = 0 // it had exited when it was suspended
+	job.SetPause(pause)
+	job.Result, job.ExitCode, job.Signal = report.State, report.ExitCode, report.Signal
+	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
+	job.Message = shorten(report.Message, maxMessageBytes)
 }
 
 // requeueAfterScript requeues a job that a node other than its first has failed, and reports false if
@@ -67,7 +89,13 @@ const maxUnstarted = 3
 // levelOfStartCounts is the feature level from which the attempt numbers that a restore skips do not count as starts.
 const levelOfStartCounts = 4
 
+// levelOfFailedStarts is the feature level from which only failed starts count.
+const levelOfFailedStarts = 5
+
 func (e *entry) startsOf(job *core.Job) uint32 {
+	if e.level >= levelOfFailedStarts {
+		return uint32(job.FailedStarts)
+	}
 	if e.level < levelOfStartCounts {
 		return job.Attempt
 	}
@@ -77,6 +105,14 @@ func (e *entry) startsOf(job *core.Job) uint32 {
 // endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted
 // keeps its word, whatever the processes made of the signal.
 func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
+	if job.Result != 0 { // whatever happened during the epilog
+		report.State, report.Reason, report.Message = job.Result, job.Reason, job.Message
+		report.ExitCode, report.Signal = job.ExitCode, job.Signal
+		job.Result, job.ExitCode, job.Signal = 0, 0, 0
+	}
+	if report.Unstarted && report.FaultyNode == "" && e.level >= levelOfFailedStarts {
+		job.FailedStarts = min(job.FailedStarts, 254) + 1
+	}
 	report.EndedAt = e.backdate(job, report)
 	if report.SystemTime != 0 {
 		job.Placements = slices.Clone(job.Placements) // the last view has the old ones

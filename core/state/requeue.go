@@ -102,6 +102,7 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 	*job = core.Job{
 		ID: job.ID, Spec: job.Spec, State: core.JobPending, Priority: job.Priority, Attempt: job.Attempt,
 		ArrayID: job.ArrayID, ArrayIndex: job.ArrayIndex, SubmittedAt: job.SubmittedAt, ModifyIndex: job.ModifyIndex,
+		ArrayFailed: job.ArrayFailed,
 	}
 	if origin := job.Spec.From(); origin.Attached { // its client has exited
 		spec := *job.Spec

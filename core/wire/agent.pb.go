@@ -343,6 +343,7 @@ type AgentHello struct {
 	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"`       // the agent answers StepQuery
 	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                       // not set: neither managed steps nor direct links
 	UnequalShares bool                   `protobuf:"varint,50,opt,name=unequal_shares,json=unequalShares,proto3" json:"unequal_shares,omitempty"` // the agent reads Placement.tasks
+	Epilog        bool                   `protobuf:"varint,51,opt,name=epilog,proto3" json:"epilog,omitempty"`                                    // the node has an epilog, and the agent obeys Terminate.confirm
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -422,6 +423,13 @@ func (x *AgentHello) GetSteps() *StepSupport {
 func (x *AgentHello) GetUnequalShares() bool {
 	if x != nil {
 		return x.UnequalShares
+	}
+	return false
+}
+
+func (x *AgentHello) GetEpilog() bool {
+	if x != nil {
+		return x.Epilog
 	}
 	return false
 }
@@ -634,7 +642,9 @@ func (x *Heartbeat) GetAskTime() bool {
 type JobReports struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
-	Steps         []*StepReport          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"` // recorded before the reports; older controllers ignore them
+	Steps         []*StepReport          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`     // recorded before the reports; older controllers ignore them
+	Exits         []*JobReport           `protobuf:"bytes,3,rep,name=exits,proto3" json:"exits,omitempty"`     // the results of jobs whose epilog runs; not acknowledged
+	Cleared       []*RunningJob          `protobuf:"bytes,4,rep,name=cleared,proto3" json:"cleared,omitempty"` // answers to Terminate.confirm
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -679,6 +689,20 @@ func (x *JobReports) GetReports() []*JobReport {
 func (x *JobReports) GetSteps() []*StepReport {
 	if x != nil {
 		return x.Steps
+	}
+	return nil
+}
+
+func (x *JobReports) GetExits() []*JobReport {
+	if x != nil {
+		return x.Exits
+	}
+	return nil
+}
+
+func (x *JobReports) GetCleared() []*RunningJob {
+	if x != nil {
+		return x.Cleared
 	}
 	return nil
 }
@@ -1360,6 +1384,7 @@ type Terminate struct {
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Why           string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
 	Cause         KillCause              `protobuf:"varint,4,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"`
+	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"` // list the attempt in JobReports.cleared once nothing of it is left on the node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1420,6 +1445,13 @@ func (x *Terminate) GetCause() KillCause {
 		return x.Cause
 	}
 	return KillCause_KILL_CAUSE_UNSPECIFIED
+}
+
+func (x *Terminate) GetConfirm() bool {
+	if x != nil {
+		return x.Confirm
+	}
+	return false
 }
 
 // Replace the time limit of a running job. It may be repeated.
@@ -1922,7 +1954,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vstep_answer\x18\x1e \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswer\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xd0\x02\n" +
+	"\x04kind\"\xe8\x02\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -1933,7 +1965,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\fstep_queries\x18\x1e \x01(\bR\vstepQueries\x12+\n" +
 	"\x05steps\x18\n" +
 	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\x12%\n" +
-	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\"a\n" +
+	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\x12\x16\n" +
+	"\x06epilog\x183 \x01(\bR\x06epilog\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -1950,11 +1983,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12\x14\n" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
-	"\bask_time\x18\f \x01(\bR\aaskTime\"g\n" +
+	"\bask_time\x18\f \x01(\bR\aaskTime\"\xc2\x01\n" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
-	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\"\xd9\x05\n" +
+	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\x12)\n" +
+	"\x05exits\x18\x03 \x03(\v2\x13.rowel.v1.JobReportR\x05exits\x12.\n" +
+	"\acleared\x18\x04 \x03(\v2\x14.rowel.v1.RunningJobR\acleared\"\xd9\x05\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2010,12 +2045,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
 	"mpiDefault\x12!\n" +
-	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\"t\n" +
+	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\"\x8e\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\tR\x03why\x12)\n" +
-	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"T\n" +
+	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12\x18\n" +
+	"\aconfirm\x18\x05 \x01(\bR\aconfirm\"T\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -2144,43 +2180,45 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	30, // 13: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	31, // 14: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
 	32, // 15: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	10, // 16: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	14, // 17: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	16, // 18: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	21, // 19: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	22, // 20: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	23, // 21: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	19, // 22: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	20, // 23: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	25, // 24: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	33, // 25: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	11, // 26: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	13, // 27: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	34, // 28: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	17, // 29: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	5,  // 30: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	11, // 31: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	12, // 32: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	35, // 33: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	27, // 34: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	27, // 35: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	36, // 36: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	37, // 37: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	15, // 38: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 39: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 40: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 41: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 42: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	38, // 43: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	36, // 44: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 45: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 46: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	9,  // 47: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	47, // [47:48] is the sub-list for method output_type
-	46, // [46:47] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	31, // 16: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 17: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	10, // 18: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	14, // 19: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	16, // 20: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	21, // 21: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	22, // 22: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	23, // 23: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	19, // 24: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	20, // 25: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	25, // 26: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	33, // 27: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	11, // 28: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	13, // 29: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	34, // 30: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	17, // 31: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	5,  // 32: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	11, // 33: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	12, // 34: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	35, // 35: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	27, // 36: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	27, // 37: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	36, // 38: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	37, // 39: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	15, // 40: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 41: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 42: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 43: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 44: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	38, // 45: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	36, // 46: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 47: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 48: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	9,  // 49: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	49, // [49:50] is the sub-list for method output_type
+	48, // [48:49] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

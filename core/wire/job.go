@@ -47,6 +47,9 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 		ModifyIndex:  j.ModifyIndex,
 		Held:         uint32(j.Held),
 		Interactive:  j.Interactive,
+		Result:       FromState(j.Result),
+		FailedStarts: uint32(j.FailedStarts),
+		ArrayFailed:  j.ArrayFailed,
 		RequeuedBy:   j.RequeuedBy,
 		Awaits:       fromAwaits(j.Awaits),
 		Usage:        fromUsage(j.Usage, 0),
@@ -128,12 +131,19 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 		ModifyIndex:  m.GetModifyIndex(),
 		Held:         held,
 		Interactive:  m.GetInteractive(),
+		FailedStarts: uint8(min(m.GetFailedStarts(), 255)),
+		ArrayFailed:  m.GetArrayFailed(),
 		RequeuedBy:   m.GetRequeuedBy(),
 		Awaits:       awaits,
 		Usage:        toUsage(m.GetUsage()),
 	}
 	if m.GetPolicy() != "" || m.GetCycle() != 0 {
 		job.Placed = &core.Placer{Policy: m.GetPolicy(), Cycle: m.GetCycle()}
+	}
+	if m.GetResult() != 0 {
+		if job.Result, err = ToState(m.GetResult()); err != nil {
+			return nil, err
+		}
 	}
 	return job, setJobTimes(job, m)
 }
@@ -219,6 +229,7 @@ func FromReport(r core.JobReport) *JobReport {
 		UnknownUser:    r.UnknownUser,
 		EndedAt:        FromTime(r.EndedAt),
 		RanNanoseconds: int64(r.Ran),
+		Completing:     r.Completing,
 	}
 }
 
@@ -250,5 +261,6 @@ func ToReport(m *JobReport) (core.JobReport, error) {
 		UnknownUser: m.GetUnknownUser(),
 		EndedAt:     endedAt,
 		Ran:         time.Duration(m.GetRanNanoseconds()),
+		Completing:  m.GetCompleting(),
 	}, nil
 }

@@ -2409,6 +2409,7 @@ type JobReport struct {
 	UnknownUser    bool                   `protobuf:"varint,11,opt,name=unknown_user,json=unknownUser,proto3" json:"unknown_user,omitempty"`          // the node cannot resolve the job's user; the leader decides whether the node or the job is at fault
 	EndedAt        *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`                       // from an agent by its clock, in the log by the leader's; not set: now
 	RanNanoseconds int64                  `protobuf:"varint,13,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"` // from launch to end, by a monotonic clock; 0: not measured
+	Completing     bool                   `protobuf:"varint,14,opt,name=completing,proto3" json:"completing,omitempty"`                               // the job's processes have exited and an epilog runs; a final report follows
 	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -2533,6 +2534,13 @@ func (x *JobReport) GetRanNanoseconds() int64 {
 		return x.RanNanoseconds
 	}
 	return 0
+}
+
+func (x *JobReport) GetCompleting() bool {
+	if x != nil {
+		return x.Completing
+	}
+	return false
 }
 
 func (x *JobReport) GetUsage() *Usage {
@@ -4799,7 +4807,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xc7\x03\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xe7\x03\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -4815,7 +4823,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"faultyNode\x12!\n" +
 	"\funknown_user\x18\v \x01(\bR\vunknownUser\x125\n" +
 	"\bended_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendedAt\x12'\n" +
-	"\x0fran_nanoseconds\x18\r \x01(\x03R\x0eranNanoseconds\x12%\n" +
+	"\x0fran_nanoseconds\x18\r \x01(\x03R\x0eranNanoseconds\x12\x1e\n" +
+	"\n" +
+	"completing\x18\x0e \x01(\bR\n" +
+	"completing\x12%\n" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +

@@ -802,6 +802,7 @@ type ShimNews struct {
 	//	*ShimNews_Ended
 	//	*ShimNews_Step
 	//	*ShimNews_StepAnswer
+	//	*ShimNews_Exited
 	//	*ShimNews_SpoolFailure
 	Kind          isShimNews_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -881,6 +882,15 @@ func (x *ShimNews) GetStepAnswer() *StepAnswer {
 	return nil
 }
 
+func (x *ShimNews) GetExited() *JobReport {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimNews_Exited); ok {
+			return x.Exited
+		}
+	}
+	return nil
+}
+
 func (x *ShimNews) GetSpoolFailure() *SpoolFailure {
 	if x != nil {
 		if x, ok := x.Kind.(*ShimNews_SpoolFailure); ok {
@@ -910,6 +920,10 @@ type ShimNews_StepAnswer struct {
 	StepAnswer *StepAnswer `protobuf:"bytes,4,opt,name=step_answer,json=stepAnswer,proto3,oneof"`
 }
 
+type ShimNews_Exited struct {
+	Exited *JobReport `protobuf:"bytes,5,opt,name=exited,proto3,oneof"` // the job's result, while its epilog runs
+}
+
 type ShimNews_SpoolFailure struct {
 	SpoolFailure *SpoolFailure `protobuf:"bytes,20,opt,name=spool_failure,json=spoolFailure,proto3,oneof"`
 }
@@ -921,6 +935,8 @@ func (*ShimNews_Ended) isShimNews_Kind() {}
 func (*ShimNews_Step) isShimNews_Kind() {}
 
 func (*ShimNews_StepAnswer) isShimNews_Kind() {}
+
+func (*ShimNews_Exited) isShimNews_Kind() {}
 
 func (*ShimNews_SpoolFailure) isShimNews_Kind() {}
 
@@ -1131,13 +1147,14 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"`\n" +
 	"\x06EndJob\x12+\n" +
 	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x12)\n" +
-	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"\x91\x02\n" +
+	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"\xc0\x02\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
 	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
 	"\x04step\x18\x03 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
-	"stepAnswer\x12=\n" +
+	"stepAnswer\x12-\n" +
+	"\x06exited\x18\x05 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x06exited\x12=\n" +
 	"\rspool_failure\x18\x14 \x01(\v2\x16.rowel.v1.SpoolFailureH\x00R\fspoolFailureB\x06\n" +
 	"\x04kind\"P\n" +
 	"\fSpoolFailure\x12\x14\n" +
@@ -1217,15 +1234,16 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	19, // 22: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
 	13, // 23: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
 	21, // 24: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	8,  // 25: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
-	22, // 26: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
-	15, // 27: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 28: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	19, // 25: rowel.v1.ShimNews.exited:type_name -> rowel.v1.JobReport
+	8,  // 26: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
+	22, // 27: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
+	15, // 28: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 29: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1255,6 +1273,7 @@ func file_core_wire_shim_proto_init() {
 		(*ShimNews_Ended)(nil),
 		(*ShimNews_Step)(nil),
 		(*ShimNews_StepAnswer)(nil),
+		(*ShimNews_Exited)(nil),
 		(*ShimNews_SpoolFailure)(nil),
 	}
 	type x struct{}

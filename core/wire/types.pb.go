@@ -1303,6 +1303,9 @@ type Job struct {
 	SuspendedAt          *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=suspended_at,json=suspendedAt,proto3" json:"suspended_at,omitempty"`                             // not set: not suspended
 	SuspendedNanoseconds int64                  `protobuf:"varint,52,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // total of earlier suspensions
 	Interactive          bool                   `protobuf:"varint,60,opt,name=interactive,proto3" json:"interactive,omitempty"`                                               // an allocation of salloc or srun, without a batch script; set from feature level 4
+	Result               JobState               `protobuf:"varint,61,opt,name=result,proto3,enum=rowel.v1.JobState" json:"result,omitempty"`                                  // of a COMPLETING job whose processes have exited by themselves
+	FailedStarts         uint32                 `protobuf:"varint,62,opt,name=failed_starts,json=failedStarts,proto3" json:"failed_starts,omitempty"`                         // attempts of which nothing ran, through no fault of a node
+	ArrayFailed          bool                   `protobuf:"varint,63,opt,name=array_failed,json=arrayFailed,proto3" json:"array_failed,omitempty"`                            // a forgotten element of its array has failed
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1536,6 +1539,27 @@ func (x *Job) GetSuspendedNanoseconds() int64 {
 func (x *Job) GetInteractive() bool {
 	if x != nil {
 		return x.Interactive
+	}
+	return false
+}
+
+func (x *Job) GetResult() JobState {
+	if x != nil {
+		return x.Result
+	}
+	return JobState_JOB_STATE_UNSPECIFIED
+}
+
+func (x *Job) GetFailedStarts() uint32 {
+	if x != nil {
+		return x.FailedStarts
+	}
+	return 0
+}
+
+func (x *Job) GetArrayFailed() bool {
+	if x != nil {
+		return x.ArrayFailed
 	}
 	return false
 }
@@ -2659,7 +2683,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xb8\b\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xac\t\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -2695,7 +2719,10 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\fpreempted_by\x182 \x01(\x04R\vpreemptedBy\x12=\n" +
 	"\fsuspended_at\x183 \x01(\v2\x1a.google.protobuf.TimestampR\vsuspendedAt\x123\n" +
 	"\x15suspended_nanoseconds\x184 \x01(\x03R\x14suspendedNanoseconds\x12 \n" +
-	"\vinteractive\x18< \x01(\bR\vinteractive\"|\n" +
+	"\vinteractive\x18< \x01(\bR\vinteractive\x12*\n" +
+	"\x06result\x18= \x01(\x0e2\x12.rowel.v1.JobStateR\x06result\x12#\n" +
+	"\rfailed_starts\x18> \x01(\rR\ffailedStarts\x12!\n" +
+	"\farray_failed\x18? \x01(\bR\varrayFailed\"|\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
@@ -2907,27 +2934,28 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	8,  // 20: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	13, // 21: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
 	25, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
-	24, // 23: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 24: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 25: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	25, // 26: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	25, // 27: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	15, // 28: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	16, // 29: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	25, // 30: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	25, // 31: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	26, // 32: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	26, // 33: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	0,  // 34: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	19, // 35: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	20, // 36: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	7,  // 37: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	22, // 38: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	39, // [39:39] is the sub-list for method output_type
-	39, // [39:39] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	0,  // 23: rowel.v1.Job.result:type_name -> rowel.v1.JobState
+	24, // 24: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 25: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 26: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	25, // 27: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	25, // 28: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	15, // 29: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	16, // 30: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	25, // 31: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	25, // 32: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	26, // 33: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	26, // 34: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	0,  // 35: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	19, // 36: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	20, // 37: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	7,  // 38: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	22, // 39: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	40, // [40:40] is the sub-list for method output_type
+	40, // [40:40] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }

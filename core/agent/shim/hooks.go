@@ -97,6 +97,9 @@ func (j *job) runEpilog(report *core.JobReport) {
 	if path == "" {
 		return
 	}
+	if j.exited != nil {
+		j.exited(j.name(*report))
+	}
 	var end []string
 	if nodeIndex(j.info, j.node) == 0 { // elsewhere nobody knows how the job ends
 		wait := report.ExitCode<<8 | report.Signal // as wait(2) gives it

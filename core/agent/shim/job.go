@@ -40,11 +40,13 @@ type job struct {
 	clock    *limitClock
 	steps    *steps // nil: the job has no step manager here
 
+	exited func(core.JobReport) // tells the result before the epilog; may be nil
+
 	confinement confinement
 
 	mu        sync.Mutex // guards all below
 	stopped   *core.JobReport
-	process   *process // nil: not started yet
+	process   *process // nil: not started yet, or gone
 	suspended bool
 	host      host
 	cause     wire.KillCause // set with stopped
@@ -151,6 +153,9 @@ func (j *job) work(acc account) core.JobReport {
 	over := make(chan struct{})
 	go func() { held <- mostMemory(group, over) }()
 	status, stuck := j.await(p)
+	j.mu.Lock()
+	j.process = nil // from here on, the shim's children are hooks, which no signal for the job may reach
+	j.mu.Unlock()
 	close(over)
 	j.steps.close() // before the epilog, which a step must not be able to touch
 	outOfMemory := group != nil && group.OutOfMemory()

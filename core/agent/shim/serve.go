@@ -39,9 +39,10 @@ type server struct {
 	busy      chan struct{}       // for trimMemory
 	unwritten chan struct{}       // for tendBacklog
 
-	mu   sync.Mutex // guards conn and job, and sending
+	mu   sync.Mutex // guards all below, and sending
 	conn *net.UnixConn
-	job  *job // nil: it owns none
+	job  *job           // nil: it owns none
+	exit *wire.ShimNews // the job's result while its epilog runs; else nil
 }
 
 // Serve is the life of a shim, in a process that Start has started with these words: the
@@ -124,7 +125,9 @@ func (s *server) converse(conn *net.UnixConn) (busy bool) {
 		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
 	}
 	s.tell(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
-	s.tellBacklog(true)
+	if s.tellBacklog(true); s.exit != nil {
+		s.tell(s.exit)
+	}
 	s.mu.Unlock()
 
 	in := bufio.NewReader(conn)
@@ -179,6 +182,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		}
 		j.spool, j.family, j.logger, j.group = s.spool, s.family, s.logger, s.group
 		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
+		j.exited = s.tellExit
 		s.noteBusy()
 		j.steps, s.job = newSteps(j, s.news), j
 		go func() { s.finish(j.run()) }()
@@ -238,6 +242,13 @@ func (s *server) group(limits cgroup.Limits) (group *cgroup.Group, err error) {
 	return s.groups.Create(s.name, limits)
 }
 
+func (s *server) tellExit(result core.JobReport) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.exit = &wire.ShimNews{Kind: &wire.ShimNews_Exited{Exited: wire.FromReport(result)}}
+	s.tell(s.exit)
+}
+
 // finish makes the end of the job known and the shim free for another. While the spool is full, records that
 // are only in memory keep it waiting for an agent.
 func (s *server) finish(report core.JobReport) {
@@ -249,7 +260,7 @@ func (s *server) finish(report core.JobReport) {
 		s.mu.Lock()
 	}
 	s.tellBacklog(false)
-	s.job = nil
+	s.job, s.exit = nil, nil
 	s.noteBusy()
 	if s.conn == nil {
 		_ = s.listener.Close()

@@ -1,0 +1,63 @@
+package agent
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// epilogNews holds what the leader needs to keep jobs COMPLETING while their epilogs run. None of it is acknowledged.
+type epilogNews struct {
+	mu      sync.Mutex                        // guards all below
+	running map[spool.Attempt]*wire.JobReport // the results of the jobs whose epilog runs
+	exits   []*wire.JobReport                 // unsent
+	cleared []*wire.RunningJob                // unsent
+}
+
+func (n *epilogNews) begin(attempt spool.Attempt, result *wire.JobReport) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.running == nil {
+		n.running = map[spool.Attempt]*wire.JobReport{}
+	}
+	n.running[attempt], n.exits = result, append(n.exits, result)
+}
+
+func (n *epilogNews) end(attempt spool.Attempt) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.running, attempt)
+}
+
+// resend is for a new stream.
+func (n *epilogNews) resend() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.exits = slices.Collect(maps.Values(n.running))
+}
+
+// take returns the unsent news, or nil.
+func (n *epilogNews) take() *wire.JobReports {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.exits)+len(n.cleared) == 0 {
+		return nil
+	}
+	news := &wire.JobReports{Exits: n.exits, Cleared: n.cleared}
+	n.exits, n.cleared = nil, nil
+	return news
+}
+
+// confirmEnd tells the leader once nothing of an attempt is left on this node. j is nil if it does not run here.
+func (a *Agent) confirmEnd(j *job, attempt *wire.RunningJob) {
+	if j != nil {
+		<-j.done
+	}
+	a.epilogs.mu.Lock()
+	a.epilogs.cleared = append(a.epilogs.cleared, attempt)
+	a.epilogs.mu.Unlock()
+	raise(a.outbox.wake)
+}

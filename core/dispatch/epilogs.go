@@ -1,0 +1,101 @@
+package dispatch
+
+import (
+	"sync"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// epilogs keeps jobs COMPLETING until the epilogs on their other nodes have ended. It holds back the first node's
+// report, which that agent repeats until it is acknowledged. So a lost message or a failover only causes a delay.
+type epilogs struct {
+	mu   sync.Mutex
+	held map[core.JobID]*heldReport // guarded by mu, with their content
+}
+
+type heldReport struct {
+	filed
+	awaited map[string]bool // nodes that were asked
+	cleared map[string]bool // nodes that have answered
+}
+
+// takeExits files the results of jobs whose epilog is running.
+func (s *session) takeExits(messages []*wire.JobReport) {
+	view := s.tenure.view()
+	for _, message := range messages {
+		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
+			s.fileExit(view, report)
+		}
+	}
+}
+
+// fileExit makes a job COMPLETING. The final report does as much, so this one may be lost.
+func (s *session) fileExit(view *state.View, report core.JobReport) {
+	job := view.Job(report.Job)
+	if view.Level() >= state.CompletingLevel && !s.isLate(job, report) && job.State != core.JobCompleting {
+		report.Completing = true
+		s.tenure.reports.add(filed{report: report})
+	}
+}
+
+// holdForEpilogs reports whether the end of a job must wait for its other nodes, and asks those for their answer.
+func (s *session) holdForEpilogs(view *state.View, report core.JobReport) bool {
+	job, e := view.Job(report.Job), &s.tenure.epilogs
+	if len(job.Placements) < 2 || view.Level() < state.CompletingLevel {
+		return false
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	held := e.held[job.ID]
+	if held == nil || held.report.Attempt != report.Attempt {
+		held = &heldReport{cleared: map[string]bool{}}
+	}
+	held.filed, held.awaited = filed{report: report, from: s}, map[string]bool{}
+	for _, on := range job.Placements[1:] {
+		other := s.tenure.session(on.Node)
+		if other != nil && other.hasEpilog && other.welcomed.Load() && !held.cleared[on.Node] {
+			order := terminate(attempt{job.ID, job.Attempt}, "the job has ended")
+			order.GetTerminate().Confirm, held.awaited[on.Node] = true, true
+			other.push(order)
+		}
+	}
+	if delete(e.held, job.ID); len(held.awaited) == 0 {
+		return false
+	}
+	if e.held == nil {
+		e.held = map[core.JobID]*heldReport{}
+	}
+	e.held[job.ID] = held
+	s.fileExit(view, report)
+	return true
+}
+
+// takeCleared notes that nothing of these attempts is left on the session's node, and files the reports that waited
+// only for that.
+func (s *session) takeCleared(attempts []*wire.RunningJob) {
+	e := &s.tenure.epilogs
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, run := range attempts {
+		held := e.held[core.JobID(run.GetJob())]
+		if held == nil || held.report.Attempt != run.GetAttempt() || !held.awaited[s.node] {
+			continue
+		}
+		held.cleared[s.node] = true
+		if delete(held.awaited, s.node); len(held.awaited) == 0 {
+			delete(e.held, held.report.Job)
+			s.tenure.reports.add(held.filed)
+		}
+	}
+}
+
+// forget drops the report of a job that has ended otherwise.
+func (e *epilogs) forget(job *core.Job) {
+	if !job.State.Allocated() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		delete(e.held, job.ID)
+	}
+}
