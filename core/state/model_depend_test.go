@@ -1,6 +1,11 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // expected is a dependency with the elements that it is about, which the model never
 // forgets.
@@ -20,6 +25,9 @@ func (m *model) dependenciesOf(spec *core.JobSpec) (list []expected, ok bool) {
 			return name.id == d.On.ID || other.record == d.On.ID
 		}) {
 			e.on = append(e.on, m.elements[name])
+			if m.elements[name].carries && d.On.Index == nil && name.id == d.On.ID {
+				e.on = append(e.on, &modelElement{state: core.JobFailed})
+			}
 		}
 		if len(e.on) == 0 && d.Kind != core.Singleton {
 			return nil, false
@@ -27,6 +35,39 @@ func (m *model) dependenciesOf(spec *core.JobSpec) (list []expected, ok bool) {
 		list = append(list, e)
 	}
 	return list, true
+}
+
+func (e *modelElement) showsFailure() bool {
+	return e.carries || e.state.Terminal() && e.state != core.JobCompleted
+}
+
+// keepOutcomes returns the old elements that can be forgotten while every array still shows its failure.
+func (m *model) keepOutcomes(old []elementName) []elementName {
+	slices.SortStableFunc(old, func(a, b elementName) int {
+		x, y := m.elements[a], m.elements[b]
+		return cmp.Or(x.endedAt.Compare(y.endedAt), cmp.Compare(x.record, y.record))
+	})
+	seen, kept := map[core.JobID]bool{}, map[core.JobID]bool{}
+	for _, name := range old {
+		if seen[name.id] || !m.elements[name].showsFailure() {
+			continue
+		}
+		seen[name.id] = true
+		staying := func(own bool) []elementName {
+			return m.find(func(n elementName, e *modelElement) bool {
+				return n.id == name.id && e.own == own && !slices.Contains(old, n)
+			})
+		}
+		others := append(staying(false), staying(true)...)
+		at := slices.IndexFunc(others, func(n elementName) bool { return m.elements[n].showsFailure() || !m.elements[n].state.Terminal() })
+		if kept[m.elements[name].record] = at < 0 && len(others) > 0; at < 0 || m.elements[others[at]].showsFailure() {
+			continue
+		}
+		for _, n := range others {
+			m.elements[n].carries = m.elements[n].carries || m.elements[n].record == m.elements[others[at]].record
+		}
+	}
+	return slices.DeleteFunc(old, func(name elementName) bool { return kept[m.elements[name].record] })
 }
 
 // settle does at the end of an entry what follows from it for those who depend on others.

@@ -42,6 +42,7 @@ type modelElement struct {
 	stopped  bool // suspended: its CPUs are others'
 	again    bool // to be queued again
 	own      bool // has a record of its own
+	carries  bool // the failure of a forgotten element of its array
 	held     core.Hold
 	endedAt  time.Time
 	changed  uint64
@@ -327,9 +328,9 @@ func (m *model) forget(c core.Forget) any {
 	m.settle()
 	var forgotten core.Forgotten
 	records := map[core.JobID]bool{}
-	for _, name := range m.find(func(_ elementName, e *modelElement) bool {
+	for _, name := range m.keepOutcomes(m.find(func(_ elementName, e *modelElement) bool {
 		return e.state.Terminal() && e.endedAt.Before(c.EndedBefore) && e.changed <= c.HistoryIndex
-	}) {
+	})) {
 		records[m.elements[name].record] = true
 		delete(m.elements, name)
 	}
