@@ -49,6 +49,11 @@ func fetchJobs(s *session, from *client.Client, refs []core.JobRef) (records []*
 		if err != nil && core.KindOf(err) != core.NotFound {
 			return nil, false, err
 		}
+		for _, record := range some {
+			if ref.Index != nil && record.ArrayMaster() { // the element has no record of its own yet
+				record.ArrayPending, record.ArrayIndex = core.IndexSet{}, *ref.Index
+			}
+		}
 		records, unknown = append(records, some...), unknown || err != nil
 	}
 	return records, unknown, nil

@@ -165,6 +165,32 @@ func listedNodes(c *cli.Context) ([]string, error) {
 	return nodes, nil
 }
 
+// checkNodesExist refuses an unknown node in --nodelist, in strict mode.
+func checkNodesExist(c *cli.Context, from *client.Client) error {
+	if !c.IsSet("nodelist") {
+		return nil
+	}
+	spec, _, err := from.Spec(c.Context)
+	if err != nil || !spec.Slurm.Strict {
+		return err
+	}
+	nodes, err := from.Nodes(c.Context, false)
+	if err != nil {
+		return err
+	}
+	known := map[string]bool{"localhost": true}
+	for _, node := range nodes {
+		known[node.Name] = true
+	}
+	names, _ := core.ExpandHosts(c.String("nodelist")) // parseNodes has accepted it
+	for _, name := range names {
+		if !known[name] {
+			return slurmcli.Failf(c, "squeue: error: Invalid node name %s: sinfo -N lists the nodes", name)
+		}
+	}
+	return nil
+}
+
 func (f *filter) parseRunTime(c *cli.Context, now time.Time) error {
 	for flag, over := range map[string]bool{"running-over": true, "running-under": false} {
 		if !c.IsSet(flag) {
@@ -189,6 +215,9 @@ func (f *filter) passes(j *core.Job) bool {
 // fetch returns the jobs that pass the filter, each once. With summary, they may be those of
 // [client.Client.JobSummaries].
 func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*core.Job, error) {
+	if err := checkNodesExist(c, from); err != nil {
+		return nil, err
+	}
 	list := from.Jobs
 	if summary && !c.IsSet("reservation") && !c.IsSet("licenses") {
 		list = from.JobSummaries
