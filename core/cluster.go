@@ -21,6 +21,7 @@ type ClusterSpec struct {
 	Nodes        []NodeSpec    `json:"nodes,omitempty" hcl:"node"` // order matters
 	Reservations []Reservation `json:"reservations,omitempty" hcl:"reservation"`
 	Priority     PriorityRules `json:"priority,omitzero"`
+	Jobs         JobRules      `json:"jobs,omitzero"`
 	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // cluster-wide plugins, in call order
 	Slurm        SlurmSettings `json:"slurm,omitzero"`
 }
@@ -51,6 +52,11 @@ type Partition struct {
 
 	// PreemptPeers lets a policy that declares the input "peers" preempt one job of the partition for another.
 	PreemptPeers bool `json:"preempt_peers,omitempty"`
+
+	// These require feature level 5.
+	QOSOverrides bool     `json:"qos_overrides,omitempty"` // each limit of QOS replaces the same limit of the job's QOS
+	Jobs         JobRules `json:"jobs,omitzero"`           // defaults and limits for requests
+	Billing      Billing  `json:"billing,omitzero"`        // fair-share weights; all 0: the cluster's
 
 	Plugins []PluginUse `json:"plugins,omitempty" hcl:"plugin"` // its own policy, or none
 }
@@ -87,6 +93,10 @@ type QOS struct {
 	Preempts    []string `json:"preempts,omitempty"`             // the QOS whose jobs it may preempt
 	Preempt     string   `json:"preempt,omitempty"`              // preemption mode of its own jobs; empty: the partition's
 	UsageFactor uint32   `json:"usage_factor_percent,omitempty"` // scales fair-share usage, in percent; 0: 100
+
+	// These require feature level 5.
+	OverridesPartition bool     `json:"overrides_partition,omitempty"` // each of its limits replaces the partition QOS's
+	MinRunTime         Duration `json:"min_run_time,omitempty"`        // replaces JobRules.MinRunTime
 }
 
 // Account is a group of users or sub-accounts that usage is charged to. Its limits apply to the total of its
@@ -175,7 +185,7 @@ type Reservation struct {
 	Nodes       string    `json:"nodes"`                 // host list, or AllNodes
 	Users       []string  `json:"users,omitempty"`       // users who may use it, with any account
 	Accounts    []string  `json:"accounts,omitempty"`    // accounts that may use it, including their sub-accounts
-	Maintenance bool      `json:"maintenance,omitempty"` // no job may run there; it may overlap other reservations
+	Maintenance bool      `json:"maintenance,omitempty"` // only its own users run there; it may overlap others
 }
 
 // AllNodes in a reservation means every node, including those that register later.

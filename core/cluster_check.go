@@ -18,8 +18,14 @@ type SpecProblem struct {
 func (p SpecProblem) String() string { return p.At + ": " + p.Text }
 
 // Validate returns an Invalid error with one line per problem that Check finds, or nil.
-func (s *ClusterSpec) Validate() error {
-	problems := s.Check()
+func (s *ClusterSpec) Validate() error { return s.ValidateAt(levelOfMaintenanceUsers) }
+
+// levelOfMaintenanceUsers is the feature level from which a maintenance reservation can have users and accounts.
+const levelOfMaintenanceUsers = 5
+
+// ValidateAt is Validate for a cluster at a feature level.
+func (s *ClusterSpec) ValidateAt(level uint32) error {
+	problems := s.checkAt(level)
 	if len(problems) == 0 {
 		return nil
 	}
@@ -32,8 +38,12 @@ func (s *ClusterSpec) Validate() error {
 
 // Check returns all problems of a normalized specification that do not depend on the cluster's jobs, nodes
 // and plugins.
-func (s *ClusterSpec) Check() []SpecProblem {
+func (s *ClusterSpec) Check() []SpecProblem { return s.checkAt(levelOfMaintenanceUsers) }
+
+func (s *ClusterSpec) checkAt(level uint32) []SpecProblem {
 	c := specChecker{
+		level: level,
+
 		ClusterSpec: s, partitions: map[string]bool{}, qos: map[string]bool{}, accounts: map[string]bool{}, users: map[string]bool{},
 	}
 	names(&c, "partition", s.Partitions, c.partitions, func(p *Partition) string { return p.Name })
@@ -58,11 +68,14 @@ func (s *ClusterSpec) Check() []SpecProblem {
 	c.duration("priority.half_life", s.Priority.HalfLife)
 	c.checkPlugins("plugin", s.Plugins)
 	c.checkSlurm(s.Slurm)
+	c.checkJobRules("jobs", &s.Jobs)
 	return c.problems
 }
 
 type specChecker struct {
 	*ClusterSpec
+	level uint32 // the cluster's feature level
+
 	partitions, qos, accounts, users map[string]bool
 	problems                         []SpecProblem
 }
@@ -123,6 +136,7 @@ func (c *specChecker) oneOf(at, value string, valid ...string) {
 func (c *specChecker) checkQOS(q *QOS) {
 	at := "qos." + q.Name
 	c.limits(at+".limits", &q.Limits)
+	c.duration(at+".min_run_time", q.MinRunTime)
 	c.known(at+".preempts", "qos", c.qos, q.Preempts...)
 	if slices.Contains(q.Preempts, q.Name) {
 		c.addf(at+".preempts", "a QOS cannot preempt itself: within one QOS, the partition's tier decides")

@@ -57,6 +57,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	if p.QOS != "" {
 		c.known(at+".qos", "qos", c.qos, p.QOS)
 	}
+	c.checkJobRulesOf(p, at)
 	c.checkPlugins(at+".plugin", p.Plugins)
 	if len(p.Plugins) > 1 {
 		c.addf(at+".plugin", "%d policies in one partition: keep only one", len(p.Plugins))
@@ -161,7 +162,7 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	c.known(at+".users", "user", c.users, r.Users...)
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)
 	switch shared := len(r.Users)+len(r.Accounts) > 0; {
-	case r.Maintenance && shared:
+	case r.Maintenance && shared && c.level < levelOfMaintenanceUsers:
 		c.addf(at+".maintenance", "a maintenance reservation admits no jobs: remove users and accounts")
 	case !r.Maintenance && !shared:
 		c.addf(at, "has no users or accounts: add some, or set maintenance = true")

@@ -87,6 +87,11 @@ type ArraySpec struct {
 	Description string   `json:"description"`           // as typed: "0-15%4"
 }
 
+// RequestsMemory reports whether the job asks for an amount of memory, in any form.
+func (s *JobSpec) RequestsMemory() bool {
+	return s.MemoryMiB > 0 || s.MemPerCPU > 0 || s.On().MemPerGPU > 0
+}
+
 // MostNodes returns the job's maximum node count.
 func (s *JobSpec) MostNodes() uint32 { return max(s.Nodes, s.MaxNodes) }
 

@@ -61,6 +61,7 @@ type Terms struct {
 
 	TasksPerGPU uint32 `json:"tasks_per_gpu,omitempty"` // the tasks are placed with the GPUs of GresPerJob; feature level 5
 	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
+	AllMemory   bool   `json:"all_memory,omitempty"`    // --mem=0: the default memory does not apply; feature level 5
 }
 
 // noTerms is what On returns of a job without any. It is never changed.

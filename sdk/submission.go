@@ -141,6 +141,8 @@ func readSubmission(d *json.Decoder, job *abi.Submission) {
 			job.Environment = d.Texts()
 		case "partition_list":
 			job.PartitionList = d.Text()
+		case "all_memory":
+			job.AllMemory = d.Bool()
 		case "effective_gres":
 			job.EffectiveGres = d.Text()
 		case "given":

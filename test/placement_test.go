@@ -77,3 +77,20 @@ func TestJobIsCompletingUntilEveryEpilogHasEnded(t *testing.T) {
 		t.Errorf("drained: %q, %q", c.node("n1").DrainReason, c.node("n2").DrainReason)
 	}
 }
+
+func TestZeroMemoryNeverGetsTheDefault(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	all := c.node("n1").Capacity.MemoryMiB
+	for strict, want := range map[bool]uint64{false: 0, true: all} {
+		spec := fmt.Sprintf("partition \"main\" {\n mem_per_cpu_mib = 50\n}\nslurm {\n strict = %v\n}\n", strict)
+		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644))
+		job := c.script("all", "true")
+		job.Options = []string{"mem"}
+		ended := c.finish(c.submit(job)[0], hangTimeout)
+		if got := ended.Placements[0].MemoryMiB; got != want || ended.Spec.Requeue != strict {
+			t.Errorf("strict %v: the job held %d MiB, want %d; requeue %v", strict, got, want, ended.Spec.Requeue)
+		}
+	}
+}

@@ -29,6 +29,15 @@ func preferMostNodes(job *core.Submission) {
 	spec.Terms = &terms
 }
 
+// noteAllMemory records an explicit request for 0 memory, which the amounts cannot tell from no request.
+func noteAllMemory(job *core.Submission) {
+	given := slices.Contains(job.Options, "mem") || slices.Contains(job.Options, "mem-per-cpu")
+	if given && !job.Spec.RequestsMemory() {
+		terms := *job.Spec.On()
+		terms.AllMemory, job.Spec.Terms = true, &terms
+	}
+}
+
 // checkDeadline refuses a job that could not finish by its deadline even if it started as early as it may.
 func checkDeadline(spec *core.JobSpec, now time.Time) error {
 	latest, limited := (&core.Job{Spec: spec}).Latest()

@@ -146,6 +146,7 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
 			return command, nil, core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
 		}
+		noteAllMemory(&job)
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
 		}
@@ -202,6 +203,7 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 		said, err := s.config.Plugins.Admit(ctx, user, job)
 		if view := s.config.View(); err == nil {
 			view.Rules().Assign(&job.Spec)
+			view.Rules().ApplyDefaults(job, view.Nodes())
 			err = view.Rules().CheckAllocation(job.Spec, view.Nodes())
 			if err == nil {
 				said, err = checkFeasible(view, &job.Spec, said)

@@ -38,6 +38,9 @@ func (r *Rules) Payer(job *core.JobSpec) Payer {
 // Rate returns what a job that holds so much is billed each second, in thousandths.
 func (r *Rules) Rate(job *core.JobSpec, held *Demand) uint64 {
 	price := r.spec.Priority.Billing
+	if p := r.partitions[job.Partition]; p != nil {
+		price = cmp.Or(p.Billing, price)
+	}
 	if price == (core.Billing{}) {
 		price.CPU = 1000
 	}

@@ -36,6 +36,8 @@ type Class struct {
 	forbidden Verdict // why its jobs may not be here at all
 	roundsUp  bool    // see Classes.RoundUp
 
+	minRunTime time.Duration // before preemption may end one of its jobs
+
 	held     []Limit // counts that what runs takes of
 	queued   []Limit // counts of jobs that are not over
 	perJob   []Limit
@@ -46,13 +48,10 @@ type Class struct {
 func (r *Rules) Class(key Key) *Class {
 	c := &Class{Partition: r.partitions[key.Partition], licenses: r.licenses}
 	c.Level = r.levelOf(c.Partition, key.QOS)
-	if q := r.qos[key.QOS]; q != nil {
+	if c.Partition != nil {
+		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key.User)
+	} else if q := r.qos[key.QOS]; q != nil {
 		c.addLimits(&q.Limits, OfQOS, q.Name, key.User)
-	}
-	if c.Partition != nil && c.Partition.QOS != key.QOS {
-		if q := r.qos[c.Partition.QOS]; q != nil {
-			c.addLimits(&q.Limits, OfQOS, q.Name, key.User)
-		}
 	}
 	for a := r.accounts[key.Account]; a != nil; a = a.parent {
 		c.addLimits(&a.Limits, OfAccount, a.Name, key.User)

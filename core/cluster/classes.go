@@ -25,7 +25,13 @@ type Classes struct {
 	lastKey Key // the last answer: neighbours in the queue are often alike
 	last    *Class
 	counts  []Count // by number
-	numbers map[Count]uint32
+	numbers map[numbered]uint32
+}
+
+// numbered is what has a number. A waived limit has its own, because a policy sees one maximum for each number.
+type numbered struct {
+	Count
+	waived bool
 }
 
 // Counts returns the counts that the classes given so far take of, by Limit.Number. They are
@@ -35,10 +41,11 @@ func (c *Classes) Counts() []Count { return c.counts }
 // number gives each count that jobs hold a number, the same in every class.
 func (c *Classes) number(limits []Limit) {
 	for i := range limits {
-		n, known := c.numbers[limits[i].Count]
+		key := numbered{limits[i].Count, limits[i].Most == waived}
+		n, known := c.numbers[key]
 		if !known {
 			n = uint32(len(c.counts))
-			c.numbers[limits[i].Count] = n
+			c.numbers[key] = n
 			c.counts = append(c.counts, limits[i].Count)
 		}
 		limits[i].Number = n
@@ -49,7 +56,7 @@ func (c *Classes) number(limits []Limit) {
 func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	if c.rules != rules || !c.Unbounded && len(c.known) > maxClasses {
 		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, rules: rules}
-		c.known, c.numbers = map[Key]*Class{}, map[Count]uint32{}
+		c.known, c.numbers = map[Key]*Class{}, map[numbered]uint32{}
 	}
 	key := KeyOf(job)
 	if c.last != nil && key == c.lastKey {

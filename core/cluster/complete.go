@@ -42,9 +42,8 @@ func (c *Class) complete(job *core.JobSpec) {
 			job.TimeLimit = wall
 		}
 	}
-	if job.MemoryMiB == 0 && job.MemPerCPU == 0 && job.On().MemPerGPU == 0 {
-		job.MemPerCPU = p.MemPerCPU
-	}
+	p.completeMemory(job)
+	p.restrict(job)
 	if p.MaxNodes > 0 && job.Nodes <= p.MaxNodes && job.MaxNodes > p.MaxNodes {
 		job.MaxNodes = p.MaxNodes
 	}
@@ -70,5 +69,5 @@ func (c *Class) Keep(job *core.JobSpec) error {
 	if v := c.tooMuch(job, job.Nodes); v != (Verdict{}) {
 		return v.Error(core.Denied)
 	}
-	return nil
+	return c.Partition.excessMemory(job)
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -26,6 +27,24 @@ func (r *Rules) levelOf(p *Partition, qos string) Level {
 		}
 	}
 	if level.Preempt == core.PreemptOff {
+		level.Preempt = ""
+	}
+	return level
+}
+
+// ExemptUntil returns when a running job of the class has had its minimum run time, or the zero time if it has none.
+// Suspension loses no work, so it never waits for that.
+func (c *Class) ExemptUntil(job *core.Job) time.Time {
+	if c.minRunTime == 0 || c.Level.Preempt == "" || c.Level.Preempt == core.PreemptSuspend {
+		return time.Time{}
+	}
+	return job.StartedAt.Add(c.minRunTime)
+}
+
+// LevelAt returns the level of a running job of the class at a time.
+func (c *Class) LevelAt(job *core.Job, now time.Time) Level {
+	level := c.Level
+	if now.Before(c.ExemptUntil(job)) {
 		level.Preempt = ""
 	}
 	return level

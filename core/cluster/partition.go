@@ -10,6 +10,7 @@ import (
 // Partition is a partition with its nodes made out.
 type Partition struct {
 	*core.Partition
+	jobs  core.JobRules // with what it inherits
 	hosts map[string]struct{}
 	test  core.FeatureTest
 

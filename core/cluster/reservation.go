@@ -57,7 +57,9 @@ func (r *Rules) Ground(job *core.JobSpec, at time.Time) (Ground, Verdict) {
 		if v := r.reservations[own].holds(r, job, at); v != (Verdict{}) {
 			return g, v
 		}
-		g.own = own + 1
+		if g.own = own + 1; r.reservations[own].Maintenance { // it takes precedence over those that it overlaps
+			return g, Verdict{}
+		}
 	}
 	for i := range r.reservations {
 		if other := &r.reservations[i]; i != g.own-1 && other.End.After(at) && !over(job, at, other.Start) {
@@ -88,7 +90,7 @@ func over(job *core.JobSpec, start, by time.Time) bool {
 // lets returns why a job will never run in the reservation.
 func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
 	switch {
-	case r.Maintenance || !slices.Contains(r.Users, job.User) && !rules.below(job.Account, r.Accounts):
+	case !slices.Contains(r.Users, job.User) && !rules.below(job.Account, r.Accounts):
 		return Because(core.ReasonReservation, "reservation %s does not allow user %s with account %q", r.Name, job.User, job.Account)
 	case !at.Before(r.End):
 		return Because(core.ReasonReservationDeleted, "reservation %s has ended", r.Name)

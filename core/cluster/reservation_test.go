@@ -57,3 +57,20 @@ func TestReservationKeepsNodesForItsOwn(t *testing.T) {
 		})
 	}
 }
+
+func TestMaintenanceAdmitsOnlyItsOwnUsers(t *testing.T) {
+	spec := core.ClusterSpec{Reservations: []core.Reservation{
+		{Name: "course", Start: noon, End: noon.Add(2 * time.Hour), Nodes: "n1", Users: []string{"bob"}},
+		{Name: "power", Start: noon, End: noon.Add(2 * time.Hour), Nodes: core.AllNodes, Maintenance: true, Users: []string{"ann"}},
+	}}
+	rules := rulesOf(t, spec)
+	for request, want := range map[[2]string]bool{{"ann", "power"}: true, {"bob", "power"}: false, {"bob", "course"}: false} {
+		job := ask(func(j *core.JobSpec) { j.User, j.Terms = request[0], &core.Terms{Reservation: request[1]} })
+		if ground, v := rules.Ground(job, noon); (v == Verdict{} && rules.Open(ground, "n1")) != want {
+			t.Errorf("%v: may run: %v, want %v (%s)", request, !want, want, v.Message)
+		}
+	}
+	if rules.Spec().ValidateAt(4) == nil {
+		t.Error("feature level 4 accepts a specification that its other controllers refuse")
+	}
+}

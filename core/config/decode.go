@@ -102,6 +102,9 @@ func assign(target reflect.Value, value cty.Value) error {
 		}
 		*field = value.True()
 		return nil
+	case **bool:
+		*field = new(bool)
+		return assign(target.Elem(), value)
 	case *int:
 		return assignInt(field, value)
 	case *time.Duration:

@@ -38,6 +38,7 @@ func submissionFields(spec *core.JobSpec, terms *core.Terms) abi.Submission {
 		GresPerJob:       string(terms.GresPerJob),
 		CPUsPerGPU:       terms.CPUsPerGPU,
 		MemPerGPU:        terms.MemPerGPU,
+		AllMemory:        terms.AllMemory,
 		TmpMiB:           terms.TmpMiB,
 		Licenses:         string(terms.Licenses),
 		Constraint:       terms.Constraint,

@@ -43,6 +43,7 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	}
 	chosen.Terms = &terms
 	*spec = chosen
+	e.rules.Restrict(spec)
 	return e.classes.Of(e.rules, spec), nil
 }
 

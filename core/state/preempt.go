@@ -52,6 +52,8 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 		return core.Errorf(core.NotFound, "job %d does not exist", id)
 	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
 		return core.Errorf(core.Conflict, "job %s is %s and cannot be preempted by job %s", victim.DisplayID(), victim.State, job.DisplayID())
+	case e.at.Before(e.classes.Of(e.rules, victim.Spec).ExemptUntil(victim)):
+		return core.Errorf(core.Conflict, "job %s has not had its minimum run time", victim.DisplayID())
 	case !e.rules.MakesWay(e.classes.Of(e.rules, victim.Spec).Level, level) && !e.yieldsToPeer(victim, job, level):
 		return core.Errorf(core.Denied, "job %s cannot be preempted by job %s: neither tier nor QOS allows it", victim.DisplayID(), job.DisplayID())
 	}

@@ -88,7 +88,7 @@ func useOf(a *core.Activation) core.PluginUse {
 func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	spec := c.Spec
 	spec.Normalize()
-	if err := spec.Validate(); err != nil {
+	if err := spec.ValidateAt(e.level); err != nil {
 		return core.SpecReplaced{}, err
 	}
 	e.flush()

@@ -122,6 +122,7 @@ func fromTerms(v *core.Terms) *Terms {
 		ExclusiveUser:  v.ExclusiveUser,
 		TasksPerGpu:    v.TasksPerGPU,
 		EvenShares:     v.EvenShares,
+		AllMemory:      v.AllMemory,
 	}
 }
 
@@ -163,6 +164,7 @@ func toTerms(m *Terms) (_ *core.Terms, err error) {
 		ExclusiveUser: m.ExclusiveUser,
 		TasksPerGPU:   m.TasksPerGpu,
 		EvenShares:    m.EvenShares,
+		AllMemory:     m.AllMemory,
 	}
 	if v.Begin, err = ToTime(m.Begin); err != nil {
 		return nil, err

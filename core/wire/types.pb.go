@@ -602,6 +602,7 @@ type Terms struct {
 	ExclusiveUser  bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"` // shares its nodes only with jobs of the same user
 	TasksPerGpu    uint32                 `protobuf:"varint,37,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`     // the tasks are placed with the GPUs of gres_per_job
 	EvenShares     bool                   `protobuf:"varint,38,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"`          // the job is never split unevenly over its nodes
+	AllMemory      bool                   `protobuf:"varint,39,opt,name=all_memory,json=allMemory,proto3" json:"all_memory,omitempty"`             // --mem=0: the default memory does not apply
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -898,6 +899,13 @@ func (x *Terms) GetTasksPerGpu() uint32 {
 func (x *Terms) GetEvenShares() bool {
 	if x != nil {
 		return x.EvenShares
+	}
+	return false
+}
+
+func (x *Terms) GetAllMemory() bool {
+	if x != nil {
+		return x.AllMemory
 	}
 	return false
 }
@@ -2603,7 +2611,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
-	"\battached\x18\x1d \x01(\bR\battached\"\xd5\t\n" +
+	"\battached\x18\x1d \x01(\bR\battached\"\xf4\t\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2654,7 +2662,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x0eexclusive_user\x18$ \x01(\bR\rexclusiveUser\x12\"\n" +
 	"\rtasks_per_gpu\x18% \x01(\rR\vtasksPerGpu\x12\x1f\n" +
 	"\veven_shares\x18& \x01(\bR\n" +
-	"evenShares\"\xc4\x01\n" +
+	"evenShares\x12\x1d\n" +
+	"\n" +
+	"all_memory\x18' \x01(\bR\tallMemory\"\xc4\x01\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +

@@ -42,7 +42,7 @@ func resourceOptions() []Option {
 		},
 		{
 			Name: "mem", Value: "SIZE", Variable: "SBATCH_MEM_PER_NODE",
-			Usage: "memory per node, in MiB or with K, M, G or T; 0 sets no limit (default: by --mem-per-cpu)",
+			Usage: "memory per node, in MiB or with K, M, G or T; 0 sets no limit, and in strict mode takes all (default: by --mem-per-cpu)",
 			set:   func(r *Request, v string) error { return r.setMemory(&r.spec.MemoryMiB, v) },
 		},
 		{

@@ -36,7 +36,7 @@ var (
 	}
 
 	// readOnly are the fields of abi.Submission that abi.Amendment lacks.
-	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given"}
+	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given", "AllMemory"}
 )
 
 // conversion names the functions that convert a type. Without one, the value is copied.

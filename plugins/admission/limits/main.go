@@ -102,7 +102,11 @@ func (b *bounds) defaults(job *abi.Submission) (set abi.Amendment, note string) 
 		job.TimeSeconds, set.TimeSeconds = seconds, &seconds
 		given = append(given, text(seconds)+" seconds of run time")
 	}
-	if memory := absent(b.standard.memory, b.max.memory); job.MemoryMiB == 0 && job.MemPerCPU == 0 && memory > 0 {
+	standard := b.standard.memory
+	if job.AllMemory {
+		standard = 0
+	}
+	if memory := absent(standard, b.max.memory); job.MemoryMiB == 0 && job.MemPerCPU == 0 && memory > 0 {
 		job.MemoryMiB, set.MemoryMiB = memory, &memory
 		given = append(given, text(memory)+" MiB of memory per node")
 	}

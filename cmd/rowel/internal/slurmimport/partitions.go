@@ -13,19 +13,20 @@ const noNodes = "no-nodes"
 
 // partitionDefaults are the settings of slurm.conf that apply to partitions without their own.
 type partitionDefaults struct {
-	memPerCPU, memPerNode, maxMemPerNode, noRootJobs, preemptMode *setting
+	memPerCPU, memPerNode, noRootJobs, preemptMode *setting
 }
 
 // partition is a partition under conversion.
 type partition struct {
 	core.Partition
-	at, billing *setting
+	at *setting
 }
 
 func (im *importer) convertPartitions() {
+	im.convertJobRules()
 	sets := im.nodeSets()
 	defaults := partitionDefaults{
-		im.take(im.global, "defmempercpu"), im.take(im.global, "defmempernode"), im.take(im.global, "maxmempernode"),
+		im.take(im.global, "defmempercpu"), im.take(im.global, "defmempernode"),
 		im.take(im.global, "disablerootjobs"), im.take(im.global, "preemptmode"),
 	}
 	preemptType := im.take(im.global, "preempttype")
@@ -45,10 +46,13 @@ func (im *importer) convertPartitions() {
 				p.Select = noNodes
 			}
 		}
-		p.Default, p.billing = im.yes(im.take(line, "default")), im.take(line, "tresbillingweights")
+		p.Default = im.yes(im.take(line, "default"))
+		if s := im.take(line, "tresbillingweights"); s != nil {
+			p.Billing = im.billing(s)
+		}
 		im.partitionState(p, im.take(line, "state"))
 		im.partitionLimits(p, line)
-		im.partitionMemory(p, line, defaults)
+		im.partitionJobRules(p, line, defaults)
 		im.partitionAccess(p, line, defaults)
 		im.partitionPriority(p, line)
 		if mode := im.take(line, "preemptmode"); lower(preemptType) == preemptByPartition {
@@ -64,7 +68,6 @@ func (im *importer) convertPartitions() {
 		return
 	}
 	im.chooseDefault(all)
-	im.convertBilling(all)
 	im.convertPreemption(all, preemptType, defaults.preemptMode)
 	im.confineUsers(all)
 	for _, p := range all {
@@ -130,40 +133,7 @@ func (im *importer) partitionLimits(p *partition, line settings) {
 	}
 	if s := im.take(line, "qos"); s != nil {
 		p.QOS = im.declareQOS(lower(s), s)
-	}
-}
-
-// partitionMemory converts the memory defaults and MaxMemPerNode. Those per node become settings of the limits rule.
-func (im *importer) partitionMemory(p *partition, line settings, defaults partitionDefaults) {
-	perCPU, perNode := im.take(line, "defmempercpu"), im.take(line, "defmempernode")
-	if im.memory(perCPU) == 0 && im.memory(perNode) == 0 {
-		perCPU, perNode = defaults.memPerCPU, defaults.memPerNode
-	}
-	most := cmp.Or(im.take(line, "maxmempernode"), defaults.maxMemPerNode)
-	var own limitsConfig
-	if p.MemPerCPU = im.memory(perCPU); p.MemPerCPU == 0 {
-		own.Default.MemoryMiB, own.Max.MemoryMiB = im.memory(perNode), im.memory(most)
-	} else {
-		if im.memory(perNode) > 0 {
-			im.note(Changed, perNode, "conflicts with DefMemPerCPU, which is used")
-		}
-		if im.memory(most) > 0 {
-			im.note(Restriction, most, "not enforced in partition %s: max.mem_mib of the limits rule would replace its "+
-				"DefMemPerCPU as the default; see docs/plugins/admissions.md", p.Name)
-		}
-	}
-	if own.Max.MemoryMiB > 0 && own.Default.MemoryMiB > own.Max.MemoryMiB {
-		own.Default.MemoryMiB = 0
-		im.note(Changed, perNode, "exceeds MaxMemPerNode of partition %s, which is used instead", p.Name)
-	}
-	if own.Default.MemoryMiB+own.Max.MemoryMiB > 0 {
-		if im.limits.Partitions == nil {
-			im.limits.Partitions = map[string]limitsConfig{}
-		}
-		im.limits.Partitions[p.Name] = own
-	} else if p.MemPerCPU == 0 && im.memoryLimit != nil {
-		im.note(Restriction, p.at, "has no default memory, and a job that asks for none escapes memory limits such as "+
-			"that of %s: set mem_per_cpu_mib", im.memoryLimit.Position)
+		p.QOSOverrides = p.QOS != ""
 	}
 }
 

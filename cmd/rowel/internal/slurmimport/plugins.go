@@ -25,14 +25,9 @@ const healthCommand = "health"
 
 // limitsConfig is the configuration of the admission rule "limits".
 type limitsConfig struct {
-	Max        limitValues             `json:"max,omitzero"`
-	Default    limitValues             `json:"default,omitzero"`
-	Partitions map[string]limitsConfig `json:"partitions,omitempty"`
-}
-
-type limitValues struct {
-	MemoryMiB     uint64 `json:"mem_mib,omitempty"`
-	ArrayElements uint32 `json:"array_elements,omitempty"`
+	Max struct {
+		ArrayElements uint32 `json:"array_elements"`
+	} `json:"max"`
 }
 
 // policyConfig is the configuration of the policies "backfill" and "topology".
@@ -74,7 +69,7 @@ func (im *importer) convertPolicy() {
 			im.note(Changed, s, "limits the number of an array's elements, not its highest index")
 		}
 	}
-	if im.limits.Max != (limitValues{}) || im.limits.Partitions != nil {
+	if im.limits != (limitsConfig{}) {
 		im.use(core.PluginUse{Name: "limits", Version: limitsVersion}, im.limits)
 	}
 	im.convertHealthCheck()

@@ -43,27 +43,6 @@ func (im *importer) convertPriority() {
 	}
 }
 
-// convertBilling takes the weights of the default partition, or else the first: Rowel has one set for the cluster.
-func (im *importer) convertBilling(all []*partition) {
-	var chosen *partition
-	for _, p := range all {
-		if p.billing != nil && (chosen == nil || p.Default) {
-			chosen = p
-		}
-	}
-	if chosen == nil {
-		return
-	}
-	im.spec.Priority.Billing = im.billing(chosen.billing)
-	for _, p := range all {
-		if p.billing == nil {
-			im.note(Changed, chosen.billing, "applies to all partitions: Rowel has one set of weights")
-		} else if im.billing(p.billing) != im.spec.Priority.Billing {
-			im.note(Changed, p.billing, "replaced by the weights of partition %s: Rowel has one set", chosen.Name)
-		}
-	}
-}
-
 func (im *importer) billing(s *setting) (b core.Billing) {
 	for _, item := range split(lower(s)) {
 		name, text, _ := strings.Cut(item, "=")

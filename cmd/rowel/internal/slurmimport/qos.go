@@ -45,14 +45,17 @@ func (im *importer) readQOS(first *setting, line settings) {
 		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(q.perUser), PerJob: im.bounds(q.perJob),
 	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
+	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
 	if s := im.take(line, "flags"); s != nil {
 		for _, flag := range split(s.Value) {
 			switch strings.ToLower(flag) {
 			case "denyonlimit": // Rowel always refuses such jobs
+			case "overpartqos":
+				q.OverridesPartition = true
 			case "requiresreservation", "relative":
 				im.note(Restriction, s, "the flag %s is not enforced", flag)
 			default:
-				im.note(Unsupported, s, "Rowel has no flag %s; all limits that cover a job apply", flag)
+				im.note(Unsupported, s, "Rowel has no flag %s", flag)
 			}
 		}
 	}

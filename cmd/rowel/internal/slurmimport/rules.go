@@ -12,8 +12,6 @@ const (
 // jobRules apply both to the cluster and to a partition.
 func jobRules() []rule {
 	return []rule{
-		{Restriction, "maxmempercpu", unset, admissionReason},
-		{Unsupported, "defmempergpu defcpupergpu", unset, "Rowel has no defaults per GPU; an admission rule can set them"},
 		{Unsupported, "overtimelimit", "0", "jobs end at their time limit"},
 		{Unsupported, "suspend* resume* powerdownonidle rebootprogram power*", unset, powerReason},
 	}
@@ -33,7 +31,6 @@ func globalRules() []rule {
 			"submitting shell, and the agent's other limits"},
 		{Changed, "enforcepartlimits", "all yes", "Rowel refuses jobs that exceed a partition's limits"},
 		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
-		{Changed, "jobrequeue", "0", "after a node failure, only jobs submitted with --requeue are requeued"},
 		{Changed, "healthchecknodestate", "any", "the check runs whatever the node's state; see routine.when"},
 		{Unsupported, "epilogslurmctld srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
 			"slurmctldprimary* prep* prologtimeout epilogtimeout", "", "Rowel's hooks are prolog, epilog, task_prolog " +
@@ -41,7 +38,7 @@ func globalRules() []rule {
 		{Unsupported, "prologflags", "", "the prolog runs before a job's first task on a node; see docs/nodes.md"},
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
 			"size, partition and QOS factors, and decays continuously"},
-		{Unsupported, "preemptexempttime preemptparameters", unset + " 00:00:00", "jobs can be preempted once they start"},
+		{Unsupported, "preemptparameters", unset, "Rowel preempts as few jobs as it needs, lowest priority first"},
 		{Unsupported, "plugstackconfig", "", "Rowel does not load SPANK plugins"},
 		{
 			Unsupported, "jobcomp* acctgather* extsensors*", "jobcomp/none acct_gather_energy/none acct_gather_profile/none " +
@@ -87,8 +84,7 @@ func partitionRules() []rule {
 		{Restriction, "maxcpuspernode maxcpuspersocket", "unlimited infinite -1", "not enforced: the partition's jobs " +
 			"can use all CPUs of its nodes"},
 		{Restriction, "exclusiveuser exclusivetopo", unset, "not enforced: jobs of different users share nodes"},
-		{Restriction, "oversubscribe", "no force:1 yes:1", "not carried over: jobs share nodes unless they use " +
-			"--exclusive, and never share a CPU"},
+		{Restriction, "oversubscribe", "no force:1 yes:1", "not carried over: jobs never share a CPU"},
 		{Restriction, "hidden", unset, "not enforced: all users see the partition"},
 		{Unsupported, "alternate", "", "jobs for a closed partition are refused, not redirected"},
 		{Unsupported, "gracetime", unset, "a preempted job has agent.kill_wait to end"},
@@ -109,8 +105,7 @@ func associationRules() []rule {
 		{Restriction, "grpjobsaccrue maxjobsaccrue* minprio*", "-1", "not enforced: all pending jobs gain age priority"},
 		{Restriction, "limitfactor", "-1 1 1.000000", "not enforced: a QOS does not scale the limits of accounts"},
 		{Unsupported, "priority", "0 -1", "accounts and users have no priority factor but fair share"},
-		{Unsupported, "gracetime preemptexempttime", "0 -1 00:00:00", "a job can be preempted once it starts, and has " +
-			"agent.kill_wait to end"},
+		{Unsupported, "gracetime", "0 -1 00:00:00", "a preempted job has agent.kill_wait to end"},
 		{Unsupported, "wckey* defaultwckey", "", "a job may give any --wckey, and has no default"},
 		{Unsupported, "flags", "", "accounts have no flags"},
 		{Unneeded, "description organization comment classification id", "", "the specification stores no descriptions"},

@@ -29,7 +29,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
 		!scope.Now.Before(a.Now) && a.RoundUp == scope.RoundUp && a.Splits == scope.Splits
 	a.Scope, a.Timed, a.available = scope, false, map[availableKey]int64{}
-	a.Limits.update(scope.Source)
+	a.Limits.update(scope.Source, scope.Now)
 	a.Match.NextCycle()
 	a.variants.nextCycle()
 	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, !sameRules)

@@ -2,6 +2,7 @@ package eligible
 
 import (
 	"math"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -14,15 +15,16 @@ type Limits struct {
 	HasLevels bool  // jobs may differ in preemption level
 
 	source  Source
+	now     time.Time
 	classes cluster.Classes
 	loaded  []bool // by number of the limit: Usage is current
 }
 
-func (l *Limits) update(source Source) {
+func (l *Limits) update(source Source, now time.Time) {
 	if l.Rules != source.Rules() {
 		l.Rules, l.HasLevels = source.Rules(), source.Rules().Levelled()
 	}
-	l.source = source
+	l.source, l.now = source, now
 	clear(l.loaded)
 }
 
@@ -49,12 +51,21 @@ func (l *Limits) Level(spec *core.JobSpec) cluster.Level {
 	return l.class(spec).Level
 }
 
+// RunningLevel returns a running job's preemption level, and when that changes, or the zero time.
+func (l *Limits) RunningLevel(job *core.Job) (level cluster.Level, until time.Time) {
+	if !l.HasLevels {
+		return level, until
+	}
+	class := l.class(job.Spec)
+	return class.LevelAt(job, l.now), class.ExemptUntil(job)
+}
+
 // VictimGroup returns the peer group whose jobs may preempt a running job, or 0.
 func (l *Limits) VictimGroup(job *core.Job) uint32 {
 	if l.Rules.PeerGroup(job.Spec.Partition) == 0 {
 		return 0
 	}
-	return l.Rules.VictimGroup(job, l.class(job.Spec).Level)
+	return l.Rules.VictimGroup(job, l.class(job.Spec).LevelAt(job, l.now))
 }
 
 // room loads the usage of the limits in takes, and calls Usage.Room.

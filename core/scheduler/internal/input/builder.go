@@ -120,7 +120,11 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 	b.timeLimits = 0
 	for job := range q.Source.Allocated() {
 		b.timeLimits = mix(b.timeLimits, uint64(job.Spec.TimeLimit))
-		level, ending := b.levels.row(q.Limits.Level(job.Spec)), uint8(0)
+		current, until := q.Limits.RunningLevel(job)
+		if until.After(q.Now) {
+			q.WakeAt(until)
+		}
+		level, ending := b.levels.row(current), uint8(0)
 		end, priority := abi.Never, q.Priorities.Of(job)
 		if at, limited := job.ExpectedEnd(); limited {
 			if since := job.Paused().Since; !since.IsZero() {

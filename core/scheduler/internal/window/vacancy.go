@@ -102,7 +102,8 @@ func (v *vacancy) freeAfterPreemption(by cluster.Level) []core.Resources {
 	nodes, limits := &v.queue.Nodes, &v.queue.Limits
 	free := slices.Clone(nodes.Free)
 	for job := range v.queue.Source.Allocated() {
-		if !limits.Rules.MakesWay(limits.Level(job.Spec), by) && (!v.peers || limits.VictimGroup(job) == 0) {
+		level, _ := limits.RunningLevel(job)
+		if !limits.Rules.MakesWay(level, by) && (!v.peers || limits.VictimGroup(job) == 0) {
 			continue
 		}
 		for _, placement := range job.Placements {

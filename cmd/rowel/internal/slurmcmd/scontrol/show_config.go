@@ -32,7 +32,6 @@ AuthAltTypes = (null)
 AuthType = auth/rowel
 BurstBufferType = (null)
 CompleteWait = 0 sec
-DefMemPerNode = UNLIMITED
 DisableRootJobs = No
 FederationParameters = (null)
 FirstJobId = 1
@@ -41,7 +40,6 @@ JobAcctGatherType = jobacct_gather/linux
 JobFileAppend = 0
 KillOnBadExit = 0
 LaunchParameters = (null)
-MaxMemPerNode = UNLIMITED
 OverTimeLimit = 0 min
 PriorityFlags = (null)
 PropagateResourceLimits = NONE
@@ -87,6 +85,10 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"PriorityFavorSmall":    either(weights.FavorSmall, "Yes", "No"),
 		"PriorityWeightAge":     weights.Age, "PriorityWeightFairShare": weights.FairShare, "PriorityWeightQOS": weights.QOS,
 		"PriorityWeightJobSize": weights.JobSize, "PriorityWeightPartition": weights.Partition,
+	}
+	for prefix, rule := range map[string]core.MemoryRule{"Def": spec.Jobs.DefaultMemory, "Max": spec.Jobs.MaxMemory} {
+		setting := memorySetting(prefix, rule)
+		values[fmt.Sprint(setting[0])] = setting[1]
 	}
 	settings := map[string]string{}
 	for line := range strings.SplitSeq(fixedSettings, "\n") {

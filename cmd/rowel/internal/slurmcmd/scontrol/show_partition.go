@@ -18,7 +18,7 @@ import (
 func showPartitions(s *session, args []string) error {
 	return s.withInventory(func(_ *client.Client, v *inventory) error {
 		nameOf := func(p core.Partition) string { return p.Name }
-		toJSON := func(p core.Partition) slurmfmt.Object { return slurmfmt.PartitionJSON(&p, v.partition(p.Name)) }
+		toJSON := func(p core.Partition) slurmfmt.Object { return slurmfmt.PartitionJSON(v.spec, &p, v.partition(p.Name)) }
 		return showNamed(s, "Partition", v.spec.Partitions, nameOf, command.SplitList(identifiers(args)),
 			func(list []core.Partition) error {
 				return writeList(s, v.cluster, "partitions", list, v.partitionRecord, toJSON)
@@ -30,6 +30,7 @@ func showPartitions(s *session, args []string) error {
 func (v *inventory) partitionRecord(p core.Partition) record {
 	nodes := v.partition(p.Name)
 	total := slurmfmt.NodesTRES(nodes)
+	rules := v.spec.JobRulesOf(&p)
 	defaultTime, isDefault := "NONE", "NO"
 	if p.TimeLimit > 0 {
 		defaultTime = notation.Duration(time.Duration(p.TimeLimit))
@@ -55,16 +56,27 @@ func (v *inventory) partitionRecord(p core.Partition) record {
 			"MinNodes", p.MinNodes, "LLN", "NO", "MaxCPUsPerNode", unlimited,
 		},
 		{"Nodes", orNull(slurmfmt.NodeList(nodes))},
-		{"PriorityJobFactor", p.Priority, "PriorityTier", p.Tier, "RootOnly", "NO", "ReqResv", "NO", "OverSubscribe", "NO"},
+		{
+			"PriorityJobFactor", p.Priority, "PriorityTier", p.Tier, "RootOnly", "NO", "ReqResv", "NO",
+			"OverSubscribe", slurmfmt.OverSubscribe(rules),
+		},
 		{"OverTimeLimit", "NONE", "PreemptMode", strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))},
 		{
 			"State", strings.ToUpper(cmp.Or(p.State, core.PartitionUp)), "TotalCPUs", total.CPUs, "TotalNodes", total.Nodes,
 			"SelectTypeParameters", "NONE",
 		},
-		{"JobDefaults", null},
-		{"DefMemPerCPU", ifSet(p.MemPerCPU), "DefMemPerNode", when(p.MemPerCPU == 0, unlimited), "MaxMemPerNode", unlimited},
+		{"JobDefaults", orNull(slurmfmt.JobDefaults(rules))},
+		slices.Concat(memorySetting("Def", rules.DefaultMemory), memorySetting("Max", rules.MaxMemory)),
 		{"TRES", orNull(total.Format(slurmfmt.Units{}))},
 	}
+}
+
+// memorySetting returns the key and value of a default or maximum: per CPU, or else per node.
+func memorySetting(prefix string, m core.MemoryRule) []any {
+	if m.PerCPU > 0 {
+		return []any{prefix + "MemPerCPU", m.PerCPU}
+	}
+	return []any{prefix + "MemPerNode", cmp.Or[any](ifSet(m.PerNode), unlimited)}
 }
 
 func showReservations(s *session, args []string) error {

@@ -139,7 +139,7 @@ func partitionFields() []definition {
 		})},
 		{"B", "MaxCPUsPerNode", "MAX_CPUS_PER_NODE", equal, constant("UNLIMITED")},
 		{"g", "Groups", "GROUPS", equal, constant("all")},
-		{"h", "OverSubscribe", "OVERSUBSCRIBE", equal, constant("NO")},
+		{"h", "OverSubscribe", "OVERSUBSCRIBE", equal, of(func(p partition) string { return slurmfmt.OverSubscribe(p.Jobs) })},
 		{"r", "Root", "ROOT", equal, constant("no")},
 		{"S", "AllocNodes", "ALLOCNODES", equal, constant("all")},
 	}

@@ -18,7 +18,7 @@ func linesJSON(lines []*Line, s *site) []object {
 			for _, n := range s.members(l.partition) {
 				members = append(members, n.Node)
 			}
-			partitions[l.partition] = slurmfmt.PartitionJSON(l.partition, members)
+			partitions[l.partition] = slurmfmt.PartitionJSON(s.spec, l.partition, members)
 		}
 		line := lineJSON(l)
 		line["partition"], line["cluster"] = partitions[l.partition], s.spec.Slurm.Name()

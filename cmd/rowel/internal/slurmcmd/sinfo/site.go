@@ -90,6 +90,9 @@ func (s *site) addDetails(c *cli.Context, from *client.Client, r *request) error
 
 func newSite(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *site {
 	spec.Normalize()
+	for i := range spec.Partitions { // the fields see only a partition
+		spec.Partitions[i].Jobs = spec.JobRulesOf(&spec.Partitions[i])
+	}
 	s := &site{spec: spec, rules: cluster.New(spec)}
 	slices.SortFunc(nodes, func(a, b *core.Node) int { return compareNames(a.Name, b.Name) })
 	for i, n := range nodes {

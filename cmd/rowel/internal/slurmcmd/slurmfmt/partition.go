@@ -2,6 +2,7 @@ package slurmfmt
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
@@ -30,8 +31,10 @@ func NodeList(nodes []*core.Node) string {
 }
 
 // PartitionJSON returns the JSON form of a partition that consists of nodes.
-func PartitionJSON(p *core.Partition, nodes []*core.Node) Object {
+func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node) Object {
 	join := func(list []string) string { return strings.Join(list, ",") }
+	rules := spec.JobRulesOf(p)
+	standard, most := rules.DefaultMemory, rules.MaxMemory
 	total, defaultTime := NodesTRES(nodes), Unset()
 	if p.TimeLimit > 0 {
 		defaultTime = Limit(time.Duration(p.TimeLimit))
@@ -42,15 +45,15 @@ func PartitionJSON(p *core.Partition, nodes []*core.Node) Object {
 		"accounts": Object{"allowed": join(p.Allow.Accounts), "deny": join(p.Deny.Accounts)},
 		"groups":   Object{"allowed": ""},
 		"qos":      Object{"allowed": join(p.Allow.QOS), "deny": join(p.Deny.QOS), "assigned": p.QOS},
-		"tres":     Object{"billing_weights": "", "configured": total.Format(Units{})},
+		"tres":     Object{"billing_weights": BillingWeights(p.Billing), "configured": total.Format(Units{})},
 		"cpus":     Object{"task_binding": 0, "total": total.CPUs},
 		"defaults": Object{
-			"memory_per_cpu": p.MemPerCPU, "partition_memory_per_cpu": NumberOr(p.MemPerCPU, Unset()),
-			"partition_memory_per_node": Unset(), "time": defaultTime, "job": "",
+			"memory_per_cpu": standard.PerCPU, "partition_memory_per_cpu": NumberOr(standard.PerCPU, Unset()),
+			"partition_memory_per_node": NumberOr(standard.PerNode, Unset()), "time": defaultTime, "job": JobDefaults(rules),
 		},
 		"maximums": Object{
-			"cpus_per_node": Infinite(), "cpus_per_socket": Infinite(), "memory_per_cpu": 0,
-			"partition_memory_per_cpu": Unset(), "partition_memory_per_node": Number(0),
+			"cpus_per_node": Infinite(), "cpus_per_socket": Infinite(), "memory_per_cpu": most.PerCPU,
+			"partition_memory_per_cpu": NumberOr(most.PerCPU, Unset()), "partition_memory_per_node": Number(most.PerNode),
 			"nodes": NumberOr(p.MaxNodes, Infinite()), "time": Limit(time.Duration(p.MaxTime)),
 			"shares": 1, "oversubscribe": Object{"jobs": 1, "flags": []string{}}, "over_time_limit": Unset(),
 		},
@@ -60,4 +63,32 @@ func PartitionJSON(p *core.Partition, nodes []*core.Node) Object {
 		"partition":    Object{"state": []string{strings.ToUpper(cmp.Or(p.State, core.PartitionUp))}},
 		"suspend_time": Unset(),
 	}
+}
+
+// JobDefaults returns the defaults per GPU as Slurm lists them, or "".
+func JobDefaults(rules core.JobRules) string {
+	var items []string
+	if rules.CPUsPerGPU > 0 {
+		items = append(items, fmt.Sprint("DefCpuPerGPU=", rules.CPUsPerGPU))
+	}
+	if rules.DefaultMemory.PerGPU > 0 {
+		items = append(items, fmt.Sprint("DefMemPerGPU=", rules.DefaultMemory.PerGPU))
+	}
+	return strings.Join(items, ",")
+}
+
+// BillingWeights returns weights as TRESBillingWeights gives them, or "" if there are none.
+func BillingWeights(b core.Billing) string {
+	if b == (core.Billing{}) {
+		return ""
+	}
+	return fmt.Sprintf("CPU=%g,Mem=%gG,GRES/gpu=%g", float64(b.CPU)/1000, float64(b.GiB)/1000, float64(b.GPU)/1000)
+}
+
+// OverSubscribe returns a partition's value of that key.
+func OverSubscribe(rules core.JobRules) string {
+	if rules.GivesWholeNodes() {
+		return "EXCLUSIVE"
+	}
+	return "NO"
 }

@@ -1,0 +1,83 @@
+package slurmimport
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// convertJobRules converts the cluster's defaults and limits for requests, except its default memory per CPU or node,
+// which each partition gets.
+func (im *importer) convertJobRules() {
+	rules := im.sharedJobRules(im.global)
+	requeue := true // Slurm's default
+	if s := im.take(im.global, "jobrequeue"); s != nil {
+		requeue = im.number(s) > 0
+	}
+	rules.Requeue, rules.MinRunTime = &requeue, im.exemptTime(im.take(im.global, "preemptexempttime"))
+	if lower(im.global["selecttype"]) == "select/linear" {
+		im.take(im.global, "selecttype")
+		rules.WholeNodes = new(true)
+	}
+	im.spec.Jobs = rules
+}
+
+// sharedJobRules converts the keys that slurm.conf has both for the cluster and for a partition.
+func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
+	rules.CPUsPerGPU = im.number(im.take(line, "defcpupergpu"))
+	rules.DefaultMemory.PerGPU = im.memory(im.take(line, "defmempergpu"))
+	perNode := im.take(line, "maxmempernode")
+	if rules.MaxMemory.PerCPU = im.memory(im.take(line, "maxmempercpu")); rules.MaxMemory.PerCPU == 0 {
+		rules.MaxMemory.PerNode = im.memory(perNode)
+	} else if im.memory(perNode) > 0 {
+		im.note(Restriction, perNode, "conflicts with MaxMemPerCPU, which is used")
+	}
+	return rules
+}
+
+// exemptTime converts PreemptExemptTime, which counts seconds.
+func (im *importer) exemptTime(s *setting) core.Duration {
+	if s == nil || isUnlimited(s.Value) || lower(s) == "none" || strings.Trim(s.Value, "0:-") == "" {
+		return 0
+	}
+	if d, err := notation.ParseTimeLimit(s.Value); err == nil {
+		return core.Duration(d.Truncate(time.Second))
+	}
+	return im.minutes(s)
+}
+
+func (im *importer) partitionJobRules(p *partition, line settings, defaults partitionDefaults) {
+	p.Jobs = im.sharedJobRules(line)
+	if lower(line["oversubscribe"]) == "exclusive" {
+		im.take(line, "oversubscribe")
+		p.Jobs.WholeNodes = new(true)
+	}
+	perCPU, perNode := im.take(line, "defmempercpu"), im.take(line, "defmempernode")
+	if im.memory(perCPU) == 0 && im.memory(perNode) == 0 {
+		perCPU, perNode = defaults.memPerCPU, defaults.memPerNode
+	}
+	if p.MemPerCPU = im.memory(perCPU); p.MemPerCPU == 0 {
+		p.Jobs.DefaultMemory.PerNode = im.memory(perNode)
+	} else if im.memory(perNode) > 0 {
+		im.note(Changed, perNode, "conflicts with DefMemPerCPU, which is used")
+	}
+	rules := im.spec.JobRulesOf(&p.Partition)
+	standard, most := max(rules.DefaultMemory.PerCPU, rules.DefaultMemory.PerNode), rules.MaxMemory
+	switch {
+	case most.PerNode > 0 && standard > most.PerNode:
+		im.note(Changed, cmp.Or(perCPU, perNode), "exceeds MaxMemPerNode of partition %s, which is used instead", p.Name)
+		p.MemPerCPU, p.Jobs.DefaultMemory.PerNode = 0, 0
+	case standard > 0 || rules.GivesWholeNodes():
+	case most.PerCPU+most.PerNode > 0:
+		im.note(Changed, p.at, "has no default memory, so a job that asks for none gets the maximum")
+	case im.memoryLimit != nil:
+		im.note(Restriction, p.at, "has no default memory, and a job that asks for none escapes memory limits such as "+
+			"that of %s: set mem_per_cpu_mib", im.memoryLimit.Position)
+	case strings.Contains(lower(im.global["selecttypeparameters"]), "memory"):
+		im.note(Changed, p.at, "has no default memory: a job that asks for none reserves none, where Slurm gives it "+
+			"the node's; set mem_per_cpu_mib")
+	}
+}

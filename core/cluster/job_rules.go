@@ -1,0 +1,130 @@
+package cluster
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// This file applies core.JobRules to requests.
+
+// ApplyDefaults gives an assigned submission the defaults that depend on what the log does not hold: the options that
+// were typed, and the sizes of the nodes. A job for a single partition is also completed, so that it can be checked.
+func (r *Rules) ApplyDefaults(s *core.Submission, nodes iter.Seq[*core.Node]) {
+	job := &s.Spec
+	p := r.partitions[job.Partition]
+	if p == nil || job.Validate() != nil {
+		return
+	}
+	if requeue := p.jobs.Requeue; len(s.Payload.Script) > 0 && !job.Requeue && !job.NoRequeue {
+		job.Requeue = requeue == nil && r.spec.Slurm.Strict || requeue != nil && *requeue
+		job.NoRequeue = requeue != nil && !*requeue
+	}
+	hasCPUs := job.CPUsPerTask > 1 || job.On().CPUsPerGPU > 0 || slices.Contains(s.Options, "cpus-per-task")
+	if p.jobs.CPUsPerGPU > 0 && !hasCPUs && hasGPUs(job) {
+		editTerms(job).CPUsPerGPU = p.jobs.CPUsPerGPU
+	}
+	if r.spec.Slurm.Strict && job.On().AllMemory && !job.RequestsMemory() && !job.Exclusive {
+		r.requestAllMemory(job, nodes)
+	}
+	if job.On().Partitions == "" {
+		p.completeMemory(job)
+		p.restrict(job)
+	}
+}
+
+// requestAllMemory asks for the memory of a node. A request names one amount for all nodes, so where their memory
+// differs by more than the kernel's share, it asks for whole nodes.
+func (r *Rules) requestAllMemory(job *core.JobSpec, nodes iter.Seq[*core.Node]) {
+	least, most := uint64(core.MaxMemoryMiB), uint64(0)
+	in, need := *job, job.PerNode(job.MostNodes())
+	for _, in.Partition = range job.Partitions() {
+		for node := range r.Candidates(&in, nodes) {
+			if need.FitsIn(node.Capacity) {
+				least, most = min(least, node.Capacity.MemoryMiB), max(most, node.Capacity.MemoryMiB)
+			}
+		}
+	}
+	if most > 0 && least >= most-most/50 {
+		job.MemoryMiB = least
+	} else {
+		job.Exclusive = true
+	}
+}
+
+// Restrict applies the restrictions of each of a job's partitions, because it may start in any of them.
+func (r *Rules) Restrict(job *core.JobSpec) {
+	for _, name := range job.Partitions() {
+		if p := r.partitions[name]; p != nil {
+			p.restrict(job)
+		}
+	}
+}
+
+// completeMemory gives a job without a memory request the default, or else the maximum: it would have no limit.
+func (p *Partition) completeMemory(job *core.JobSpec) {
+	if !job.On().AllMemory {
+		giveMemory(job, p.jobs.DefaultMemory)
+	}
+	giveMemory(job, p.jobs.MaxMemory)
+}
+
+func giveMemory(job *core.JobSpec, m core.MemoryRule) {
+	switch {
+	case job.RequestsMemory():
+	case m.PerGPU > 0 && hasGPUs(job):
+		editTerms(job).MemPerGPU = m.PerGPU
+	default:
+		job.MemoryMiB, job.MemPerCPU = m.PerNode, m.PerCPU
+	}
+}
+
+// restrict makes a job exclusive where all are, and gives it the CPUs that its memory requires.
+func (p *Partition) restrict(job *core.JobSpec) {
+	job.Exclusive = job.Exclusive || p.jobs.GivesWholeNodes()
+	most := p.jobs.MaxMemory.PerCPU
+	if most == 0 {
+		return
+	}
+	bounded := func(cpus uint64) uint32 { return uint32(min(cpus, core.MaxCPUsPerTask)) }
+	size := job.Size()
+	if factor := ceilDiv(size.MemPerCPU, most); factor > 1 {
+		for _, cpus := range []*uint32{&size.CPUsPerTask, &size.CPUsPerNode, &size.CPUsPerGPU} {
+			*cpus = bounded(uint64(*cpus) * factor)
+		}
+		size.MemPerCPU = ceilDiv(size.MemPerCPU, factor)
+	}
+	if cpus := bounded(ceilDiv(size.MemoryMiB, most)); cpus > size.CPUsPerTask {
+		size.CPUsPerNode = max(size.CPUsPerNode, cpus)
+	}
+	job.Resize(size)
+}
+
+// excessMemory returns a Denied error if a job has too much memory even on the most nodes that it accepts.
+func (p *Partition) excessMemory(job *core.JobSpec) error {
+	const refusal = "Memory specification can not be satisfied: partition %s allows at most %d MiB per %s, not %d"
+	most := p.jobs.MaxMemory
+	if most.PerNode == 0 && most.PerGPU == 0 {
+		return nil
+	}
+	need := job.PerNode(job.MostNodes())
+	if most.PerNode > 0 && need.MemoryMiB > most.PerNode {
+		return core.Errorf(core.Denied, refusal, p.Name, most.PerNode, "node", need.MemoryMiB)
+	}
+	if gpus := uint64(need.Gres.Count("gpu")); most.PerGPU > 0 && gpus > 0 && ceilDiv(need.MemoryMiB, gpus) > most.PerGPU {
+		return core.Errorf(core.Denied, refusal, p.Name, most.PerGPU, "GPU", ceilDiv(need.MemoryMiB, gpus))
+	}
+	return nil
+}
+
+func ceilDiv(a, b uint64) uint64 { return (a + b - 1) / b }
+
+func hasGPUs(job *core.JobSpec) bool { return job.PerNode(1).Gres.Count("gpu") > 0 }
+
+// editTerms gives the job a copy of its terms, since specs share them.
+func editTerms(job *core.JobSpec) *core.Terms {
+	terms := *job.On()
+	job.Terms = &terms
+	return job.Terms
+}

@@ -1,0 +1,82 @@
+package core
+
+import "cmp"
+
+// JobRules holds the defaults and limits for requests, of the cluster or of one partition. A partition inherits what
+// it leaves unset. They require feature level 5.
+type JobRules struct {
+	// Requeue is the default for batch jobs: true for --requeue, false for --no-requeue. Unset, it is true in strict mode.
+	Requeue    *bool    `json:"requeue,omitempty"`
+	WholeNodes *bool    `json:"whole_nodes,omitempty"`  // every job is exclusive
+	CPUsPerGPU uint32   `json:"cpus_per_gpu,omitempty"` // for jobs without --cpus-per-task and --cpus-per-gpu
+	MinRunTime Duration `json:"min_run_time,omitempty"` // before preemption may cancel or requeue a job
+
+	DefaultMemory MemoryRule `json:"default_memory,omitzero"` // for jobs that request no memory
+	MaxMemory     MemoryRule `json:"max_memory,omitzero"`     // the most that a job may request
+}
+
+// MemoryRule is an amount of memory in each of its forms; 0 is unset. PerCPU and PerNode exclude each other.
+type MemoryRule struct {
+	PerCPU  uint64 `json:"per_cpu_mib,omitempty"`  // for each CPU
+	PerNode uint64 `json:"per_node_mib,omitempty"` // for each node
+	PerGPU  uint64 `json:"per_gpu_mib,omitempty"`  // for each GPU, of jobs that have any
+}
+
+func (m MemoryRule) inheriting(from MemoryRule) MemoryRule {
+	if m.PerCPU == 0 && m.PerNode == 0 {
+		m.PerCPU, m.PerNode = from.PerCPU, from.PerNode
+	}
+	m.PerGPU = cmp.Or(m.PerGPU, from.PerGPU)
+	return m
+}
+
+// JobRulesOf returns the rules in effect in a partition.
+func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
+	own, all := p.Jobs, &s.Jobs
+	own.DefaultMemory.PerCPU = cmp.Or(own.DefaultMemory.PerCPU, p.MemPerCPU)
+	return JobRules{
+		Requeue:       cmp.Or(own.Requeue, all.Requeue),
+		WholeNodes:    cmp.Or(own.WholeNodes, all.WholeNodes),
+		CPUsPerGPU:    cmp.Or(own.CPUsPerGPU, all.CPUsPerGPU),
+		MinRunTime:    cmp.Or(own.MinRunTime, all.MinRunTime),
+		DefaultMemory: own.DefaultMemory.inheriting(all.DefaultMemory),
+		MaxMemory:     own.MaxMemory.inheriting(all.MaxMemory),
+	}
+}
+
+// GivesWholeNodes reports whether every job is exclusive.
+func (r *JobRules) GivesWholeNodes() bool { return r.WholeNodes != nil && *r.WholeNodes }
+
+func (c *specChecker) checkJobRules(at string, r *JobRules) {
+	c.duration(at+".min_run_time", r.MinRunTime)
+	if r.CPUsPerGPU > MaxCPUsPerTask {
+		c.addf(at+".cpus_per_gpu", "%d exceeds the maximum for a node", r.CPUsPerGPU)
+	}
+	c.checkMemoryRule(at+".default_memory", r.DefaultMemory)
+	c.checkMemoryRule(at+".max_memory", r.MaxMemory)
+}
+
+func (c *specChecker) checkMemoryRule(at string, m MemoryRule) {
+	if most := max(m.PerCPU, m.PerNode, m.PerGPU); most > MaxMemoryMiB {
+		c.addf(at, "%d exceeds the maximum for a node", most)
+	}
+	if m.PerCPU > 0 && m.PerNode > 0 {
+		c.addf(at, "has both per_cpu_mib and per_node_mib: keep one")
+	}
+}
+
+func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
+	c.checkJobRules(at+".jobs", &p.Jobs)
+	if own := p.Jobs.DefaultMemory; p.MemPerCPU > 0 && max(own.PerCPU, own.PerNode) > 0 {
+		c.addf(at+".mem_per_cpu_mib", "conflicts with jobs.default_memory: keep one")
+	}
+	rules := c.JobRulesOf(p)
+	standard, most := rules.DefaultMemory, rules.MaxMemory
+	if most.PerNode > 0 && max(standard.PerNode, standard.PerCPU) > most.PerNode ||
+		most.PerGPU > 0 && standard.PerGPU > most.PerGPU {
+		c.addf(at, "its default memory is more than its max_memory: lower the default")
+	}
+	if p.QOSOverrides && p.QOS == "" {
+		c.addf(at+".qos_overrides", "requires qos")
+	}
+}
