@@ -31,6 +31,7 @@ func (h *Host) LoadNative(limits Limits) (*Plugin, error) {
 		ABI: abi.Major, Kind: abi.KindPolicy, Name: DefaultPolicy, Version: "0.2.0",
 		Description:  "Priority order, best fit, EASY backfill.",
 		ConfigSchema: string(shippedSources()["plugins/policy/backfill/schema.json"]),
+		Inputs:       []string{abi.InputShares},
 	}
 	if p.schema, err = compileSchema(p.manifest.ConfigSchema); err != nil {
 		return nil, err

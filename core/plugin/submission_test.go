@@ -60,6 +60,8 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 			switch field.Name {
 			case "Terms", "Origin": // rules must not decide by an Origin, which the client chooses freely
 				continue
+			case "TasksPerGPU", "EvenShares": // they only arrange the shares, which rules judge one by one
+				continue
 			case "Partition":
 				want.Spec.Partition = "other"
 			default:
@@ -69,7 +71,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 			if reflect.DeepEqual(before, after) {
 				t.Errorf("rules cannot read %s: see core/internal/jobgen/table.go", field.Name)
 			}
-			if slices.Contains([]string{"User", "UID", "GID"}, field.Name) { // read-only
+			if slices.Contains([]string{"User", "UID", "GID", "AllMemory"}, field.Name) { // read-only
 				continue
 			}
 			after.Job.Partition = strings.Join(want.Spec.Partitions(), ",")
