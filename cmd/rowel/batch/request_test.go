@@ -50,7 +50,7 @@ func TestNodesAndTasksAreCountedAsSbatchDoes(t *testing.T) {
 		"-G 8 --gpus-per-task=2":      {1, 8, 4},
 		"-N2 -G 8 --gpus-per-task=1":  {2, 0, 8},
 		"-N2 --gres=gpu:4 -n8":        {2, 0, 8},
-		"-G 4 --ntasks-per-gpu=2":     {1, 8, 8},
+		"-G 4 --ntasks-per-gpu=2":     {1, 4, 8}, // every node has a GPU
 		"-N2 --gpus-per-node=4 -c 2":  {2, 0, 2},
 		"-N2 --gpus-per-node=4 --ntasks-per-gpu=1": {2, 0, 8},
 	} {
