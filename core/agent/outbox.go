@@ -38,9 +38,9 @@ func newOutbox() *outbox {
 func (o *outbox) add(report core.JobReport) {
 	key := spool.Reported(report)
 	o.mu.Lock()
+	defer o.mu.Unlock()
 	o.pending[key] = &pendingReport{report: report}
 	o.unsent = append(o.unsent, key)
-	o.mu.Unlock()
 	raise(o.wake)
 }
 

@@ -229,8 +229,9 @@ func TestOutputDoesNotHoldUpReports(t *testing.T) {
 	s.chunk()
 	s.launch(testJob(t, 2), script(""))
 	within(t, "the job is over while its controller takes no output", func() bool { return !n.agent.outbox.empty() })
+	notHeartbeat := func(m *wire.AgentMessage) bool { return m.GetHeartbeat() == nil }
 	for range cap(s.sent) + 2 { // what was under way already
-		if s.next().GetReports() != nil {
+		if s.nextThat("reports", notHeartbeat).GetReports() != nil {
 			return
 		}
 	}
