@@ -31,13 +31,15 @@ func (h *Host) LoadNative(limits Limits) (*Plugin, error) {
 		ABI: abi.Major, Kind: abi.KindPolicy, Name: DefaultPolicy, Version: "0.2.0",
 		Description:  "Priority order, best fit, EASY backfill.",
 		ConfigSchema: string(shippedSources()["plugins/policy/backfill/schema.json"]),
-		Inputs:       []string{abi.InputShares},
+		Inputs:       nativeInputs(),
 	}
 	if p.schema, err = compileSchema(p.manifest.ConfigSchema); err != nil {
 		return nil, err
 	}
 	return p, nil
 }
+
+func nativeInputs() []string { return []string{abi.InputShares} }
 
 // Native reports whether the plugin came from LoadNative and runs outside the WebAssembly sandbox.
 func (p *Plugin) Native() bool { return p.native != nil }
@@ -95,5 +97,6 @@ func (n *nativePolicy) call(input, config []byte) (output []byte, err error) {
 		}
 		options = backfill.FromConfig(value)
 	}
-	return sdk.Work(sdk.Policy{Schedule: func(c *sdk.Cycle) { n.schedule(c, options) }}, input), nil
+	policy := sdk.Policy{Inputs: nativeInputs(), Schedule: func(c *sdk.Cycle) { n.schedule(c, options) }}
+	return sdk.Work(policy, input), nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/sdktest"
 )
@@ -37,7 +38,15 @@ func TestNativePolicyEqualsItsModule(t *testing.T) {
 		must(t, native.Configure(t.Context(), Settings{Config: []byte(config)}))
 		must(t, guest.Configure(t.Context(), Settings{Config: []byte(config)}))
 		for seed := range 10 {
-			input := sdktest.Synthetic(uint64(seed), 4*seed, 20*seed, float64(seed%5)/4)
+			input := sdktest.Synthetic(uint64(seed), 4*seed, 20*seed, float64(seed%5)/4).Complete()
+			input.Jobs.Split = make([]uint32, input.Jobs.Len())
+			for job, nodes := range input.Jobs.Nodes {
+				if tasks := nodes * input.Jobs.CPUs[job]; tasks > nodes && job%2 == 0 {
+					cost := abi.ShareCost{MinCPUs: 1, TaskCPUs: 1, Memory: input.Jobs.Memory[job], Demand: input.Jobs.Demand[job]}
+					input.Jobs.Split[job] = input.Splits.Add(
+						abi.Split{MinNodes: nodes, MaxNodes: tasks, Tasks: tasks, MaxTasks: tasks, Cost: cost})
+				}
+			}
 			want, err := guest.Cycle(t.Context(), input)
 			must(t, err)
 			got, err := native.Cycle(t.Context(), input)
