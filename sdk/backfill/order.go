@@ -31,10 +31,10 @@ func (s *scheduler) startExpress(queue []uint32) []uint32 {
 	return slices.DeleteFunc(queue, func(job uint32) bool { return c.Left(job) == 0 })
 }
 
-// firstTier returns the number of jobs in the queue's highest tier.
+// firstTier returns the number of jobs at the head of the queue that byTier ranks alike.
 func (s *scheduler) firstTier(queue []uint32) (end int) {
-	tiers, levels := s.c.Levels.Tier, s.c.Jobs.Level
-	for end < len(queue) && tiers[levels[queue[end]]] == tiers[levels[queue[0]]] {
+	ranks, levels := levelRanks(&s.c.Levels), s.c.Jobs.Level
+	for end < len(queue) && ranks[levels[queue[end]]] == ranks[levels[queue[0]]] {
 		end++
 	}
 	return end

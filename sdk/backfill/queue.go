@@ -5,8 +5,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
-// Queue returns the rows of the pending jobs in scheduling order: highest tier, then highest priority, then
-// lowest ID.
+// Queue returns the rows of the pending jobs in scheduling order: highest tier, then jobs that may preempt
+// others, then highest priority, then lowest ID.
 func Queue(p *abi.Picture) []uint32 {
 	return byTier(p, byPriority(p))
 }
@@ -27,20 +27,38 @@ func byPriority(p *abi.Picture) []uint32 {
 	return ordered(ids, keys)
 }
 
-// byTier puts jobs of higher tiers first and keeps the order of the others.
+// byTier puts jobs of higher tiers first, and within a tier those that may preempt more levels: a requeued job would
+// otherwise take back the resources that were freed for its preemptor. It keeps the order of the others.
 func byTier(p *abi.Picture, order []uint32) []uint32 {
 	if p.Levels.Len() < 2 || len(p.Jobs.Level) == 0 {
 		return order
 	}
-	pairs := make([]pair, len(order))
+	ranks, pairs := levelRanks(&p.Levels), make([]pair, len(order))
 	for i, job := range order {
-		pairs[i] = pair{first: uint64(^p.Levels.Tier[p.Jobs.Level[job]]), second: uint64(i)<<32 | uint64(job)}
+		pairs[i] = pair{first: ranks[p.Jobs.Level[job]], second: uint64(i)<<32 | uint64(job)}
 	}
 	pairs, _ = sortPairs(pairs, make([]pair, len(pairs)))
 	for i, at := range pairs {
 		order[i] = uint32(at.second)
 	}
 	return order
+}
+
+// levelRanks returns the sort key of each level, least first. A level counts in the highest tier that it may preempt.
+func levelRanks(levels *abi.LevelColumns) []uint64 {
+	ranks, words := make([]uint64, levels.Len()), (levels.Len()+63)/64
+	for level, tier := range levels.Tier {
+		victims := uint64(0)
+		if end := (level + 1) * words; end <= len(levels.Over) {
+			for victim := range members(levels.Over[end-words : end]) {
+				if int(victim) < len(ranks) {
+					tier, victims = max(tier, levels.Tier[victim]), victims+1
+				}
+			}
+		}
+		ranks[level] = ^(uint64(tier)<<32 | victims)
+	}
+	return ranks
 }
 
 // queueBy is Queue by priorities of the policy's own.
