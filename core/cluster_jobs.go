@@ -8,23 +8,30 @@ type JobRules struct {
 	// Requeue is the default for batch jobs: true for --requeue, false for --no-requeue. Unset, it is true in strict mode.
 	Requeue    *bool    `json:"requeue,omitempty"`
 	WholeNodes *bool    `json:"whole_nodes,omitempty"`  // every job is exclusive
+	WholeCores *bool    `json:"whole_cores,omitempty"`  // jobs share no core
 	CPUsPerGPU uint32   `json:"cpus_per_gpu,omitempty"` // for jobs without --cpus-per-task and --cpus-per-gpu
 	MinRunTime Duration `json:"min_run_time,omitempty"` // before preemption may cancel or requeue a job
+
+	// These are true if unset.
+	CountMemory     *bool `json:"count_memory,omitempty"`     // jobs hold the memory that they request
+	ExclusiveMemory *bool `json:"exclusive_memory,omitempty"` // exclusive jobs hold all memory, whatever they request
+	YieldToTiers    *bool `json:"yield_to_tiers,omitempty"`   // a higher tier may preempt jobs, not only a QOS
 
 	DefaultMemory MemoryRule `json:"default_memory,omitzero"` // for jobs that request no memory
 	MaxMemory     MemoryRule `json:"max_memory,omitzero"`     // the most that a job may request
 }
 
-// MemoryRule is an amount of memory in each of its forms; 0 is unset. PerCPU and PerNode exclude each other.
+// MemoryRule is an amount of memory in each of its forms; 0 is unset. PerCPU, PerNode and All exclude each other.
 type MemoryRule struct {
 	PerCPU  uint64 `json:"per_cpu_mib,omitempty"`  // for each CPU
 	PerNode uint64 `json:"per_node_mib,omitempty"` // for each node
 	PerGPU  uint64 `json:"per_gpu_mib,omitempty"`  // for each GPU, of jobs that have any
+	All     bool   `json:"all,omitempty"`          // that of the job's nodes; only as a default
 }
 
 func (m MemoryRule) inheriting(from MemoryRule) MemoryRule {
-	if m.PerCPU == 0 && m.PerNode == 0 {
-		m.PerCPU, m.PerNode = from.PerCPU, from.PerNode
+	if m.PerCPU == 0 && m.PerNode == 0 && !m.All {
+		m.PerCPU, m.PerNode, m.All = from.PerCPU, from.PerNode, from.All
 	}
 	m.PerGPU = cmp.Or(m.PerGPU, from.PerGPU)
 	return m
@@ -35,17 +42,27 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 	own, all := p.Jobs, &s.Jobs
 	own.DefaultMemory.PerCPU = cmp.Or(own.DefaultMemory.PerCPU, p.MemPerCPU)
 	return JobRules{
-		Requeue:       cmp.Or(own.Requeue, all.Requeue),
-		WholeNodes:    cmp.Or(own.WholeNodes, all.WholeNodes),
-		CPUsPerGPU:    cmp.Or(own.CPUsPerGPU, all.CPUsPerGPU),
-		MinRunTime:    cmp.Or(own.MinRunTime, all.MinRunTime),
-		DefaultMemory: own.DefaultMemory.inheriting(all.DefaultMemory),
-		MaxMemory:     own.MaxMemory.inheriting(all.MaxMemory),
+		Requeue:         cmp.Or(own.Requeue, all.Requeue),
+		WholeNodes:      cmp.Or(own.WholeNodes, all.WholeNodes),
+		WholeCores:      cmp.Or(own.WholeCores, all.WholeCores),
+		YieldToTiers:    cmp.Or(own.YieldToTiers, all.YieldToTiers),
+		CountMemory:     cmp.Or(own.CountMemory, all.CountMemory),
+		ExclusiveMemory: cmp.Or(own.ExclusiveMemory, all.ExclusiveMemory),
+		CPUsPerGPU:      cmp.Or(own.CPUsPerGPU, all.CPUsPerGPU),
+		MinRunTime:      cmp.Or(own.MinRunTime, all.MinRunTime),
+		DefaultMemory:   own.DefaultMemory.inheriting(all.DefaultMemory),
+		MaxMemory:       own.MaxMemory.inheriting(all.MaxMemory),
 	}
 }
 
 // GivesWholeNodes reports whether every job is exclusive.
 func (r *JobRules) GivesWholeNodes() bool { return r.WholeNodes != nil && *r.WholeNodes }
+
+// GivesWholeCores reports whether every job's CPUs are rounded up to whole cores.
+func (r *JobRules) GivesWholeCores() bool { return r.WholeCores != nil && *r.WholeCores }
+
+// CountsMemory reports whether jobs hold the memory that they request.
+func (r *JobRules) CountsMemory() bool { return r.CountMemory == nil || *r.CountMemory }
 
 func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	c.duration(at+".min_run_time", r.MinRunTime)
@@ -54,6 +71,9 @@ func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	}
 	c.checkMemoryRule(at+".default_memory", r.DefaultMemory)
 	c.checkMemoryRule(at+".max_memory", r.MaxMemory)
+	if r.MaxMemory.All {
+		c.addf(at+".max_memory.all", "is only valid in default_memory: remove it")
+	}
 }
 
 func (c *specChecker) checkMemoryRule(at string, m MemoryRule) {
@@ -63,11 +83,14 @@ func (c *specChecker) checkMemoryRule(at string, m MemoryRule) {
 	if m.PerCPU > 0 && m.PerNode > 0 {
 		c.addf(at, "has both per_cpu_mib and per_node_mib: keep one")
 	}
+	if m.All && max(m.PerCPU, m.PerNode) > 0 {
+		c.addf(at, "has both all and an amount per CPU or node: keep one")
+	}
 }
 
 func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	c.checkJobRules(at+".jobs", &p.Jobs)
-	if own := p.Jobs.DefaultMemory; p.MemPerCPU > 0 && max(own.PerCPU, own.PerNode) > 0 {
+	if own := p.Jobs.DefaultMemory; p.MemPerCPU > 0 && (own.All || max(own.PerCPU, own.PerNode) > 0) {
 		c.addf(at+".mem_per_cpu_mib", "conflicts with jobs.default_memory: keep one")
 	}
 	rules := c.JobRulesOf(p)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -23,6 +24,15 @@ type CPULayout struct {
 	CoresPerSocket uint32 `json:"cores_per_socket,omitempty"` // minimum cores per socket
 	TasksPerSocket uint32 `json:"tasks_per_socket,omitempty"` // maximum tasks per socket, as far as the free CPUs allow
 	IgnoreGPUs     bool   `json:"ignore_gpus,omitempty"`      // CPUs are chosen without regard to the job's GPUs
+	WholeCores     bool   `json:"whole_cores,omitempty"`      // set by JobRules.WholeCores, from feature level 5
+}
+
+// HoldsCores reports whether the job's CPUs are rounded up to whole cores.
+func (l CPULayout) HoldsCores() bool { return l.WholeCores || l.ThreadsPerCore > 0 }
+
+// UsedThreads returns how many threads the job uses of a whole core that has so many.
+func (l CPULayout) UsedThreads(threads uint32) uint32 {
+	return min(cmp.Or(l.ThreadsPerCore, threads), threads)
 }
 
 func (l CPULayout) validate() error {
@@ -35,8 +45,8 @@ func (l CPULayout) validate() error {
 
 // Charge returns what a request takes on a node with this many threads per core.
 func (l CPULayout) Charge(need Resources, threads uint32) Resources {
-	if l.ThreadsPerCore > 0 && threads > 1 {
-		used := uint64(min(l.ThreadsPerCore, threads))
+	if l.HoldsCores() && threads > 1 {
+		used := uint64(l.UsedThreads(threads))
 		need.CPUs = uint32(min((uint64(need.CPUs)+used-1)/used*uint64(threads), 1<<31))
 	}
 	return need
@@ -122,7 +132,7 @@ func labelCount(value string) uint32 {
 
 // On returns what a job with this request on each node takes on one of them.
 func (l CPULayout) On(node *Node, need Resources) Resources {
-	if l.ThreadsPerCore == 0 {
+	if !l.HoldsCores() {
 		return need
 	}
 	return l.Charge(need, node.ThreadsPerCore())

@@ -174,7 +174,7 @@ type Job struct {
 	StartedAt   time.Time // when its nodes were allocated
 	EndedAt     time.Time
 
-	Pause *Pause // nil: never suspended or preempted; read it with Paused
+	Pause *Pause // nil: never suspended, preempted or released; read it with Paused
 
 	ExitCode    int32  // as wait(2) gives it; 0 when ended by a signal
 	Signal      int32  // the signal that ended it, or 0
@@ -189,6 +189,10 @@ type Job struct {
 type Placer struct {
 	Policy string // such as "backfill@1.0.0"
 	Cycle  uint64 // scheduling cycle number
+
+	// Billing is the allocation's weighted size, if Weighted. They are set from feature level 5.
+	Billing  uint64
+	Weighted bool // billing weights applied when the job started
 }
 
 // PlacedBy returns the policy and the cycle that placed the job.
@@ -199,13 +203,15 @@ func (j *Job) PlacedBy() Placer {
 	return *j.Placed
 }
 
-// Pause records a job's suspension and preemption. It is a separate struct because few jobs have one. It is
+// Pause records a job's suspension, preemption and release. It is a separate struct because few jobs have one. It is
 // replaced, never modified.
 type Pause struct {
 	// A suspended job keeps its memory and generic resources, and releases its CPUs.
 	Since       time.Time     // set until it resumes or its processes exit
 	Earlier     time.Duration // total duration of earlier suspensions
 	PreemptedBy JobID         // the job that is preempting it, or that ended it; 0: none
+
+	Released time.Time // when its last hold or dependency ended; set from feature level 5
 }
 
 // Suspended reports whether the job has ever been suspended.

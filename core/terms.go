@@ -62,6 +62,11 @@ type Terms struct {
 	TasksPerGPU uint32 `json:"tasks_per_gpu,omitempty"` // the tasks are placed with the GPUs of GresPerJob; feature level 5
 	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
 	AllMemory   bool   `json:"all_memory,omitempty"`    // --mem=0: the default memory does not apply; feature level 5
+
+	// How the job's memory is counted. Its partition's JobRules set these, from feature level 5.
+	NodeMemory      bool `json:"node_memory,omitempty"`      // it holds all the memory of its nodes
+	ExactMemory     bool `json:"exact_memory,omitempty"`     // though exclusive, it holds only the memory that it requests
+	UncountedMemory bool `json:"uncounted_memory,omitempty"` // it holds none; its request only selects nodes
 }
 
 // noTerms is what On returns of a job without any. It is never changed.

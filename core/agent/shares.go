@@ -98,8 +98,8 @@ func (s *shares) pickCPUs(d demand, devices []*wire.Device) (cpus topology.CPUs,
 			request.Near = append(request.Near, device.GetNumaNodes()...)
 		}
 	}
-	whole := d.layout.ThreadsPerCore > 0 && s.threads > 1 && d.CPUs%s.threads == 0
-	if used := int(d.layout.ThreadsPerCore); whole {
+	whole := d.layout.HoldsCores() && s.threads > 1 && d.CPUs%s.threads == 0
+	if used := int(d.layout.UsedThreads(s.threads)); whole {
 		request.Count, request.PerSocket = int(d.CPUs/s.threads), (request.PerSocket+used-1)/used
 	}
 	if sockets := int(d.layout.Sockets); sockets > 1 && request.PerSocket == 0 {

@@ -21,7 +21,8 @@ type summaryKey struct {
 
 // summaryKeyOf returns false for a job that is sent whole.
 func summaryKeyOf(job *core.Job) (summaryKey, bool) {
-	if job.State != core.JobPending || job.ArrayID != 0 || len(job.Placements) > 0 || job.Pause != nil ||
+	if job.State != core.JobPending || job.ArrayID != 0 || len(job.Placements) > 0 ||
+		job.Paused() != (core.Pause{Released: job.Paused().Released}) ||
 		!job.StartedAt.IsZero() || !job.EndedAt.IsZero() {
 		return summaryKey{}, false
 	}

@@ -203,7 +203,7 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 		said, err := s.config.Plugins.Admit(ctx, user, job)
 		if view := s.config.View(); err == nil {
 			view.Rules().Assign(&job.Spec)
-			view.Rules().ApplyDefaults(job, view.Nodes())
+			view.Rules().ApplyDefaults(job)
 			err = view.Rules().CheckAllocation(job.Spec, view.Nodes())
 			if err == nil {
 				said, err = checkFeasible(view, &job.Spec, said)

@@ -33,8 +33,11 @@ func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
 	if job.Exclusive {
 		return l.Measure == CPUs || l.Measure == MemoryMiB || l.Measure == GPUs || l.Measure == Gres
 	}
-	if l.Measure == CPUs {
-		return job.On().Layout.ThreadsPerCore > 0
+	switch on := job.On(); l.Measure {
+	case CPUs:
+		return on.Layout.HoldsCores()
+	case MemoryMiB:
+		return on.NodeMemory || on.Layout.WholeCores && job.MemPerCPU > 0
 	}
 	return l.item.Type != "" && (job.Gres != "" || job.On().GresPerTask != "" || job.On().GresPerJob != "")
 }
@@ -44,6 +47,9 @@ func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
 // reorders them. used returns the current usage of a shared limit.
 func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node, used func(*Count) uint64) ([]*core.Node, Verdict) {
 	need := job.PerNode(count)
+	if job.On().Layout.HoldsCores() && !slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.ThreadsPerCore() > 1 }) {
+		job = OnSingleThreads(job)
+	}
 	for _, limit := range slices.Concat(c.perJob, c.held) {
 		if !limit.dependsOnNodes(job) {
 			continue
@@ -76,6 +82,13 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 	return nodes, Verdict{}
 }
 
+// OnSingleThreads returns a copy of a job that does not take whole cores.
+func OnSingleThreads(job *core.JobSpec) *core.JobSpec {
+	plain := *job
+	editTerms(&plain).Layout = core.CPULayout{}
+	return &plain
+}
+
 // nodeSize is what decides how much a job takes of a node.
 type nodeSize struct {
 	capacity core.Resources
@@ -83,7 +96,7 @@ type nodeSize struct {
 }
 
 func sizeOf(job *core.JobSpec, node *core.Node) nodeSize {
-	if job.On().Layout.ThreadsPerCore == 0 {
+	if !job.On().Layout.HoldsCores() {
 		return nodeSize{node.Capacity, 1}
 	}
 	return nodeSize{node.Capacity, node.ThreadsPerCore()}
@@ -102,10 +115,7 @@ func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, nodes []*c
 		if _, known := amounts[size]; known {
 			continue
 		}
-		share := size.capacity
-		if !job.Exclusive {
-			share = job.On().Layout.Charge(need, size.threads).From(share)
-		}
+		share := job.Takes(job.Charged(need, size.threads), size.capacity)
 		amounts[size] = l.amount(&Demand{CPUs: uint64(share.CPUs), MemoryMiB: share.MemoryMiB, Gres: share.Gres})
 	}
 	return amounts
@@ -115,6 +125,8 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 	v := l.exceeded(amount)
 	if job.Exclusive {
 		v.Message += ": --exclusive counts whole nodes"
+	} else if l.Measure == MemoryMiB && job.On().NodeMemory {
+		v.Message += ": without an amount in --mem, a job gets all the memory of its nodes"
 	} else if l.Measure == CPUs {
 		v.Message += ": a whole core counts as all its threads"
 	}
@@ -125,7 +137,7 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 // nodes that could hold it, in each of its partitions. Every other check is left to Class.Admit.
 func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) error {
 	on := job.On()
-	plain := !job.Exclusive && job.Gres == "" && on.GresPerTask == "" && on.GresPerJob == "" && on.Layout.ThreadsPerCore == 0
+	plain := !job.StartsAlone() && job.Gres == "" && on.GresPerTask == "" && on.GresPerJob == "" && !on.Layout.HoldsCores()
 	if plain || job.Validate() != nil {
 		return nil
 	}
@@ -139,7 +151,7 @@ func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) er
 		smallest := job.PerNode(job.MostNodes())
 		var able []*core.Node
 		for node := range r.Candidates(&job, nodes) {
-			if on.Layout.On(node, smallest).FitsIn(node.Capacity) {
+			if job.Rounded(smallest, node.ThreadsPerCore()).FitsIn(node.Capacity) {
 				able = append(able, node)
 			}
 		}

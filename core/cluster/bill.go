@@ -35,16 +35,22 @@ func (r *Rules) Payer(job *core.JobSpec) Payer {
 	return Payer{job.Account, job.User}
 }
 
-// Rate returns what a job that holds so much is billed each second, in thousandths.
-func (r *Rules) Rate(job *core.JobSpec, held *Demand) uint64 {
+// Billing returns the weighted size of what a job holds, in thousandths. Without billing weights, its CPUs count.
+func (r *Rules) Billing(job *core.JobSpec, held *Demand) (size uint64, weighted bool) {
 	price := r.spec.Priority.Billing
 	if p := r.partitions[job.Partition]; p != nil {
 		price = cmp.Or(p.Billing, price)
 	}
-	if price == (core.Billing{}) {
+	if weighted = price != (core.Billing{}); !weighted {
 		price.CPU = 1000
 	}
-	rate := held.CPUs*uint64(price.CPU) + held.MemoryMiB*uint64(price.GiB)/1024 + uint64(held.Gres.Count("gpu"))*uint64(price.GPU)
+	gpus := uint64(held.Gres.Count("gpu"))
+	return held.CPUs*uint64(price.CPU) + held.MemoryMiB*uint64(price.GiB)/1024 + gpus*uint64(price.GPU), weighted
+}
+
+// Rate returns what a job that holds so much is billed each second, in thousandths.
+func (r *Rules) Rate(job *core.JobSpec, held *Demand) uint64 {
+	rate, _ := r.Billing(job, held)
 	if q := r.qos[job.QOS]; q != nil && q.UsageFactor > 0 {
 		rate = rate * uint64(q.UsageFactor) / 100
 	}

@@ -42,8 +42,7 @@ func (c *Class) complete(job *core.JobSpec) {
 			job.TimeLimit = wall
 		}
 	}
-	p.completeMemory(job)
-	p.restrict(job)
+	p.complete(job)
 	if p.MaxNodes > 0 && job.Nodes <= p.MaxNodes && job.MaxNodes > p.MaxNodes {
 		job.MaxNodes = p.MaxNodes
 	}

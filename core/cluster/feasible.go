@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -12,9 +13,16 @@ import (
 // might. The text begins with Slurm's message for the same request, which tools match. It returns "" for an invalid
 // job, and for a partition without any node, whose nodes are still to come.
 func (r *Rules) Infeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why string) {
+	asked := job.MaxNodes
 	for _, job.Partition = range job.Partitions() {
 		r.Assign(&job)
-		if job.Validate() != nil || r.partitions[job.Partition] == nil || r.holds(&job, nodes) {
+		if job.MaxNodes = asked; job.Validate() != nil || r.partitions[job.Partition] == nil {
+			return ""
+		}
+		if asked > job.Nodes {
+			job.MaxNodes = max(job.Nodes, r.Class(KeyOf(&job)).mostNodes(asked))
+		}
+		if r.holds(&job, nodes) {
 			return ""
 		}
 		members := slices.DeleteFunc(slices.Collect(nodes), func(n *core.Node) bool {
@@ -30,6 +38,17 @@ func (r *Rules) Infeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why st
 	return why
 }
 
+// mostNodes returns how many of so many nodes the class lets one job have.
+func (c *Class) mostNodes(nodes uint32) uint32 {
+	most := uint64(min(nodes, cmp.Or(c.Partition.MaxNodes, nodes)))
+	for _, limit := range slices.Concat(c.perJob, c.held) {
+		if limit.Measure == Nodes {
+			most = min(most, limit.Most)
+		}
+	}
+	return uint32(most)
+}
+
 // holds reports whether enough candidate nodes are large enough for the job at some node count that it accepts.
 func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 	if where := job.On().Where(); where != nil && r.missingNode(job, where.Listed(), nodes) != "" {
@@ -38,7 +57,7 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 	able := func(count uint32) (found uint32) {
 		need := job.PerNode(count)
 		for node := range r.Candidates(job, nodes) {
-			if job.On().Layout.On(node, need).FitsIn(node.Capacity) {
+			if job.Rounded(need, node.ThreadsPerCore()).FitsIn(node.Capacity) {
 				if found++; found == count {
 					break
 				}
@@ -60,7 +79,8 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 	split, flexible := SplitOf(job)
 	return flexible && split.FewestNodes(func(yield func(Room) bool) {
 		for node := range r.Candidates(job, nodes) {
-			if !yield(Room{node.Capacity, node.ThreadsPerCore()}) {
+			if job.Rounded(split.Least(), node.ThreadsPerCore()).FitsIn(node.Capacity) &&
+				!yield(Room{node.Capacity, node.ThreadsPerCore()}) {
 				return
 			}
 		}

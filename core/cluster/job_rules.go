@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -10,8 +9,8 @@ import (
 // This file applies core.JobRules to requests.
 
 // ApplyDefaults gives an assigned submission the defaults that depend on what the log does not hold: the options that
-// were typed, and the sizes of the nodes. A job for a single partition is also completed, so that it can be checked.
-func (r *Rules) ApplyDefaults(s *core.Submission, nodes iter.Seq[*core.Node]) {
+// were typed. A job for a single partition is also completed, so that it can be checked.
+func (r *Rules) ApplyDefaults(s *core.Submission) {
 	job := &s.Spec
 	p := r.partitions[job.Partition]
 	if p == nil || job.Validate() != nil {
@@ -25,31 +24,8 @@ func (r *Rules) ApplyDefaults(s *core.Submission, nodes iter.Seq[*core.Node]) {
 	if p.jobs.CPUsPerGPU > 0 && !hasCPUs && hasGPUs(job) {
 		editTerms(job).CPUsPerGPU = p.jobs.CPUsPerGPU
 	}
-	if r.spec.Slurm.Strict && job.On().AllMemory && !job.RequestsMemory() && !job.Exclusive {
-		r.requestAllMemory(job, nodes)
-	}
 	if job.On().Partitions == "" {
-		p.completeMemory(job)
-		p.restrict(job)
-	}
-}
-
-// requestAllMemory asks for the memory of a node. A request names one amount for all nodes, so where their memory
-// differs by more than the kernel's share, it asks for whole nodes.
-func (r *Rules) requestAllMemory(job *core.JobSpec, nodes iter.Seq[*core.Node]) {
-	least, most := uint64(core.MaxMemoryMiB), uint64(0)
-	in, need := *job, job.PerNode(job.MostNodes())
-	for _, in.Partition = range job.Partitions() {
-		for node := range r.Candidates(&in, nodes) {
-			if need.FitsIn(node.Capacity) {
-				least, most = min(least, node.Capacity.MemoryMiB), max(most, node.Capacity.MemoryMiB)
-			}
-		}
-	}
-	if most > 0 && least >= most-most/50 {
-		job.MemoryMiB = least
-	} else {
-		job.Exclusive = true
+		p.complete(job)
 	}
 }
 
@@ -62,12 +38,22 @@ func (r *Rules) Restrict(job *core.JobSpec) {
 	}
 }
 
-// completeMemory gives a job without a memory request the default, or else the maximum: it would have no limit.
-func (p *Partition) completeMemory(job *core.JobSpec) {
-	if !job.On().AllMemory {
-		giveMemory(job, p.jobs.DefaultMemory)
+// complete applies the partition's rules to a job, in place of those of any earlier partition.
+func (p *Partition) complete(job *core.JobSpec) {
+	zero, standard, most := job.On().AllMemory, p.jobs.DefaultMemory, p.jobs.MaxMemory
+	counted := p.jobs.CountsMemory()
+	if !zero {
+		giveMemory(job, standard)
+	} else if p.strict && counted && most.PerCPU > 0 && !job.RequestsMemory() {
+		job.Exclusive, most.PerCPU = true, 0 // all memory comes with all CPUs
 	}
-	giveMemory(job, p.jobs.MaxMemory)
+	giveMemory(job, most) // else it would have no limit
+	all := counted && !job.RequestsMemory() && (standard.All || zero && p.strict)
+	if on := job.On(); on.NodeMemory != all || on.UncountedMemory == counted || on.ExactMemory || on.Layout.WholeCores {
+		on = editTerms(job)
+		on.NodeMemory, on.UncountedMemory, on.ExactMemory, on.Layout.WholeCores = all, !counted, false, false
+	}
+	p.restrict(job)
 }
 
 func giveMemory(job *core.JobSpec, m core.MemoryRule) {
@@ -80,9 +66,18 @@ func giveMemory(job *core.JobSpec, m core.MemoryRule) {
 	}
 }
 
-// restrict makes a job exclusive where all are, and gives it the CPUs that its memory requires.
+// restrict gives a job whole nodes or cores where all get them, and the CPUs that its memory requires.
 func (p *Partition) restrict(job *core.JobSpec) {
 	job.Exclusive = job.Exclusive || p.jobs.GivesWholeNodes()
+	if p.jobs.GivesWholeCores() {
+		editTerms(job).Layout.WholeCores = true
+	}
+	if p.jobs.CountsMemory() && job.On().UncountedMemory {
+		editTerms(job).UncountedMemory = false
+	}
+	if whole := p.jobs.ExclusiveMemory; job.Exclusive && whole != nil && !*whole {
+		editTerms(job).ExactMemory = true
+	}
 	most := p.jobs.MaxMemory.PerCPU
 	if most == 0 {
 		return

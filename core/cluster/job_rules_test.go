@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,22 +13,15 @@ type edit = func(*core.JobSpec)
 
 func withTerms(terms core.Terms) edit { return func(j *core.JobSpec) { j.Terms = &terms } }
 
-func nodesWith(memory ...uint64) (nodes []*core.Node) {
-	for i, mib := range memory {
-		nodes = append(nodes, &core.Node{Name: fmt.Sprint("n", i), Capacity: core.Resources{CPUs: 16, MemoryMiB: mib, Gres: "gpu:4"}})
-	}
-	return nodes
-}
-
 // submitted returns a batch job as it is queued in a cluster with one partition.
-func submitted(t *testing.T, spec core.ClusterSpec, nodes []*core.Node, change edit, options ...string) (*core.JobSpec, error) {
+func submitted(t *testing.T, spec core.ClusterSpec, change edit, options ...string) (*core.JobSpec, error) {
 	t.Helper()
 	rules := rulesOf(t, spec)
 	s := core.Submission{Options: options, Payload: core.Payload{Script: []byte("#!/bin/sh\n")}}
 	s.Spec = core.JobSpec{Name: "job", User: "ann", Nodes: 1, Tasks: 1, CPUsPerTask: 1, WorkDir: "/"}
 	change(&s.Spec)
 	rules.Assign(&s.Spec)
-	rules.ApplyDefaults(&s, slices.Values(nodes))
+	rules.ApplyDefaults(&s)
 	class := rules.Class(KeyOf(&s.Spec))
 	err, once := class.Admit(&s.Spec), s.Spec.Size()
 	if _ = class.Keep(&s.Spec); s.Spec.Size() != once {
@@ -49,7 +41,6 @@ func TestJobRulesShapeRequests(t *testing.T) {
 	for name, test := range map[string]struct {
 		cluster, partition core.JobRules
 		strict             bool
-		nodes              []uint64
 		job                edit
 		options            []string
 		want               string // CPUs, MiB and exclusiveness, or a part of the refusal
@@ -59,14 +50,25 @@ func TestJobRulesShapeRequests(t *testing.T) {
 		"per GPU":               {partition: standard(perNode), job: gpus, want: "1 600 false"},
 		"requested":             {partition: standard(perNode), job: memory(7), want: "1 7 false"},
 		"zero":                  {cluster: standard(perCPU), job: all, want: "1 0 false"},
-		"zero, strict":          {cluster: standard(perCPU), strict: true, nodes: []uint64{8000, 7990}, job: all, want: "1 7990 false"},
-		"zero, unequal nodes":   {strict: true, nodes: []uint64{8000, 4000}, job: all, want: "1 0 true"},
+		"zero, strict":          {cluster: standard(perCPU), strict: true, job: all, want: "1 8000 false"},
+		"zero, maximum per CPU": {cluster: bound(perCPU), strict: true, job: all, want: "16 8000 true"},
+		"all by default":        {cluster: standard(core.MemoryRule{All: true}), job: plain, want: "1 8000 false"},
+		"all, but not here":     {cluster: standard(core.MemoryRule{All: true}), partition: standard(perCPU), job: plain, want: "1 100 false"},
+		"whole cores":           {cluster: core.JobRules{WholeCores: most(true), DefaultMemory: perCPU}, job: plain, want: "2 200 false"},
+		"uncounted":             {cluster: core.JobRules{CountMemory: most(false)}, job: memory(7), want: "1 0 false"},
+		"a client's own rules": {
+			job: func(j *core.JobSpec) { j.MemoryMiB, j.Terms = 7, &core.Terms{UncountedMemory: true} }, want: "1 7 false",
+		},
+		"exclusive, with its own memory": {
+			cluster: core.JobRules{WholeNodes: most(true), ExclusiveMemory: most(false), DefaultMemory: perCPU}, job: plain,
+			want: "16 1600 true",
+		},
 		"zero, maximum":         {cluster: bound(perNode), job: all, want: "1 500 false"},
-		"zero, strict, maximum": {cluster: bound(perNode), strict: true, nodes: []uint64{8000}, job: all, want: "per node, not 8000"},
+		"zero, strict, maximum": {cluster: bound(perNode), strict: true, job: all, want: "1 500 false"},
 		"CPUs per GPU":          {cluster: core.JobRules{CPUsPerGPU: 3, DefaultMemory: perCPU}, job: gpus, want: "6 600 false"},
 		"one CPU, typed":        {cluster: core.JobRules{CPUsPerGPU: 3}, job: gpus, options: []string{"cpus-per-task"}, want: "1 0 false"},
 		"no GPU":                {cluster: core.JobRules{CPUsPerGPU: 3}, job: plain, want: "1 0 false"},
-		"whole nodes":           {cluster: core.JobRules{WholeNodes: most(true)}, job: plain, want: "1 0 true"},
+		"whole nodes":           {cluster: core.JobRules{WholeNodes: most(true)}, job: plain, want: "16 8000 true"},
 		"except here": {
 			cluster: core.JobRules{WholeNodes: most(true)}, partition: core.JobRules{WholeNodes: most(false)}, job: plain, want: "1 0 false",
 		},
@@ -77,8 +79,8 @@ func TestJobRulesShapeRequests(t *testing.T) {
 	} {
 		spec := core.ClusterSpec{Jobs: test.cluster, Partitions: []core.Partition{{Name: "main", Jobs: test.partition}}}
 		spec.Slurm.Strict = test.strict
-		job, err := submitted(t, spec, nodesWith(test.nodes...), test.job, test.options...)
-		need := job.PerNode(1)
+		job, err := submitted(t, spec, test.job, test.options...)
+		need := job.Takes(job.Charged(job.PerNode(1), 2), core.Resources{CPUs: 16, MemoryMiB: 8000, Gres: "gpu:4"})
 		if got := fmt.Sprint(need.CPUs, need.MemoryMiB, job.Exclusive); err == nil && got != test.want {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		} else if err != nil && !strings.Contains(err.Error(), test.want) {
@@ -101,7 +103,7 @@ func TestRequeueDefault(t *testing.T) {
 		{rule: most(false), given: [2]bool{true, false}, want: [2]bool{true, false}},
 	} {
 		spec := core.ClusterSpec{Jobs: core.JobRules{Requeue: test.rule}, Slurm: core.SlurmSettings{Strict: test.strict}}
-		job, err := submitted(t, spec, nil, func(j *core.JobSpec) { j.Requeue, j.NoRequeue = test.given[0], test.given[1] })
+		job, err := submitted(t, spec, func(j *core.JobSpec) { j.Requeue, j.NoRequeue = test.given[0], test.given[1] })
 		if got := [2]bool{job.Requeue, job.NoRequeue}; err != nil || got != test.want {
 			t.Errorf("%+v: got %v, %v", test, got, err)
 		}
@@ -125,7 +127,7 @@ func TestPartitionQOSReplacesTheSameLimitsOfTheJobs(t *testing.T) {
 		}
 		spec.QOS[1].Limits.PerJob.MemoryMiB = most(uint64(100))
 		try := func(cpus uint32, memory uint64) (*core.JobSpec, error) {
-			return submitted(t, spec, nil, func(j *core.JobSpec) { j.QOS, j.CPUsPerTask, j.MemoryMiB = "normal", cpus, memory })
+			return submitted(t, spec, func(j *core.JobSpec) { j.QOS, j.CPUsPerTask, j.MemoryMiB = "normal", cpus, memory })
 		}
 		if job, err := try(test.cpus, 100); err != nil || job.TimeLimit != test.time {
 			t.Errorf("%+v: time limit %v, %v", test, job.TimeLimit, err)

@@ -12,6 +12,7 @@ type Level struct {
 	Tier    uint32 // of the partition
 	QOS     string
 	Preempt string // what becomes of jobs that make way: never core.PreemptOff, but empty
+	QOSOnly bool   // a higher tier alone does not preempt its jobs
 }
 
 // levelOf returns the level of the jobs of a class.
@@ -19,7 +20,7 @@ func (r *Rules) levelOf(p *Partition, qos string) Level {
 	if p == nil {
 		return Level{}
 	}
-	level := Level{Tier: p.Tier, Preempt: p.Preempt}
+	level := Level{Tier: p.Tier, Preempt: p.Preempt, QOSOnly: p.jobs.YieldToTiers != nil && !*p.jobs.YieldToTiers}
 	if q := r.qos[qos]; q != nil {
 		level.QOS = qos
 		if q.Preempt != "" {
@@ -57,7 +58,7 @@ func (r *Rules) MakesWay(jobs, others Level) bool {
 		return false
 	}
 	q := r.qos[others.QOS]
-	return others.Tier > jobs.Tier || q != nil && jobs.QOS != "" && slices.Contains(q.Preempts, jobs.QOS)
+	return others.Tier > jobs.Tier && !jobs.QOSOnly || q != nil && jobs.QOS != "" && slices.Contains(q.Preempts, jobs.QOS)
 }
 
 // Levelled reports whether there may be jobs of different levels.

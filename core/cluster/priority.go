@@ -144,8 +144,11 @@ func (p *Priorities) At(w Weight, class uint64) uint32 {
 	return uint32(min(sum-min(sum, uint64(w.nice)), math.MaxUint32))
 }
 
-// age returns for how long a job has waited since it was submitted, or could begin.
+// age returns for how long a job has waited since it was submitted, released, or could begin.
 func (p *Priorities) age(job *core.Job) time.Duration {
+	if _, known := job.Earliest(); job.State == core.JobPending && (job.Held != core.NotHeld || !known) {
+		return 0
+	}
 	until := p.now
 	if !job.StartedAt.IsZero() {
 		until = job.StartedAt
@@ -154,10 +157,14 @@ func (p *Priorities) age(job *core.Job) time.Duration {
 }
 
 func agesSince(job *core.Job) time.Time {
-	if begin := job.Spec.On().Begin; begin.After(job.SubmittedAt) {
-		return begin
+	begin, _ := job.Earliest()
+	since := job.SubmittedAt
+	for _, later := range [...]time.Time{begin, job.Paused().Released} {
+		if later.After(since) {
+			since = later
+		}
 	}
-	return job.SubmittedAt
+	return since
 }
 
 // size is the mean of the parts of the cluster's nodes and CPUs that a job asks for.

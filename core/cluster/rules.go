@@ -46,6 +46,7 @@ func New(spec *core.ClusterSpec) *Rules {
 	for i := range spec.Partitions {
 		p := newPartition(&spec.Partitions[i], sets)
 		p.jobs = spec.JobRulesOf(p.Partition)
+		p.strict = spec.Slurm.Strict
 		r.partitions[p.Name] = p
 		r.highest.partition = max(r.highest.partition, p.Priority)
 		if p.Default {

@@ -126,7 +126,7 @@ func (s *Split) FewestNodes(rooms iter.Seq[Room]) uint32 {
 // Capacity returns the most of each total that fits in a room.
 func (s *Split) Capacity(room Room) (tasks, gres uint32) {
 	exceeds := func(tasks, gres uint32) bool {
-		return !s.Spec.On().Layout.Charge(s.Spec.Need(s.Share(tasks, gres)), room.Threads).FitsIn(room.Free)
+		return !s.Spec.Charged(s.Spec.Need(s.Share(tasks, gres)), room.Threads).FitsIn(room.Free)
 	}
 	tasks = uint32(sort.Search(int(s.MaxTasks), func(i int) bool { return exceeds(uint32(i)+1, min(s.Gres, 1)) }))
 	gres = uint32(sort.Search(int(s.Gres), func(i int) bool { return exceeds(1, uint32(i)+1) }))

@@ -62,6 +62,11 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 				continue
 			case "TasksPerGPU", "EvenShares": // they only arrange the shares, which rules judge one by one
 				continue
+			case "NodeMemory", "ExactMemory", "UncountedMemory": // the partition sets them afterwards
+				continue
+			case "Layout":
+				fillValue(values[part].FieldByIndex(field.Index))
+				want.Spec.Terms.Layout.WholeCores = false // likewise
 			case "Partition":
 				want.Spec.Partition = "other"
 			default:

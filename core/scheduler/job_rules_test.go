@@ -67,3 +67,98 @@ func TestJobIsExclusiveIfAnyOfItsPartitionsGivesWholeNodes(t *testing.T) {
 		t.Errorf("the job holds %v CPUs, want all 4", cpus)
 	}
 }
+
+func TestJobWithAllMemoryTakesThatOfAnyNode(t *testing.T) {
+	c := newCluster(t, size(4, 1000), size(4, 3000))
+	c.specify(func(s *core.ClusterSpec) { s.Jobs.DefaultMemory.All = true })
+	none := func(s *core.JobSpec) { s.MemoryMiB = 0 }
+	ids := []core.JobID{c.submit(1, none), c.submit(1, none), c.submit(1, none)}
+	c.planned()
+	c.wants(ids[2], core.JobPending)
+	var all core.Resources
+	for _, id := range ids[:2] {
+		c.wants(id, core.JobRunning)
+		all = all.Plus(c.job(id).Placements[0].Resources)
+	}
+	if all != size(2, 4000) {
+		t.Errorf("the jobs hold %v, want 2 CPUs and all memory", all)
+	}
+}
+
+func TestUncountedMemoryOnlySelectsNodes(t *testing.T) {
+	c := newCluster(t, size(4, 1000), size(2, 3000))
+	c.specify(func(s *core.ClusterSpec) { s.Jobs.CountMemory = new(false) })
+	large := func(s *core.JobSpec) { s.MemoryMiB = 2000 }
+	ids := []core.JobID{c.submit(1, large), c.submit(1, large), c.submit(1, large)}
+	c.planned()
+	c.wants(ids[0], core.JobRunning)
+	c.wants(ids[1], core.JobRunning)
+	c.wants(ids[2], core.JobPending)
+}
+
+func TestJobsDoNotAgeWhileHeldOrDependent(t *testing.T) {
+	c := newCluster(t, size(1, 1000))
+	c.specify(func(s *core.ClusterSpec) { s.Priority.Age = 100_000 })
+	first := c.submit(1)
+	c.planned()
+	held := c.submit(1, func(s *core.JobSpec) { s.Hold = true })
+	dependent := c.submit(1, func(s *core.JobSpec) {
+		s.Terms = &core.Terms{Dependencies: []core.Dependency{{Kind: core.AfterAny, On: core.JobRef{ID: first}}}}
+	})
+	c.pass(time.Hour)
+	waiting := c.submit(1)
+	c.pass(time.Hour)
+	c.must(core.ReleaseJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: held}}}, By: "root"})
+	c.end(first)
+	c.planned()
+	c.wants(waiting, core.JobRunning)
+	c.wants(dependent, core.JobPending)
+}
+
+func TestRequeuedJobDoesNotOvertakeItsPreemptor(t *testing.T) {
+	c := newCluster(t, size(1, 1000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.QOS = []core.QOS{{Name: "fast", Preempts: []string{"normal"}}, {Name: "normal", Preempt: core.PreemptRequeue}}
+	})
+	low := c.submit(1, func(s *core.JobSpec) { s.QOS = "normal" })
+	c.planned()
+	fast := c.submit(1, func(s *core.JobSpec) { s.QOS = "fast" })
+	c.planned()
+	c.wants(low, core.JobCompleting)
+	c.end(low)
+	c.planned()
+	c.wants(low, core.JobPending)
+	c.wants(fast, core.JobRunning)
+}
+
+func TestLimitCountsASharedNodeOnce(t *testing.T) {
+	c := newCluster(t, size(3, 1000), size(3, 1000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.QOS = []core.QOS{{Name: "one", Limits: core.Limits{Group: core.Bounds{Nodes: new(uint32(1))}}}}
+	})
+	var ids []core.JobID
+	for range 4 {
+		ids = append(ids, c.submit(1, func(s *core.JobSpec) { s.QOS = "one" }))
+	}
+	c.planned()
+	c.planned()
+	for _, id := range ids[:3] {
+		if c.wants(id, core.JobRunning); c.nodesOf(id)[0] != c.nodesOf(ids[0])[0] {
+			t.Errorf("job %d runs on a second node", id)
+		}
+	}
+	c.wants(ids[3], core.JobPending)
+}
+
+func TestHigherTierDoesNotPreemptWhereOnlyQOSMay(t *testing.T) {
+	c := newCluster(t, size(1, 1000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Jobs.YieldToTiers = new(false)
+		s.Partitions = []core.Partition{{Name: "main", Default: true, Preempt: core.PreemptCancel}, {Name: "urgent", Tier: 1}}
+	})
+	low := c.submit(1)
+	c.planned()
+	c.submit(1, inPartition("urgent"))
+	c.planned()
+	c.wants(low, core.JobRunning)
+}

@@ -307,3 +307,13 @@ func TestEveryFeasibleJobStartsAndHoldsItsRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestUnequalSharesKeepAJobWithinItsNodeLimit(t *testing.T) {
+	c := newCluster(t, size(4, 8000), size(8, 8000), size(4, 8000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.QOS = []core.QOS{{Name: "two", Limits: core.Limits{PerJob: core.Bounds{Nodes: new(uint32(2))}}}}
+	})
+	id := c.submit(1, tasks(12, 0), func(s *core.JobSpec) { s.QOS = "two" })
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.wants(id, core.JobRunning)
+}

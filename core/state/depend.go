@@ -261,6 +261,7 @@ func (e *entry) weigh(job *core.Job, judge func(core.Awaited) (core.Awaited, out
 	switch {
 	case anyOf && done, len(left)+len(lost) == 0:
 		job.Awaits = nil
+		e.noteRelease(job)
 	case len(lost) > 0 && (!anyOf || len(left) == 0):
 		job.Awaits = &core.Awaits{List: lost, Never: true}
 	default:

@@ -19,6 +19,8 @@ import (
 //
 // Whoever edits has checked first that nothing will be refused: there is no undo.
 type entry struct {
+	nodesInUse cluster.NodesInUse // only while a plan is applied; nil until needed
+
 	head
 	db     *memdb.MemDB // the next view's
 	txn    *memdb.Txn   // open on db until commit

@@ -36,10 +36,21 @@ func (e *entry) releaseJobs(c core.ReleaseJobs) (core.Controlled, error) {
 			}
 			job = e.editJob(job.ID)
 			job.Held = core.NotHeld
+			e.noteRelease(job)
 			e.tell(job)
 			return true
 		},
 	})
+}
+
+// levelOfReleaseTimes is the feature level from which a job's age counts from the end of its last hold or dependency.
+const levelOfReleaseTimes = 5
+
+// noteRelease restarts the age of a staged record that is pending.
+func (e *entry) noteRelease(job *core.Job) {
+	if e.level >= levelOfReleaseTimes {
+		job.SetPause(core.Pause{Released: e.at})
+	}
 }
 
 // hold holds a staged record that is pending.

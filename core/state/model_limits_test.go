@@ -41,7 +41,6 @@ func modelLimits() []modelLimit {
 		{6, false, small, everybody, func(s *core.JobSpec) uint64 { return uint64(s.Tasks * s.CPUsPerTask) }},
 		{2, false, small, sameUser, one},
 		{25, true, small, sameUser, one},
-		{5, false, func(s *core.JobSpec) bool { return s.Account == "top" || s.Account == "low" }, everybody, func(s *core.JobSpec) uint64 { return uint64(s.Nodes) }},
 		{150, false, func(s *core.JobSpec) bool { return s.Account == "low" }, sameUser, func(s *core.JobSpec) uint64 { return uint64(s.Nodes) * s.MemoryMiB }},
 		{2, false, func(s *core.JobSpec) bool { return s.On().Licenses != "" }, everybody, func(s *core.JobSpec) uint64 { return uint64(s.On().Licenses.Count("matlab")) }},
 	}
@@ -59,8 +58,15 @@ func (m *model) taken(l *modelLimit, job *core.JobSpec) uint64 {
 }
 
 // exceeds reports whether a job that starts would exceed a limit.
-func (m *model) exceeds(job *core.JobSpec) bool {
-	return slices.ContainsFunc(m.limits, func(l modelLimit) bool {
+func (m *model) exceeds(job *core.JobSpec, nodes []string) bool {
+	inUse := slices.Clone(nodes) // every job is below the account top
+	for _, e := range m.elements {
+		if e.state.Allocated() {
+			inUse = append(inUse, e.nodes...)
+		}
+	}
+	slices.Sort(inUse)
+	return m.limits != nil && len(slices.Compact(inUse)) > 5 || slices.ContainsFunc(m.limits, func(l modelLimit) bool {
 		return !l.queued && l.covers(job) && m.taken(&l, job)+l.amount(job) > l.most
 	})
 }

@@ -194,7 +194,7 @@ func (m *model) startable(start core.Start, used func(node string) (core.Resourc
 			return elementName{}, false
 		}
 	}
-	return waiting[0], !m.exceeds(spec)
+	return waiting[0], !m.exceeds(spec, start.Nodes)
 }
 
 // used counts what the jobs on a node hold.

@@ -35,10 +35,24 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
 		return v.Error(core.Conflict)
 	}
-	if limit := e.account.lacks(class.Takes(nil, &held)); limit != nil {
-		return limit.Verdict().Error(core.Conflict)
+	for _, take := range class.Takes(nil, &held) {
+		if e.account.used(&take.Count)+take.Amount > take.Most && !e.sharesLimitedNodes(take.Limit, nodes) {
+			return take.Verdict().Error(core.Conflict)
+		}
 	}
 	return nil
+}
+
+// sharesLimitedNodes reports whether a limit on nodes allows these, because each node counts once.
+func (e *entry) sharesLimitedNodes(limit *cluster.Limit, nodes []string) bool {
+	if limit.Measure != cluster.Nodes || e.level < cluster.SharesLevel {
+		return false
+	}
+	if e.nodesInUse == nil {
+		e.flush()
+		e.nodesInUse = cluster.FindNodesInUse(e.rules, e.tables.jobs.in(phaseAllocated))
+	}
+	return e.nodesInUse.With(limit.Count, nodes) <= limit.Most
 }
 
 // suits returns why a job's own terms forbid it the nodes, or nil.

@@ -11,6 +11,7 @@ import (
 // why the rest waits. The plan was made from an older state, by a plugin nobody need trust.
 func (e *entry) applyPlan(plan core.Plan) core.Planned {
 	var planned core.Planned
+	defer func() { e.nodesInUse = nil }()
 	for _, start := range plan.Starts {
 		undo, err := e.adapt(start)
 		if err == nil {
@@ -63,7 +64,7 @@ func (e *entry) admits(start core.Start) error {
 	}
 	job := e.job(start.Job)
 	for i, need := range e.needs(job.Spec, start) {
-		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.Exclusive); err != nil {
+		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.StartsAlone()); err != nil {
 			return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 		}
 	}
@@ -132,10 +133,10 @@ func (e *entry) needs(spec *core.JobSpec, start core.Start) (needs []core.Resour
 	} else {
 		needs = spec.Needs(count, start.Shares)
 	}
-	if layout := spec.On().Layout; layout.ThreadsPerCore > 0 {
+	if on := spec.On(); on.Layout.HoldsCores() || on.UncountedMemory {
 		for i, name := range start.Nodes {
 			if node := e.node(name); node != nil {
-				needs[i] = layout.On(node, needs[i])
+				needs[i] = spec.Charged(needs[i], node.ThreadsPerCore())
 			}
 		}
 	}
@@ -189,6 +190,10 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle}
 	job.StartedAt = e.at
 	job.Placements = e.placements(job.Spec, start)
+	held := cluster.Held(job.Spec, job.Placements)
+	if size, weighted := e.rules.Billing(job.Spec, &held); weighted && e.level >= cluster.SharesLevel {
+		job.Placed.Billing, job.Placed.Weighted = size/1000, true
+	}
 	for _, placement := range job.Placements {
 		node := e.editNode(placement.Node)
 		node.Allocated = node.Allocated.Plus(placement.Resources)
@@ -196,6 +201,9 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	}
 	e.countRunning(job, +1)
 	e.account.take(e.takesOf(job))
+	if e.nodesInUse != nil {
+		e.nodesInUse.Add(e.classes.Of(e.rules, job.Spec), job.Placements)
+	}
 	e.charge(job, starts)
 	if job.Spec.On().ExclusiveUser {
 		e.flush() // later starts must see who owns its nodes
@@ -208,11 +216,7 @@ func (e *entry) placements(spec *core.JobSpec, start core.Start) []core.Placemen
 	count := uint32(len(start.Nodes))
 	placements, uneven := make([]core.Placement, count), spec.TasksPerGres() > 0
 	for i, need := range e.needs(spec, start) {
-		free := e.node(start.Nodes[i]).Free()
-		placements[i] = core.Placement{Node: start.Nodes[i], Resources: free}
-		if !spec.Exclusive {
-			placements[i].Resources = need.From(free)
-		}
+		placements[i] = core.Placement{Node: start.Nodes[i], Resources: spec.Takes(need, e.node(start.Nodes[i]).Free())}
 		uneven = uneven || start.Shares != nil && start.Shares[i].Tasks != spec.EvenShare(uint32(i), count).Tasks
 	}
 	for i := uint32(0); uneven && i < count; i++ {

@@ -26,7 +26,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	}
 	needs := e.needs(job.Spec, p.Start)
 	for i, name := range p.Nodes {
-		if !e.suffices(name, p.Victims, needs[i], job.Spec.Exclusive) || !e.sharesAfter(job, name, p.Victims) {
+		if !e.suffices(name, p.Victims, needs[i], job.Spec.StartsAlone()) || !e.sharesAfter(job, name, p.Victims) {
 			return core.Errorf(core.Conflict, "job %s: node %.80s would have too few resources even after preempting %d jobs",
 				job.DisplayID(), name, len(p.Victims))
 		}

@@ -93,7 +93,7 @@ func (e *entry) resumeSuspended() {
 		e.awaken(job)
 		e.charge(job, starts)
 		job.Reason, job.Message = core.ReasonNone, ""
-		job.SetPause(core.Pause{Earlier: job.Paused().Earlier})
+		job.SetPause(core.Pause{Earlier: job.Paused().Earlier, Released: job.Paused().Released})
 	}
 	e.flush()
 }

@@ -27,6 +27,9 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 			job = e.editJob(job.ID)
 			e.respecify(job, spec)
 			if c.Changes.Dependencies != nil {
+				if job.Awaits != nil && awaits == nil {
+					e.noteRelease(job)
+				}
 				job.Awaits = awaits
 				e.dependent = append(e.dependent, job.ID)
 			}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"sync"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -44,6 +45,7 @@ type LimitUsage struct {
 // Limits returns every limit on what jobs take together.
 func (v *View) Limits() []LimitUsage {
 	var all []LimitUsage
+	inUse := sync.OnceValue(func() cluster.NodesInUse { return cluster.FindNodesInUse(v.rules, v.Allocated()) })
 	for _, limit := range v.rules.Limits(func(yield func(*cluster.Count) bool) {
 		for u := range v.Usage() {
 			if !yield(&u.Count) {
@@ -51,7 +53,11 @@ func (v *View) Limits() []LimitUsage {
 			}
 		}
 	}) {
-		all = append(all, LimitUsage{limit, v.Used(&limit.Count)})
+		used := v.Used(&limit.Count)
+		if limit.Measure == cluster.Nodes && v.Level() >= cluster.SharesLevel {
+			used = inUse().With(limit.Count, nil)
+		}
+		all = append(all, LimitUsage{limit, used})
 	}
 	return all
 }

@@ -10,13 +10,12 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -2117,52 +2116,49 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 	return file_core_wire_agent_proto_rawDescData
 }
 
-var (
-	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 22)
-	file_core_wire_agent_proto_goTypes   = []any{
-		KillCause(0),                  // 0: rowel.v1.KillCause
-		SignalScope(0),                // 1: rowel.v1.SignalScope
-		OutputStream(0),               // 2: rowel.v1.OutputStream
-		(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
-		(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
-		(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
-		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
-		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
-		(*JobReports)(nil),            // 8: rowel.v1.JobReports
-		(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
-		(*Welcome)(nil),               // 10: rowel.v1.Welcome
-		(*Checks)(nil),                // 11: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 14: rowel.v1.Launch
-		(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 16: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
-		(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
-		(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 31: rowel.v1.JobReport
-		(*StepReport)(nil),            // 32: rowel.v1.StepReport
-		(*StepJob)(nil),               // 33: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
-		(*Activation)(nil),            // 35: rowel.v1.Activation
-		(*Job)(nil),                   // 36: rowel.v1.Job
-		(*Payload)(nil),               // 37: rowel.v1.Payload
-		(*StepRange)(nil),             // 38: rowel.v1.StepRange
-	}
-)
-
+var file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_core_wire_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_core_wire_agent_proto_goTypes = []any{
+	(KillCause)(0),                // 0: rowel.v1.KillCause
+	(SignalScope)(0),              // 1: rowel.v1.SignalScope
+	(OutputStream)(0),             // 2: rowel.v1.OutputStream
+	(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
+	(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
+	(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
+	(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
+	(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
+	(*JobReports)(nil),            // 8: rowel.v1.JobReports
+	(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
+	(*Welcome)(nil),               // 10: rowel.v1.Welcome
+	(*Checks)(nil),                // 11: rowel.v1.Checks
+	(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
+	(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
+	(*Launch)(nil),                // 14: rowel.v1.Launch
+	(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
+	(*Terminate)(nil),             // 16: rowel.v1.Terminate
+	(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
+	(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
+	(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
+	(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
+	(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
+	(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
+	(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
+	(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
+	(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
+	(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
+	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
+	(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
+	(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
+	(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
+	(*JobReport)(nil),             // 31: rowel.v1.JobReport
+	(*StepReport)(nil),            // 32: rowel.v1.StepReport
+	(*StepJob)(nil),               // 33: rowel.v1.StepJob
+	(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
+	(*Activation)(nil),            // 35: rowel.v1.Activation
+	(*Job)(nil),                   // 36: rowel.v1.Job
+	(*Payload)(nil),               // 37: rowel.v1.Payload
+	(*StepRange)(nil),             // 38: rowel.v1.StepRange
+}
 var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat

@@ -10,14 +10,13 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -4647,100 +4646,97 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 	return file_core_wire_api_proto_rawDescData
 }
 
-var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
-	file_core_wire_api_proto_goTypes  = []any{
-		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
-		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
-		(*SubmitResponse)(nil),        // 2: rowel.v1.SubmitResponse
-		(*SubmitEachRequest)(nil),     // 3: rowel.v1.SubmitEachRequest
-		(*SubmitEachResponse)(nil),    // 4: rowel.v1.SubmitEachResponse
-		(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
-		(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
-		(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
-		(*JobRows)(nil),               // 8: rowel.v1.JobRows
-		(*GetJobRequest)(nil),         // 9: rowel.v1.GetJobRequest
-		(*GetJobResponse)(nil),        // 10: rowel.v1.GetJobResponse
-		(*CancelRequest)(nil),         // 11: rowel.v1.CancelRequest
-		(*CancelResponse)(nil),        // 12: rowel.v1.CancelResponse
-		(*HoldRequest)(nil),           // 13: rowel.v1.HoldRequest
-		(*ReleaseRequest)(nil),        // 14: rowel.v1.ReleaseRequest
-		(*RequeueRequest)(nil),        // 15: rowel.v1.RequeueRequest
-		(*UpdateRequest)(nil),         // 16: rowel.v1.UpdateRequest
-		(*SuspendJobsRequest)(nil),    // 17: rowel.v1.SuspendJobsRequest
-		(*ResumeJobsRequest)(nil),     // 18: rowel.v1.ResumeJobsRequest
-		(*SignalJobsRequest)(nil),     // 19: rowel.v1.SignalJobsRequest
-		(*ControlResponse)(nil),       // 20: rowel.v1.ControlResponse
-		(*CancelOutcome)(nil),         // 21: rowel.v1.CancelOutcome
-		(*WaitRequest)(nil),           // 22: rowel.v1.WaitRequest
-		(*WaitResponse)(nil),          // 23: rowel.v1.WaitResponse
-		(*LogsRequest)(nil),           // 24: rowel.v1.LogsRequest
-		(*LogsResponse)(nil),          // 25: rowel.v1.LogsResponse
-		(*PostStepsRequest)(nil),      // 26: rowel.v1.PostStepsRequest
-		(*PostStepsResponse)(nil),     // 27: rowel.v1.PostStepsResponse
-		(*FollowStepsRequest)(nil),    // 28: rowel.v1.FollowStepsRequest
-		(*HistoryRequest)(nil),        // 29: rowel.v1.HistoryRequest
-		(*HistoryResponse)(nil),       // 30: rowel.v1.HistoryResponse
-		(*EndedRequest)(nil),          // 31: rowel.v1.EndedRequest
-		(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
-		(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
-		(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
-		(*ReportSum)(nil),             // 35: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),        // 36: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),       // 37: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),             // 38: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),       // 39: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),      // 40: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),         // 41: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),     // 42: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),    // 43: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),           // 44: rowel.v1.JobPriority
-		(*Factors)(nil),               // 45: rowel.v1.Factors
-		(*ListNodesRequest)(nil),      // 46: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),     // 47: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),              // 48: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),        // 49: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
-		(*ResumeRequest)(nil),         // 53: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 54: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),    // 55: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),   // 56: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),         // 57: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 58: rowel.v1.StatusResponse
-		(*ControllerStatistics)(nil),  // 59: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),        // 60: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),         // 61: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 62: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 63: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 64: rowel.v1.PolicyStatus
-		nil,                           // 65: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                           // 66: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 67: rowel.v1.StatusResponse.NodesEntry
-		nil,                           // 68: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),            // 69: rowel.v1.Submission
-		JobState(0),                   // 70: rowel.v1.JobState
-		(*Job)(nil),                   // 71: rowel.v1.Job
-		(*JobRef)(nil),                // 72: rowel.v1.JobRef
-		(*Payload)(nil),               // 73: rowel.v1.Payload
-		(*JobFilter)(nil),             // 74: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 75: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 76: rowel.v1.JobChanges
-		SignalScope(0),                // 77: rowel.v1.SignalScope
-		OutputStream(0),               // 78: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 79: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 80: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 81: google.protobuf.Duration
-		(*Resources)(nil),             // 82: rowel.v1.Resources
-		(*Node)(nil),                  // 83: rowel.v1.Node
-		(*CertificateStatus)(nil),     // 84: rowel.v1.CertificateStatus
-		(*CheckReport)(nil),           // 85: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 86: rowel.v1.MemberStatus
-		(*CertificateSummary)(nil),    // 87: rowel.v1.CertificateSummary
-	}
-)
-
+var file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_core_wire_api_proto_goTypes = []any{
+	(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
+	(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
+	(*SubmitResponse)(nil),        // 2: rowel.v1.SubmitResponse
+	(*SubmitEachRequest)(nil),     // 3: rowel.v1.SubmitEachRequest
+	(*SubmitEachResponse)(nil),    // 4: rowel.v1.SubmitEachResponse
+	(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
+	(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
+	(*JobRows)(nil),               // 8: rowel.v1.JobRows
+	(*GetJobRequest)(nil),         // 9: rowel.v1.GetJobRequest
+	(*GetJobResponse)(nil),        // 10: rowel.v1.GetJobResponse
+	(*CancelRequest)(nil),         // 11: rowel.v1.CancelRequest
+	(*CancelResponse)(nil),        // 12: rowel.v1.CancelResponse
+	(*HoldRequest)(nil),           // 13: rowel.v1.HoldRequest
+	(*ReleaseRequest)(nil),        // 14: rowel.v1.ReleaseRequest
+	(*RequeueRequest)(nil),        // 15: rowel.v1.RequeueRequest
+	(*UpdateRequest)(nil),         // 16: rowel.v1.UpdateRequest
+	(*SuspendJobsRequest)(nil),    // 17: rowel.v1.SuspendJobsRequest
+	(*ResumeJobsRequest)(nil),     // 18: rowel.v1.ResumeJobsRequest
+	(*SignalJobsRequest)(nil),     // 19: rowel.v1.SignalJobsRequest
+	(*ControlResponse)(nil),       // 20: rowel.v1.ControlResponse
+	(*CancelOutcome)(nil),         // 21: rowel.v1.CancelOutcome
+	(*WaitRequest)(nil),           // 22: rowel.v1.WaitRequest
+	(*WaitResponse)(nil),          // 23: rowel.v1.WaitResponse
+	(*LogsRequest)(nil),           // 24: rowel.v1.LogsRequest
+	(*LogsResponse)(nil),          // 25: rowel.v1.LogsResponse
+	(*PostStepsRequest)(nil),      // 26: rowel.v1.PostStepsRequest
+	(*PostStepsResponse)(nil),     // 27: rowel.v1.PostStepsResponse
+	(*FollowStepsRequest)(nil),    // 28: rowel.v1.FollowStepsRequest
+	(*HistoryRequest)(nil),        // 29: rowel.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 30: rowel.v1.HistoryResponse
+	(*EndedRequest)(nil),          // 31: rowel.v1.EndedRequest
+	(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
+	(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
+	(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
+	(*ReportSum)(nil),             // 35: rowel.v1.ReportSum
+	(*ExplainRequest)(nil),        // 36: rowel.v1.ExplainRequest
+	(*ExplainResponse)(nil),       // 37: rowel.v1.ExplainResponse
+	(*RuleCount)(nil),             // 38: rowel.v1.RuleCount
+	(*ExpectedRequest)(nil),       // 39: rowel.v1.ExpectedRequest
+	(*ExpectedResponse)(nil),      // 40: rowel.v1.ExpectedResponse
+	(*ExpectedStart)(nil),         // 41: rowel.v1.ExpectedStart
+	(*PrioritiesRequest)(nil),     // 42: rowel.v1.PrioritiesRequest
+	(*PrioritiesResponse)(nil),    // 43: rowel.v1.PrioritiesResponse
+	(*JobPriority)(nil),           // 44: rowel.v1.JobPriority
+	(*Factors)(nil),               // 45: rowel.v1.Factors
+	(*ListNodesRequest)(nil),      // 46: rowel.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),     // 47: rowel.v1.ListNodesResponse
+	(*NodeLoad)(nil),              // 48: rowel.v1.NodeLoad
+	(*GetNodeRequest)(nil),        // 49: rowel.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
+	(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
+	(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
+	(*ResumeRequest)(nil),         // 53: rowel.v1.ResumeRequest
+	(*ResumeResponse)(nil),        // 54: rowel.v1.ResumeResponse
+	(*RemoveNodesRequest)(nil),    // 55: rowel.v1.RemoveNodesRequest
+	(*RemoveNodesResponse)(nil),   // 56: rowel.v1.RemoveNodesResponse
+	(*StatusRequest)(nil),         // 57: rowel.v1.StatusRequest
+	(*StatusResponse)(nil),        // 58: rowel.v1.StatusResponse
+	(*ControllerStatistics)(nil),  // 59: rowel.v1.ControllerStatistics
+	(*CallStatistics)(nil),        // 60: rowel.v1.CallStatistics
+	(*EventsRequest)(nil),         // 61: rowel.v1.EventsRequest
+	(*EventsResponse)(nil),        // 62: rowel.v1.EventsResponse
+	(*Event)(nil),                 // 63: rowel.v1.Event
+	(*PolicyStatus)(nil),          // 64: rowel.v1.PolicyStatus
+	nil,                           // 65: rowel.v1.ListNodesResponse.LoadsEntry
+	nil,                           // 66: rowel.v1.StatusResponse.JobsEntry
+	nil,                           // 67: rowel.v1.StatusResponse.NodesEntry
+	nil,                           // 68: rowel.v1.ControllerStatistics.JobsEndedEntry
+	(*Submission)(nil),            // 69: rowel.v1.Submission
+	(JobState)(0),                 // 70: rowel.v1.JobState
+	(*Job)(nil),                   // 71: rowel.v1.Job
+	(*JobRef)(nil),                // 72: rowel.v1.JobRef
+	(*Payload)(nil),               // 73: rowel.v1.Payload
+	(*JobFilter)(nil),             // 74: rowel.v1.JobFilter
+	(*JobSelection)(nil),          // 75: rowel.v1.JobSelection
+	(*JobChanges)(nil),            // 76: rowel.v1.JobChanges
+	(SignalScope)(0),              // 77: rowel.v1.SignalScope
+	(OutputStream)(0),             // 78: rowel.v1.OutputStream
+	(*StepMessage)(nil),           // 79: rowel.v1.StepMessage
+	(*timestamppb.Timestamp)(nil), // 80: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 81: google.protobuf.Duration
+	(*Resources)(nil),             // 82: rowel.v1.Resources
+	(*Node)(nil),                  // 83: rowel.v1.Node
+	(*CertificateStatus)(nil),     // 84: rowel.v1.CertificateStatus
+	(*CheckReport)(nil),           // 85: rowel.v1.CheckReport
+	(*MemberStatus)(nil),          // 86: rowel.v1.MemberStatus
+	(*CertificateSummary)(nil),    // 87: rowel.v1.CertificateSummary
+}
 var file_core_wire_api_proto_depIdxs = []int32{
 	69,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions

@@ -57,9 +57,11 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 		PreemptedBy:          uint64(pause.PreemptedBy),
 		SuspendedAt:          FromTime(pause.Since),
 		SuspendedNanoseconds: int64(pause.Earlier),
+		ReleasedAt:           FromTime(pause.Released),
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
+		m.Billing, m.Weighted = j.Placed.Billing, j.Placed.Weighted
 	}
 	return m
 }
@@ -137,8 +139,8 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 		Awaits:       awaits,
 		Usage:        toUsage(m.GetUsage()),
 	}
-	if m.GetPolicy() != "" || m.GetCycle() != 0 {
-		job.Placed = &core.Placer{Policy: m.GetPolicy(), Cycle: m.GetCycle()}
+	if m.GetPolicy() != "" || m.GetCycle() != 0 || m.GetBilling() != 0 || m.GetWeighted() {
+		job.Placed = &core.Placer{Policy: m.GetPolicy(), Cycle: m.GetCycle(), Billing: m.GetBilling(), Weighted: m.GetWeighted()}
 	}
 	if m.GetResult() != 0 {
 		if job.Result, err = ToState(m.GetResult()); err != nil {
@@ -166,7 +168,14 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	if err != nil {
 		return err
 	}
-	job.SetPause(core.Pause{Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy())})
+	released, err := ToTime(m.GetReleasedAt())
+	if err != nil {
+		return err
+	}
+	job.SetPause(core.Pause{
+		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
+		Released: released,
+	})
 	job.EndedAt, err = ToTime(m.GetEndedAt())
 	return err
 }

@@ -51,6 +51,7 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Terms.tasks_per_gpu": true, // shares are even, and rounded up
 	"rowel.v1.Terms.even_shares":   true,
 	"rowel.v1.Terms.all_memory":    true, // the job gets the default memory
+	"rowel.v1.Terms.node_memory":   true, // likewise
 
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
 

@@ -10,13 +10,12 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -1179,35 +1178,32 @@ func file_core_wire_shim_proto_rawDescGZIP() []byte {
 	return file_core_wire_shim_proto_rawDescData
 }
 
-var (
-	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-	file_core_wire_shim_proto_goTypes  = []any{
-		(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
-		(*RunJob)(nil),              // 1: rowel.v1.RunJob
-		(*Hooks)(nil),               // 2: rowel.v1.Hooks
-		(*Share)(nil),               // 3: rowel.v1.Share
-		(*MoveJob)(nil),             // 4: rowel.v1.MoveJob
-		(*Device)(nil),              // 5: rowel.v1.Device
-		(*EndJob)(nil),              // 6: rowel.v1.EndJob
-		(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
-		(*SpoolFailure)(nil),        // 8: rowel.v1.SpoolFailure
-		(*ShimHello)(nil),           // 9: rowel.v1.ShimHello
-		(*SuspendJob)(nil),          // 10: rowel.v1.SuspendJob
-		(*SignalJob)(nil),           // 11: rowel.v1.SignalJob
-		(*SetTimeLimit)(nil),        // 12: rowel.v1.SetTimeLimit
-		(*StepMessage)(nil),         // 13: rowel.v1.StepMessage
-		(*StepQuery)(nil),           // 14: rowel.v1.StepQuery
-		(*RunningJob)(nil),          // 15: rowel.v1.RunningJob
-		(*StepJob)(nil),             // 16: rowel.v1.StepJob
-		(*Launch)(nil),              // 17: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
-		(*JobReport)(nil),           // 19: rowel.v1.JobReport
-		KillCause(0),                // 20: rowel.v1.KillCause
-		(*StepAnswer)(nil),          // 21: rowel.v1.StepAnswer
-		(*StepRecord)(nil),          // 22: rowel.v1.StepRecord
-	}
-)
-
+var file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_core_wire_shim_proto_goTypes = []any{
+	(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
+	(*RunJob)(nil),              // 1: rowel.v1.RunJob
+	(*Hooks)(nil),               // 2: rowel.v1.Hooks
+	(*Share)(nil),               // 3: rowel.v1.Share
+	(*MoveJob)(nil),             // 4: rowel.v1.MoveJob
+	(*Device)(nil),              // 5: rowel.v1.Device
+	(*EndJob)(nil),              // 6: rowel.v1.EndJob
+	(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
+	(*SpoolFailure)(nil),        // 8: rowel.v1.SpoolFailure
+	(*ShimHello)(nil),           // 9: rowel.v1.ShimHello
+	(*SuspendJob)(nil),          // 10: rowel.v1.SuspendJob
+	(*SignalJob)(nil),           // 11: rowel.v1.SignalJob
+	(*SetTimeLimit)(nil),        // 12: rowel.v1.SetTimeLimit
+	(*StepMessage)(nil),         // 13: rowel.v1.StepMessage
+	(*StepQuery)(nil),           // 14: rowel.v1.StepQuery
+	(*RunningJob)(nil),          // 15: rowel.v1.RunningJob
+	(*StepJob)(nil),             // 16: rowel.v1.StepJob
+	(*Launch)(nil),              // 17: rowel.v1.Launch
+	(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
+	(*JobReport)(nil),           // 19: rowel.v1.JobReport
+	(KillCause)(0),              // 20: rowel.v1.KillCause
+	(*StepAnswer)(nil),          // 21: rowel.v1.StepAnswer
+	(*StepRecord)(nil),          // 22: rowel.v1.StepRecord
+}
 var file_core_wire_shim_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.ShimRequest.run:type_name -> rowel.v1.RunJob
 	6,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob

@@ -8,14 +8,14 @@ func fromLayout(l core.CPULayout) *CPULayout {
 	}
 	return &CPULayout{
 		ThreadsPerCore: l.ThreadsPerCore, Sockets: l.Sockets, CoresPerSocket: l.CoresPerSocket,
-		TasksPerSocket: l.TasksPerSocket, IgnoreGpus: l.IgnoreGPUs,
+		TasksPerSocket: l.TasksPerSocket, IgnoreGpus: l.IgnoreGPUs, WholeCores: l.WholeCores,
 	}
 }
 
 func toLayout(m *CPULayout) core.CPULayout {
 	return core.CPULayout{
 		ThreadsPerCore: m.GetThreadsPerCore(), Sockets: m.GetSockets(), CoresPerSocket: m.GetCoresPerSocket(),
-		TasksPerSocket: m.GetTasksPerSocket(), IgnoreGPUs: m.GetIgnoreGpus(),
+		TasksPerSocket: m.GetTasksPerSocket(), IgnoreGPUs: m.GetIgnoreGpus(), WholeCores: m.GetWholeCores(),
 	}
 }
 

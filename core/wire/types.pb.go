@@ -10,14 +10,13 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -563,48 +562,51 @@ func (x *JobSpec) GetAttached() bool {
 
 // A job's optional scheduling constraints. Fields are those of core.Terms.
 type Terms struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Constraint     string                 `protobuf:"bytes,1,opt,name=constraint,proto3" json:"constraint,omitempty"`
-	NodeList       string                 `protobuf:"bytes,2,opt,name=node_list,json=nodeList,proto3" json:"node_list,omitempty"`
-	Exclude        string                 `protobuf:"bytes,3,opt,name=exclude,proto3" json:"exclude,omitempty"`
-	Reservation    string                 `protobuf:"bytes,4,opt,name=reservation,proto3" json:"reservation,omitempty"`
-	Licenses       string                 `protobuf:"bytes,5,opt,name=licenses,proto3" json:"licenses,omitempty"`
-	GresPerTask    string                 `protobuf:"bytes,6,opt,name=gres_per_task,json=gresPerTask,proto3" json:"gres_per_task,omitempty"`
-	GresPerJob     string                 `protobuf:"bytes,7,opt,name=gres_per_job,json=gresPerJob,proto3" json:"gres_per_job,omitempty"`
-	CpusPerGpu     uint32                 `protobuf:"varint,8,opt,name=cpus_per_gpu,json=cpusPerGpu,proto3" json:"cpus_per_gpu,omitempty"`
-	MemPerGpuMib   uint64                 `protobuf:"varint,9,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
-	TasksPerNode   uint32                 `protobuf:"varint,10,opt,name=tasks_per_node,json=tasksPerNode,proto3" json:"tasks_per_node,omitempty"`
-	Begin          *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begin,proto3" json:"begin,omitempty"`
-	End            *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end,proto3" json:"end,omitempty"` // deadline by which the job must finish
-	MinTimeSeconds uint64                 `protobuf:"varint,13,opt,name=min_time_seconds,json=minTimeSeconds,proto3" json:"min_time_seconds,omitempty"`
-	Dependencies   []*Dependency          `protobuf:"bytes,14,rep,name=dependencies,proto3" json:"dependencies,omitempty"`
-	AnyOf          bool                   `protobuf:"varint,15,opt,name=any_of,json=anyOf,proto3" json:"any_of,omitempty"`
-	EndIfInvalid   bool                   `protobuf:"varint,16,opt,name=end_if_invalid,json=endIfInvalid,proto3" json:"end_if_invalid,omitempty"`
-	Signal         int32                  `protobuf:"varint,17,opt,name=signal,proto3" json:"signal,omitempty"`
-	NoticeSeconds  uint64                 `protobuf:"varint,18,opt,name=notice_seconds,json=noticeSeconds,proto3" json:"notice_seconds,omitempty"`
-	ToScript       bool                   `protobuf:"varint,19,opt,name=to_script,json=toScript,proto3" json:"to_script,omitempty"`
-	MailOn         string                 `protobuf:"bytes,20,opt,name=mail_on,json=mailOn,proto3" json:"mail_on,omitempty"`
-	MailTo         string                 `protobuf:"bytes,21,opt,name=mail_to,json=mailTo,proto3" json:"mail_to,omitempty"`
-	Append         bool                   `protobuf:"varint,22,opt,name=append,proto3" json:"append,omitempty"`
-	Priority       uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // fixed priority; 0: computed
-	Input          string                 `protobuf:"bytes,24,opt,name=input,proto3" json:"input,omitempty"`
-	Partitions     string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                             // eligible partitions, comma-separated; empty: only the job's own
-	Prefer         string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                     // features preferred if they do not delay the start
-	CpusPerNode    uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`     // minimum
-	Overcommit     bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                            // the tasks of a node share the CPUs of one
-	Wckey          string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                       // workload characterization key, an accounting label
-	TmpMib         uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                      // minimum size of /tmp on each node
-	Contiguous     bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                            // requires consecutively named nodes
-	Spread         bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                    // use as many nodes as are available
-	NoKill         bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                      // the job survives the failure of any node but the first
-	Hints          []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                       // KEY=VALUE, for plugins
-	Layout         *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                     // not set: any CPUs
-	ExclusiveUser  bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"` // shares its nodes only with jobs of the same user
-	TasksPerGpu    uint32                 `protobuf:"varint,37,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`     // the tasks are placed with the GPUs of gres_per_job
-	EvenShares     bool                   `protobuf:"varint,38,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"`          // the job is never split unevenly over its nodes
-	AllMemory      bool                   `protobuf:"varint,39,opt,name=all_memory,json=allMemory,proto3" json:"all_memory,omitempty"`             // --mem=0: the default memory does not apply
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Constraint      string                 `protobuf:"bytes,1,opt,name=constraint,proto3" json:"constraint,omitempty"`
+	NodeList        string                 `protobuf:"bytes,2,opt,name=node_list,json=nodeList,proto3" json:"node_list,omitempty"`
+	Exclude         string                 `protobuf:"bytes,3,opt,name=exclude,proto3" json:"exclude,omitempty"`
+	Reservation     string                 `protobuf:"bytes,4,opt,name=reservation,proto3" json:"reservation,omitempty"`
+	Licenses        string                 `protobuf:"bytes,5,opt,name=licenses,proto3" json:"licenses,omitempty"`
+	GresPerTask     string                 `protobuf:"bytes,6,opt,name=gres_per_task,json=gresPerTask,proto3" json:"gres_per_task,omitempty"`
+	GresPerJob      string                 `protobuf:"bytes,7,opt,name=gres_per_job,json=gresPerJob,proto3" json:"gres_per_job,omitempty"`
+	CpusPerGpu      uint32                 `protobuf:"varint,8,opt,name=cpus_per_gpu,json=cpusPerGpu,proto3" json:"cpus_per_gpu,omitempty"`
+	MemPerGpuMib    uint64                 `protobuf:"varint,9,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
+	TasksPerNode    uint32                 `protobuf:"varint,10,opt,name=tasks_per_node,json=tasksPerNode,proto3" json:"tasks_per_node,omitempty"`
+	Begin           *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begin,proto3" json:"begin,omitempty"`
+	End             *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end,proto3" json:"end,omitempty"` // deadline by which the job must finish
+	MinTimeSeconds  uint64                 `protobuf:"varint,13,opt,name=min_time_seconds,json=minTimeSeconds,proto3" json:"min_time_seconds,omitempty"`
+	Dependencies    []*Dependency          `protobuf:"bytes,14,rep,name=dependencies,proto3" json:"dependencies,omitempty"`
+	AnyOf           bool                   `protobuf:"varint,15,opt,name=any_of,json=anyOf,proto3" json:"any_of,omitempty"`
+	EndIfInvalid    bool                   `protobuf:"varint,16,opt,name=end_if_invalid,json=endIfInvalid,proto3" json:"end_if_invalid,omitempty"`
+	Signal          int32                  `protobuf:"varint,17,opt,name=signal,proto3" json:"signal,omitempty"`
+	NoticeSeconds   uint64                 `protobuf:"varint,18,opt,name=notice_seconds,json=noticeSeconds,proto3" json:"notice_seconds,omitempty"`
+	ToScript        bool                   `protobuf:"varint,19,opt,name=to_script,json=toScript,proto3" json:"to_script,omitempty"`
+	MailOn          string                 `protobuf:"bytes,20,opt,name=mail_on,json=mailOn,proto3" json:"mail_on,omitempty"`
+	MailTo          string                 `protobuf:"bytes,21,opt,name=mail_to,json=mailTo,proto3" json:"mail_to,omitempty"`
+	Append          bool                   `protobuf:"varint,22,opt,name=append,proto3" json:"append,omitempty"`
+	Priority        uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // fixed priority; 0: computed
+	Input           string                 `protobuf:"bytes,24,opt,name=input,proto3" json:"input,omitempty"`
+	Partitions      string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                                   // eligible partitions, comma-separated; empty: only the job's own
+	Prefer          string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                           // features preferred if they do not delay the start
+	CpusPerNode     uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`           // minimum
+	Overcommit      bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                                  // the tasks of a node share the CPUs of one
+	Wckey           string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                             // workload characterization key, an accounting label
+	TmpMib          uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                            // minimum size of /tmp on each node
+	Contiguous      bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                                  // requires consecutively named nodes
+	Spread          bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                          // use as many nodes as are available
+	NoKill          bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                            // the job survives the failure of any node but the first
+	Hints           []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                             // KEY=VALUE, for plugins
+	Layout          *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                           // not set: any CPUs
+	ExclusiveUser   bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"`       // shares its nodes only with jobs of the same user
+	TasksPerGpu     uint32                 `protobuf:"varint,37,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`           // the tasks are placed with the GPUs of gres_per_job
+	EvenShares      bool                   `protobuf:"varint,38,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"`                // the job is never split unevenly over its nodes
+	AllMemory       bool                   `protobuf:"varint,39,opt,name=all_memory,json=allMemory,proto3" json:"all_memory,omitempty"`                   // --mem=0: the default memory does not apply
+	NodeMemory      bool                   `protobuf:"varint,40,opt,name=node_memory,json=nodeMemory,proto3" json:"node_memory,omitempty"`                // set by the cluster: the job holds all the memory of its nodes
+	ExactMemory     bool                   `protobuf:"varint,41,opt,name=exact_memory,json=exactMemory,proto3" json:"exact_memory,omitempty"`             // set by the cluster: though exclusive, it holds only the memory that it requests
+	UncountedMemory bool                   `protobuf:"varint,42,opt,name=uncounted_memory,json=uncountedMemory,proto3" json:"uncounted_memory,omitempty"` // set by the cluster: it holds no memory
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Terms) Reset() {
@@ -910,6 +912,27 @@ func (x *Terms) GetAllMemory() bool {
 	return false
 }
 
+func (x *Terms) GetNodeMemory() bool {
+	if x != nil {
+		return x.NodeMemory
+	}
+	return false
+}
+
+func (x *Terms) GetExactMemory() bool {
+	if x != nil {
+		return x.ExactMemory
+	}
+	return false
+}
+
+func (x *Terms) GetUncountedMemory() bool {
+	if x != nil {
+		return x.UncountedMemory
+	}
+	return false
+}
+
 // How a job's CPUs are arranged on each node. Fields are those of core.CPULayout.
 type CPULayout struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -918,6 +941,7 @@ type CPULayout struct {
 	CoresPerSocket uint32                 `protobuf:"varint,3,opt,name=cores_per_socket,json=coresPerSocket,proto3" json:"cores_per_socket,omitempty"` // minimum
 	TasksPerSocket uint32                 `protobuf:"varint,4,opt,name=tasks_per_socket,json=tasksPerSocket,proto3" json:"tasks_per_socket,omitempty"`
 	IgnoreGpus     bool                   `protobuf:"varint,5,opt,name=ignore_gpus,json=ignoreGpus,proto3" json:"ignore_gpus,omitempty"` // CPUs are chosen without regard to the job's GPUs
+	WholeCores     bool                   `protobuf:"varint,6,opt,name=whole_cores,json=wholeCores,proto3" json:"whole_cores,omitempty"` // set by the cluster: the CPUs are rounded up to whole cores
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -983,6 +1007,13 @@ func (x *CPULayout) GetTasksPerSocket() uint32 {
 func (x *CPULayout) GetIgnoreGpus() bool {
 	if x != nil {
 		return x.IgnoreGpus
+	}
+	return false
+}
+
+func (x *CPULayout) GetWholeCores() bool {
+	if x != nil {
+		return x.WholeCores
 	}
 	return false
 }
@@ -1314,6 +1345,9 @@ type Job struct {
 	Result               JobState               `protobuf:"varint,61,opt,name=result,proto3,enum=rowel.v1.JobState" json:"result,omitempty"`                                  // of a COMPLETING job whose processes have exited by themselves
 	FailedStarts         uint32                 `protobuf:"varint,62,opt,name=failed_starts,json=failedStarts,proto3" json:"failed_starts,omitempty"`                         // attempts of which nothing ran, through no fault of a node
 	ArrayFailed          bool                   `protobuf:"varint,63,opt,name=array_failed,json=arrayFailed,proto3" json:"array_failed,omitempty"`                            // a forgotten element of its array has failed
+	ReleasedAt           *timestamppb.Timestamp `protobuf:"bytes,64,opt,name=released_at,json=releasedAt,proto3" json:"released_at,omitempty"`                                // when its last hold or dependency ended
+	Billing              uint64                 `protobuf:"varint,65,opt,name=billing,proto3" json:"billing,omitempty"`                                                       // the allocation's weighted size, if weighted
+	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1568,6 +1602,27 @@ func (x *Job) GetFailedStarts() uint32 {
 func (x *Job) GetArrayFailed() bool {
 	if x != nil {
 		return x.ArrayFailed
+	}
+	return false
+}
+
+func (x *Job) GetReleasedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReleasedAt
+	}
+	return nil
+}
+
+func (x *Job) GetBilling() uint64 {
+	if x != nil {
+		return x.Billing
+	}
+	return 0
+}
+
+func (x *Job) GetWeighted() bool {
+	if x != nil {
+		return x.Weighted
 	}
 	return false
 }
@@ -2611,7 +2666,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
-	"\battached\x18\x1d \x01(\bR\battached\"\xf4\t\n" +
+	"\battached\x18\x1d \x01(\bR\battached\"\xe3\n" +
+	"\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2664,14 +2720,20 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\veven_shares\x18& \x01(\bR\n" +
 	"evenShares\x12\x1d\n" +
 	"\n" +
-	"all_memory\x18' \x01(\bR\tallMemory\"\xc4\x01\n" +
+	"all_memory\x18' \x01(\bR\tallMemory\x12\x1f\n" +
+	"\vnode_memory\x18( \x01(\bR\n" +
+	"nodeMemory\x12!\n" +
+	"\fexact_memory\x18) \x01(\bR\vexactMemory\x12)\n" +
+	"\x10uncounted_memory\x18* \x01(\bR\x0funcountedMemory\"\xe5\x01\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
 	"\x10cores_per_socket\x18\x03 \x01(\rR\x0ecoresPerSocket\x12(\n" +
 	"\x10tasks_per_socket\x18\x04 \x01(\rR\x0etasksPerSocket\x12\x1f\n" +
 	"\vignore_gpus\x18\x05 \x01(\bR\n" +
-	"ignoreGpus\"g\n" +
+	"ignoreGpus\x12\x1f\n" +
+	"\vwhole_cores\x18\x06 \x01(\bR\n" +
+	"wholeCores\"g\n" +
 	"\n" +
 	"Dependency\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +
@@ -2693,7 +2755,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xac\t\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\x9f\n" +
+	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -2732,7 +2795,11 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vinteractive\x18< \x01(\bR\vinteractive\x12*\n" +
 	"\x06result\x18= \x01(\x0e2\x12.rowel.v1.JobStateR\x06result\x12#\n" +
 	"\rfailed_starts\x18> \x01(\rR\ffailedStarts\x12!\n" +
-	"\farray_failed\x18? \x01(\bR\varrayFailed\"|\n" +
+	"\farray_failed\x18? \x01(\bR\varrayFailed\x12;\n" +
+	"\vreleased_at\x18@ \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"releasedAt\x12\x18\n" +
+	"\abilling\x18A \x01(\x04R\abilling\x12\x1a\n" +
+	"\bweighted\x18B \x01(\bR\bweighted\"|\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
@@ -2886,40 +2953,37 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_types_proto_rawDescData
 }
 
-var (
-	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
-	file_core_wire_types_proto_goTypes   = []any{
-		JobState(0),                   // 0: rowel.v1.JobState
-		(*Resources)(nil),             // 1: rowel.v1.Resources
-		(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
-		(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
-		(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
-		(*Terms)(nil),                 // 5: rowel.v1.Terms
-		(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
-		(*Dependency)(nil),            // 7: rowel.v1.Dependency
-		(*Awaits)(nil),                // 8: rowel.v1.Awaits
-		(*Awaited)(nil),               // 9: rowel.v1.Awaited
-		(*Payload)(nil),               // 10: rowel.v1.Payload
-		(*Placement)(nil),             // 11: rowel.v1.Placement
-		(*Job)(nil),                   // 12: rowel.v1.Job
-		(*Usage)(nil),                 // 13: rowel.v1.Usage
-		(*Node)(nil),                  // 14: rowel.v1.Node
-		(*Objection)(nil),             // 15: rowel.v1.Objection
-		(*Claim)(nil),                 // 16: rowel.v1.Claim
-		(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
-		(*Member)(nil),                // 18: rowel.v1.Member
-		(*JobRef)(nil),                // 19: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
-		nil,                           // 24: rowel.v1.Node.LabelsEntry
-		(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
-	}
-)
-
+var file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_core_wire_types_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_core_wire_types_proto_goTypes = []any{
+	(JobState)(0),                 // 0: rowel.v1.JobState
+	(*Resources)(nil),             // 1: rowel.v1.Resources
+	(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
+	(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
+	(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
+	(*Terms)(nil),                 // 5: rowel.v1.Terms
+	(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
+	(*Dependency)(nil),            // 7: rowel.v1.Dependency
+	(*Awaits)(nil),                // 8: rowel.v1.Awaits
+	(*Awaited)(nil),               // 9: rowel.v1.Awaited
+	(*Payload)(nil),               // 10: rowel.v1.Payload
+	(*Placement)(nil),             // 11: rowel.v1.Placement
+	(*Job)(nil),                   // 12: rowel.v1.Job
+	(*Usage)(nil),                 // 13: rowel.v1.Usage
+	(*Node)(nil),                  // 14: rowel.v1.Node
+	(*Objection)(nil),             // 15: rowel.v1.Objection
+	(*Claim)(nil),                 // 16: rowel.v1.Claim
+	(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
+	(*Member)(nil),                // 18: rowel.v1.Member
+	(*JobRef)(nil),                // 19: rowel.v1.JobRef
+	(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
+	(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
+	(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
+	(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
+	nil,                           // 24: rowel.v1.Node.LabelsEntry
+	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
+}
 var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
@@ -2945,27 +3009,28 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	13, // 21: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
 	25, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 23: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	24, // 24: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 25: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 26: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	25, // 27: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	25, // 28: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	15, // 29: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	16, // 30: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	25, // 31: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	25, // 32: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	26, // 33: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	26, // 34: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	0,  // 35: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	19, // 36: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	20, // 37: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	7,  // 38: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	22, // 39: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	40, // [40:40] is the sub-list for method output_type
-	40, // [40:40] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	25, // 24: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	24, // 25: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 26: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 27: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	25, // 28: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	25, // 29: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	15, // 30: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	16, // 31: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	25, // 32: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	25, // 33: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	26, // 34: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	26, // 35: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	0,  // 36: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	19, // 37: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	20, // 38: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	7,  // 39: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	22, // 40: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }

@@ -29,7 +29,8 @@ type ShareCost struct {
 	// A job on whole cores holds CoreCPUs for every CoreUse that it uses, rounded up. Both are 0 for other jobs.
 	CoreUse, CoreCPUs uint32
 
-	// MiB: the sum of an amount for the node, for each used CPU and for each unit.
+	// MiB: the sum of an amount for the node, for each used CPU and for each unit. Used CPUs are rounded up to a
+	// multiple of CoreUse.
 	Memory, MemoryPerCPU, UnitMemory uint32
 
 	// Rows of Demands: the sum of one for the node and one for each unit.
@@ -49,11 +50,13 @@ func (c *ShareCost) Of(share Share) (cpus, memory uint32) {
 	const most = 1<<32 - 1
 	units := uint64(share.Units())
 	used := min(max(uint64(c.MinCPUs), uint64(share.Tasks)*uint64(c.TaskCPUs), units*uint64(c.UnitCPUs)), most)
-	mib := uint64(c.Memory) + min(used*uint64(c.MemoryPerCPU), most) + min(units*uint64(c.UnitMemory), most)
+	held := used
 	if c.CoreUse > 0 {
-		used = (used + uint64(c.CoreUse) - 1) / uint64(c.CoreUse) * uint64(c.CoreCPUs)
+		cores := (used + uint64(c.CoreUse) - 1) / uint64(c.CoreUse)
+		used, held = min(cores*uint64(c.CoreUse), most), cores*uint64(c.CoreCPUs)
 	}
-	return uint32(min(used, most)), uint32(min(mib, most))
+	mib := uint64(c.Memory) + min(used*uint64(c.MemoryPerCPU), most) + min(units*uint64(c.UnitMemory), most)
+	return uint32(min(held, most)), uint32(min(mib, most))
 }
 
 // Allows reports whether shares, one for each node, are exactly the request.

@@ -162,8 +162,8 @@ func TestConversions(t *testing.T) {
 		{conf: "PriorityType=priority/basic\nPriorityWeightAge=5" + partition, want: "has no effect with PriorityType"},
 		{conf: partition + " MaxTime=9999-0", want: `max_time = "87600h"`},
 		{conf: partition + " TRESBillingWeights=mem=0.001", want: "gib = 1024"},
-		{conf: partition, want: "jobs { requeue = true }"},
-		{conf: "JobRequeue=0 PreemptExemptTime=1:30" + partition, want: `jobs { requeue = false min_run_time = "1m30s" }`},
+		{conf: partition, want: "jobs { requeue = true whole_cores = true count_memory = true"},
+		{conf: "JobRequeue=0 PreemptExemptTime=1:30" + partition, want: `jobs { requeue = false whole_cores = true min_run_time = "1m30s"`},
 		{conf: "SelectType=select/linear" + partition, want: "whole_nodes = true"},
 		{conf: partition + " OverSubscribe=EXCLUSIVE DefCpuPerGPU=4", want: "jobs { whole_nodes = true cpus_per_gpu = 4 }"},
 		{
@@ -171,7 +171,8 @@ func TestConversions(t *testing.T) {
 			want: "default_memory { per_node_mib = 500 per_gpu_mib = 900 } max_memory { per_cpu_mib = 100 }",
 		},
 		{conf: "DefMemPerNode=500" + partition + " MaxMemPerNode=100", want: "changed DefMemPerNode: exceeds MaxMemPerNode"},
-		{conf: "SelectTypeParameters=CR_CPU_Memory" + partition, want: "where Slurm gives it the node's"},
+		{conf: "SelectTypeParameters=CR_CPU_Memory" + partition, want: "exclusive_memory = false default_memory { all = true }"},
+		{conf: "SelectTypeParameters=CR_CPU" + partition, want: "whole_cores = false count_memory = false"},
 		{conf: partition + " QOS=long", want: "qos_overrides = true"},
 		{
 			conf: partition, dump: "QOS - own:Flags=OverPartQOS:PreemptExemptTime=5\nUser - ann",
@@ -192,7 +193,10 @@ func TestConversions(t *testing.T) {
 			want: `qos "fast" { limits { per_user { gpus = 0 } per_job { wall = "1h30m" } } }`,
 		},
 		{conf: partition, dump: "User - ann:GrpTRES=gres/gpu:a100=0", want: "restriction GrpTRES: gres/gpu:a100=0 is not enforced"},
-		{conf: partition, dump: "User - ann:GrpTRES=mem=1G", want: "restriction PartitionName: has no default memory"},
+		{
+			conf: "SelectTypeParameters=CR_Core" + partition, dump: "User - ann:GrpTRES=mem=1G",
+			want: "restriction PartitionName: does not count memory",
+		},
 		{conf: partition, dump: "User - ann\nUser - '${x}'", want: "restriction User: left out because its name"},
 	} {
 		result := must(importText(t, nodes+test.conf, test.dump))(t)

@@ -22,8 +22,28 @@ func (im *importer) convertJobRules() {
 		im.take(im.global, "selecttype")
 		rules.WholeNodes = new(true)
 	}
+	rules.ExclusiveMemory = new(false)
+	if !convertResources(&rules, lower(im.global["selecttypeparameters"])) {
+		convertResources(&rules, defaultResources)
+	}
 	im.spec.Jobs = rules
 }
+
+// defaultResources is what select/cons_tres allocates without SelectTypeParameters.
+const defaultResources = "cr_core_memory"
+
+// convertResources converts the item of SelectTypeParameters that says what is allocated, if there is one.
+func convertResources(rules *core.JobRules, parameters string) (found bool) {
+	for _, item := range split(parameters) {
+		if inList(resourceParameters, item) {
+			cores, memory := inList("cr_core* cr_socket*", item), strings.HasSuffix(item, "memory")
+			rules.WholeCores, rules.CountMemory, rules.DefaultMemory.All, found = &cores, &memory, memory, true
+		}
+	}
+	return found
+}
+
+const resourceParameters = "cr_cpu cr_core cr_socket cr_memory cr_cpu_memory cr_core_memory cr_socket_memory"
 
 // sharedJobRules converts the keys that slurm.conf has both for the cluster and for a partition.
 func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
@@ -70,14 +90,10 @@ func (im *importer) partitionJobRules(p *partition, line settings, defaults part
 	case most.PerNode > 0 && standard > most.PerNode:
 		im.note(Changed, cmp.Or(perCPU, perNode), "exceeds MaxMemPerNode of partition %s, which is used instead", p.Name)
 		p.MemPerCPU, p.Jobs.DefaultMemory.PerNode = 0, 0
-	case standard > 0 || rules.GivesWholeNodes():
-	case most.PerCPU+most.PerNode > 0:
+	case !rules.CountsMemory() && im.memoryLimit != nil:
+		im.note(Restriction, p.at, "does not count memory, so memory limits such as that of %s apply only to the "+
+			"request of a single job", im.memoryLimit.Position)
+	case standard == 0 && most.PerCPU+most.PerNode > 0:
 		im.note(Changed, p.at, "has no default memory, so a job that asks for none gets the maximum")
-	case im.memoryLimit != nil:
-		im.note(Restriction, p.at, "has no default memory, and a job that asks for none escapes memory limits such as "+
-			"that of %s: set mem_per_cpu_mib", im.memoryLimit.Position)
-	case strings.Contains(lower(im.global["selecttypeparameters"]), "memory"):
-		im.note(Changed, p.at, "has no default memory: a job that asks for none reserves none, where Slurm gives it "+
-			"the node's; set mem_per_cpu_mib")
 	}
 }

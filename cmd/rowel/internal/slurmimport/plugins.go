@@ -81,11 +81,12 @@ func (im *importer) selectParameters(policy *policyConfig, s *setting) {
 		switch {
 		case item == "cr_lln":
 			policy.Placement = "worst-fit"
-		case !inList("cr_cpu cr_core cr_socket cr_memory cr_cpu_memory cr_core_memory cr_socket_memory", item):
+		case !inList(resourceParameters, item):
 			im.note(Unsupported, s, "Rowel has no %s", strings.ToUpper(item))
-		case item != "cr_cpu_memory":
-			im.note(Changed, s, "Rowel allocates single CPUs, not whole cores or sockets, and counts the memory that "+
-				"jobs ask for, as with CR_CPU_Memory")
+		case strings.HasPrefix(item, "cr_socket"):
+			im.note(Changed, s, "Rowel allocates whole cores, not whole sockets")
+		case item == "cr_memory":
+			im.note(Changed, s, "Rowel also counts CPUs, as with CR_CPU_Memory")
 		}
 	}
 }

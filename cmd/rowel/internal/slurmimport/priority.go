@@ -100,8 +100,8 @@ func (im *importer) convertPreemption(all []*partition, kind, mode *setting) {
 	switch {
 	case kind != nil && !inList("preempt/none "+preemptByPartition+" "+preemptByQOS, lower(kind)):
 		im.note(Unsupported, kind, "Rowel preempts by partition tier or by QOS")
-	case byQOS && slices.ContainsFunc(all, func(p *partition) bool { return p.Tier != all[0].Tier }):
-		im.note(Changed, kind, "jobs of a preemptible QOS are also preempted for partitions of a higher PriorityTier")
+	case byQOS:
+		im.spec.Jobs.YieldToTiers = new(false)
 	case !byQOS && lower(kind) != preemptByPartition && mode != nil && lower(mode) != "off":
 		im.note(Unsupported, mode, "Rowel has no time slicing, and PreemptType enables no preemption")
 	}

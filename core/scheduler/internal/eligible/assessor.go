@@ -46,7 +46,7 @@ func (a *Assessor) assessVariant(submitted, variant *core.JobSpec) (Request, clu
 	if refused(reason) {
 		return Request{}, reason
 	}
-	shape := a.withSplit(variant, a.shape(variant, region))
+	shape := a.allowedShape(variant, region)
 	if !shape.Possible() {
 		return Request{}, a.Match.WhyImpossible(shape)
 	}
@@ -94,7 +94,7 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 	if shape.Nodes != variant.Nodes {
 		reason = class.Standing(variant, shape.Nodes)
 	}
-	if !refused(reason) && class.DependsOnNodes(variant) {
+	if !refused(reason) && a.limitedByNodes(variant, shape.Region) {
 		shape, reason = a.nodesWithinLimits(class, variant, shape)
 	}
 	if refused(reason) {
@@ -142,8 +142,11 @@ func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
 	if !spec.Exclusive {
 		r.spareCPUs = r.Need.CPUs - shape.Need.CPUs
 	}
-	r.Takes = a.Limits.takesOf(&r)
-	if r.Count, r.reached = a.Limits.room(r.Takes); r.Split != nil {
+	r.Takes = a.Limits.takesOf(&r, a.Match.ChargedThreads(spec.On().Layout, shape.Region))
+	if r.Count, r.reached = a.Limits.room(r.Takes); a.atNodeLimit(&r) {
+		r = a.onSharedNodes(r)
+	}
+	if r.Split != nil {
 		a.limitSplit(&r)
 		r.Split = a.Match.Intern(r.Split)
 	}

@@ -102,7 +102,9 @@ func (q *Queue) refresh(c *cohort) {
 	if c.volatile || c.generation != q.generation {
 		q.reassess(c)
 	} else if len(r.Takes) > 0 {
-		r.Count, r.reached = q.Limits.room(r.Takes)
+		if r.Count, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) {
+			q.reassess(c)
+		}
 	}
 	c.eligible = r.Count > 0
 	if r.reached != reached {

@@ -17,28 +17,35 @@ type Limits struct {
 	source  Source
 	now     time.Time
 	classes cluster.Classes
-	loaded  []bool // by number of the limit: Usage is current
+	loaded  []bool             // by number of the limit: Usage is current
+	inUse   cluster.NodesInUse // nil until this cycle needs it
 }
 
 func (l *Limits) update(source Source, now time.Time) {
 	if l.Rules != source.Rules() {
 		l.Rules, l.HasLevels = source.Rules(), source.Rules().Levelled()
 	}
-	l.source, l.now = source, now
+	l.source, l.now, l.inUse = source, now, nil
 	clear(l.loaded)
 }
 
 func (l *Limits) class(spec *core.JobSpec) *cluster.Class { return l.classes.Of(l.Rules, spec) }
 
-// takesOf returns the amounts by which one start of a request uses each limit.
-func (l *Limits) takesOf(c *Request) []cluster.Take {
+// takesOf returns the amounts by which one start of a request uses each limit, on cores of so many threads.
+func (l *Limits) takesOf(c *Request, threads uint32) []cluster.Take {
 	class := l.class(c.Spec)
 	if !class.Limited(c.Spec) {
 		return nil
 	}
 	demand := class.Asked(c.Spec, c.Nodes)
-	if c.Spec.On().Layout.ThreadsPerCore > 0 {
+	if on := c.Spec.On(); threads > 1 && l.classes.RoundUp {
 		demand.CPUs = uint64(c.Nodes) * uint64(c.Allocation().CPUs)
+	} else if threads > 1 || on.UncountedMemory {
+		needs := c.Spec.Needs(c.Nodes, nil)
+		for i := range needs {
+			needs[i] = c.Spec.Charged(needs[i], threads)
+		}
+		demand = cluster.Total(c.Spec, needs)
 	}
 	return class.Takes(nil, &demand)
 }
@@ -77,9 +84,19 @@ func (l *Limits) room(takes []cluster.Take) (uint32, *cluster.Limit) {
 		}
 		if !l.loaded[limit.Number] {
 			l.loaded[limit.Number], l.Usage[limit.Number] = true, l.source.Used(&limit.Count)
+			if limit.Measure == cluster.Nodes && !l.classes.RoundUp {
+				l.Usage[limit.Number] = l.nodesInUse().With(limit.Count, nil)
+			}
 		}
 	}
 	return l.Usage.Room(takes)
+}
+
+func (l *Limits) nodesInUse() cluster.NodesInUse {
+	if l.inUse == nil {
+		l.inUse = cluster.FindNodesInUse(l.Rules, l.source.Allocated())
+	}
+	return l.inUse
 }
 
 // Usage is the used amount of each limit, by the limit's number.

@@ -11,10 +11,43 @@ import (
 
 // withSplit lets a shape take unequal shares, unless the choice of nodes decides whether the job is within a limit.
 func (a *Assessor) withSplit(spec *core.JobSpec, even match.Shape) match.Shape {
-	if !a.Splits || spec.MostNodes() == 1 || a.Limits.class(spec).DependsOnNodes(spec) {
+	if !a.Splits || spec.MostNodes() == 1 || a.limitedByNodes(spec, even.Region) {
 		return even
 	}
 	return a.Match.WithSplit(spec, even)
+}
+
+// allowedShape is withSplit of a request's shape. If even shares take more nodes than a job may have, it has the
+// fewest nodes that hold unequal ones.
+func (a *Assessor) allowedShape(spec *core.JobSpec, region uint32) match.Shape {
+	even := a.shape(spec, region)
+	shape := a.withSplit(spec, even)
+	if shape.Split != nil && shape.Nodes > spec.Nodes && refused(a.Limits.class(spec).Standing(spec, shape.Nodes)) {
+		even.Size = 0
+		if fewer := a.withSplit(spec, even); fewer.Split != nil {
+			return fewer
+		}
+	}
+	return shape
+}
+
+// limitedByNodes reports whether the choice of nodes decides if a job is within its limits now. Whole cores do not
+// count while the limits leave room for a partly used core on every node.
+func (a *Assessor) limitedByNodes(spec *core.JobSpec, region uint32) bool {
+	class := a.Limits.class(spec)
+	if depends := class.DependsOnNodes(spec); !depends || class.DependsOnNodes(cluster.OnSingleThreads(spec)) {
+		return depends
+	}
+	threads, nodes := a.Match.ChargedThreads(spec.On().Layout, region), a.Match.MaxNodes(spec)
+	if threads == 1 {
+		return false
+	}
+	used, most := uint64(spec.On().Layout.UsedThreads(threads)), class.Asked(spec, nodes)
+	unused := uint64(nodes) * (used - 1)
+	most.CPUs, most.MemoryMiB = (most.CPUs+unused)/used*uint64(threads), most.MemoryMiB+unused*spec.MemPerCPU
+	most.Nodes, most.Licenses, a.volatile = 0, "", true
+	starts, _ := a.Limits.room(class.Takes(nil, &most))
+	return starts == 0 || refused(class.Exceeds(&most))
 }
 
 // limitSplit lowers the node count of a request's split to what the limits allow now.

@@ -49,11 +49,12 @@ func (b *Builder) splitOf(job *eligible.Candidate) abi.Split {
 	if !on.Overcommit {
 		cost.TaskCPUs = spec.CPUsPerTask * max(spec.TasksPerGres(), 1)
 	}
-	if on.Layout.ThreadsPerCore > 0 && s.Threads > 1 {
-		cost.CoreUse, cost.CoreCPUs = min(on.Layout.ThreadsPerCore, s.Threads), s.Threads
+	if on.Layout.HoldsCores() && s.Threads > 1 {
+		cost.CoreUse, cost.CoreCPUs = on.Layout.UsedThreads(s.Threads), s.Threads
 	}
 	perGPU := func(gres core.Gres) uint32 { return eligible.MiB(on.MemPerGPU * uint64(gres.Count("gpu"))) }
 	switch {
+	case on.UncountedMemory:
 	case on.MemPerGPU > 0:
 		cost.Memory, cost.UnitMemory = perGPU(spec.Gres), perGPU(unit)
 	case spec.MemPerCPU > 0:

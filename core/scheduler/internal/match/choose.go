@@ -14,8 +14,9 @@ import (
 // query is the input of choose.
 type query struct {
 	request
-	nodes uint32
-	whole bool
+	counted core.Resources // the part of the need that must be free
+	nodes   uint32
+	whole   bool
 }
 
 type choice struct{ set, size uint32 }
@@ -62,7 +63,7 @@ func (m *Matcher) suitable(q query, c *constraint, option int) (rows []int) {
 func (m *Matcher) earliest(q query, c *constraint, rows []int) (int64, []int) {
 	available := make(map[int]int64, len(rows))
 	for _, row := range rows {
-		available[row] = m.nodes.AvailableAt(row, q.need, q.whole)
+		available[row] = m.nodes.AvailableAt(row, q.counted, q.whole)
 	}
 	if c.Contiguous() {
 		return m.earliestContiguous(int(q.nodes), c, rows, available)

@@ -66,7 +66,7 @@ func (m *Matcher) Region(partition *cluster.Partition, ground cluster.Ground, te
 func (m *Matcher) Tier(region uint32) uint32 { return m.regions.all[region].partition.Tier }
 
 // NeedsIdleNodes reports whether a policy can start a job only on nodes that run nothing.
-func NeedsIdleNodes(spec *core.JobSpec) bool { return spec.Exclusive || spec.On().ExclusiveUser }
+func NeedsIdleNodes(spec *core.JobSpec) bool { return spec.StartsAlone() || spec.On().ExclusiveUser }
 
 // MaxNodes returns the largest node count to consider for a request.
 func (m *Matcher) MaxNodes(spec *core.JobSpec) uint32 {
@@ -94,12 +94,12 @@ func (m *Matcher) Narrowest(spec *core.JobSpec, region uint32) Shape {
 
 // OnCount returns the shape of a request on a given number of nodes.
 func (m *Matcher) OnCount(spec *core.JobSpec, region, nodes uint32) Shape {
-	layout := spec.On().Layout
-	s := Shape{Need: layout.Charge(spec.PerNode(nodes), m.chargedThreads(layout, region)), Nodes: nodes, Region: region}
+	size := spec.Rounded(spec.PerNode(nodes), m.ChargedThreads(spec.On().Layout, region))
+	s := Shape{Need: spec.Counted(size), Nodes: nodes, Region: region}
 	if c := m.regions.all[region].constraint; c.couplesNodes() {
-		s.Set, s.Size = m.choose(query{request{s.Need, region}, nodes, NeedsIdleNodes(spec)}, c)
+		s.Set, s.Size = m.choose(query{request{size, region}, s.Need, nodes, NeedsIdleNodes(spec)}, c)
 	} else {
-		s.Set, s.Size = m.Sets.find(request{s.Need, region})
+		s.Set, s.Size = m.Sets.find(request{size, region})
 	}
 	return s
 }
@@ -114,13 +114,15 @@ func (m *Matcher) OnNodes(spec *core.JobSpec, region uint32, names []string) (_ 
 		if !known || !m.nodes.List[row].Schedulable() || !m.regions.all[region].nodes.Has(int(row)) {
 			return Shape{}, false
 		}
-		need.CPUs = max(need.CPUs, spec.On().Layout.On(m.nodes.List[row], plain).CPUs)
+		if here := spec.Rounded(plain, m.nodes.List[row].ThreadsPerCore()); here.CPUs > need.CPUs {
+			need = here
+		}
 		rows = append(rows, int(row))
 	}
 	if slices.ContainsFunc(rows, func(row int) bool { return !need.FitsIn(m.nodes.List[row].Capacity) }) {
 		return Shape{}, false
 	}
-	return Shape{Need: need, Nodes: count, Region: region, Set: m.Sets.AddRows(rows), Size: count}, true
+	return Shape{Need: spec.Counted(need), Nodes: count, Region: region, Set: m.Sets.AddRows(rows), Size: count}, true
 }
 
 // DependsOnLoad reports whether the shapes of a request in a region change as jobs start and end.

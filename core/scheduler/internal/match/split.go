@@ -23,7 +23,7 @@ type splitKey struct {
 	size                                     core.JobSize
 	layout                                   core.CPULayout
 	minNodes, maxNodes, threads, tasksPerGPU uint32
-	overcommit, whole                        bool
+	overcommit, whole, uncounted             bool
 }
 
 // Intern returns one shared and unchangeable value for all equal splits, of which even a long queue has few.
@@ -31,6 +31,7 @@ func (m *Matcher) Intern(s *Split) *Split {
 	spec, on := s.Spec, s.Spec.On()
 	key := splitKey{
 		spec.Size(), on.Layout, s.MinNodes, s.MaxNodes, s.Threads, on.TasksPerGPU, on.Overcommit, NeedsIdleNodes(spec),
+		on.UncountedMemory,
 	}
 	if m.splits[key] == nil {
 		s.Number = uint32(len(m.splits))
@@ -49,10 +50,9 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 	if !flexible || even.Possible() && even.Nodes > choice.MaxNodes {
 		return even
 	}
-	layout, s := spec.On().Layout, even
-	threads := m.chargedThreads(layout, s.Region)
-	s.Split = &Split{Split: choice, Least: layout.Charge(choice.Least(), threads), Threads: threads}
-	least := request{s.Split.Least, s.Region}
+	s, threads := even, m.ChargedThreads(spec.On().Layout, even.Region)
+	least := request{spec.Rounded(choice.Least(), threads), s.Region}
+	s.Split = &Split{Split: choice, Least: spec.Counted(least.need), Threads: threads}
 	switch c := m.regions.all[s.Region].constraint; {
 	case !c.couplesNodes():
 		s.Set, s.Size = m.Sets.find(least)
@@ -60,7 +60,7 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 		s.Split.MinNodes, s.Split.MaxNodes = s.Nodes, s.Nodes
 	default:
 		s.Split.MaxNodes = spec.Nodes
-		if s.Set, s.Size = m.choose(query{least, spec.Nodes, NeedsIdleNodes(spec)}, c); s.Size < spec.Nodes {
+		if s.Set, s.Size = m.choose(query{least, s.Split.Least, spec.Nodes, NeedsIdleNodes(spec)}, c); s.Size < spec.Nodes {
 			return even
 		}
 	}
@@ -71,7 +71,7 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 	if s.Nodes == 0 {
 		return even
 	}
-	s.Need, s.Uneven = layout.Charge(spec.PerNode(s.Nodes), threads), true
+	s.Need, s.Uneven = spec.Charged(spec.PerNode(s.Nodes), threads), true
 	return s
 }
 
@@ -89,7 +89,7 @@ func (m *Matcher) SplitOn(s Shape, names []string) (_ Shape, possible bool) {
 	split := *s.Split
 	split.MinNodes, split.MaxNodes = count, count
 	s.Split, s.Nodes, s.Set, s.Size = &split, count, m.Sets.AddRows(rows), count
-	s.Need, s.Uneven = split.Spec.On().Layout.Charge(split.Spec.PerNode(count), split.Threads), true
+	s.Need, s.Uneven = split.Spec.Charged(split.Spec.PerNode(count), split.Threads), true
 	return s, true
 }
 

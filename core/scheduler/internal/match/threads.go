@@ -18,7 +18,7 @@ type threadCounts struct {
 
 // ThreadVariants returns the threads per core for which a job needs a variant of its own.
 func (m *Matcher) ThreadVariants(layout core.CPULayout) []uint32 {
-	if layout.ThreadsPerCore == 0 || len(m.nodes.List) == 0 {
+	if !layout.HoldsCores() || len(m.nodes.List) == 0 {
 		return nil
 	}
 	t := &m.threads
@@ -32,9 +32,9 @@ func (m *Matcher) ThreadVariants(layout core.CPULayout) []uint32 {
 	return t.all[:len(t.all)-1]
 }
 
-// chargedThreads returns the threads per core by which a job's request is counted in a region.
-func (m *Matcher) chargedThreads(layout core.CPULayout, region uint32) uint32 {
-	if layout.ThreadsPerCore == 0 {
+// ChargedThreads returns the threads per core by which a job's request is counted in a region.
+func (m *Matcher) ChargedThreads(layout core.CPULayout, region uint32) uint32 {
+	if !layout.HoldsCores() {
 		return 1
 	}
 	most, known := m.threads.most[region]

@@ -40,7 +40,7 @@ func (v *Validator) allocationOf(proposal abi.Proposal) (allocation, error) {
 	}
 	a.needs = c.Spec.Needs(uint32(len(parts)), a.shares)
 	for i := range a.needs {
-		a.needs[i] = c.Spec.On().Layout.Charge(a.needs[i], c.Split.Threads)
+		a.needs[i] = c.Spec.Charged(a.needs[i], c.Split.Threads)
 	}
 	return a, nil
 }

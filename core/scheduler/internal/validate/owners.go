@@ -74,7 +74,7 @@ func (o *ownedNodes) add(row uint32, owner inventory.Owner) {
 
 // move redirects a planned start with --exclusive=user to nodes that its user owns, or notes the new ownership.
 func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
-	if !c.Spec.On().ExclusiveUser || c.Spec.Exclusive {
+	if !c.Spec.On().ExclusiveUser || c.Spec.StartsAlone() {
 		return
 	}
 	rows := o.find(c)
@@ -92,7 +92,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 
 // find returns enough owned nodes with room for a job, or nil.
 func (o *ownedNodes) find(c *eligible.Candidate) (rows []uint32) {
-	if c.Spec.Exclusive {
+	if c.Spec.StartsAlone() {
 		return nil
 	}
 	end, set := o.endIfStarted(c), o.queue.Match.Sets.Nodes(c.Set)
@@ -112,7 +112,7 @@ func (o *ownedNodes) allocate(c *eligible.Candidate, rows []uint32, shares []cor
 	for i, row := range rows {
 		owner, need := o.owners[row], c.Allocation()
 		if shares != nil {
-			need = c.Spec.On().Layout.Charge(c.Spec.Need(shares[i]), c.Split.Threads)
+			need = c.Spec.Charged(c.Spec.Need(shares[i]), c.Split.Threads)
 		}
 		owner.Free = owner.Free.Minus(need.From(owner.Free))
 		if c.Spec.On().ExclusiveUser {

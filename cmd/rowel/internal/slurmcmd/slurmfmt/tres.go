@@ -47,7 +47,9 @@ func Allocated(j *core.Job) TRES {
 		t.Nodes++
 		t.Gres, t.Licenses = t.Gres.Plus(p.Gres), j.Spec.On().Licenses
 	}
-	t.Billing = t.CPUs
+	if t.Billing = t.CPUs; j.PlacedBy().Weighted {
+		t.Billing = j.PlacedBy().Billing
+	}
 	return t
 }
 

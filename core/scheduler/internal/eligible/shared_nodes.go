@@ -1,0 +1,52 @@
+package eligible
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// onSharedNodes serves a request that has reached a limit on nodes. It is offered the nodes that already count, and as
+// many others as the limit leaves: those with room first. The result is the same request if these are too few.
+func (a *Assessor) onSharedNodes(r Request) Request {
+	if a.volatile = true; r.Uneven {
+		return r
+	}
+	rows := slices.DeleteFunc(slices.Collect(a.Match.Sets.Nodes(r.Set).All()), func(row int) bool {
+		return !r.Allocation().FitsIn(a.Nodes.List[row].Capacity)
+	})
+	slices.SortStableFunc(rows, func(x, y int) int {
+		return cmp.Compare(a.Nodes.AvailableAt(x, r.Need, r.Whole), a.Nodes.AvailableAt(y, r.Need, r.Whole))
+	})
+	var takes []cluster.Take
+	for _, take := range r.Takes {
+		if inUse := a.Limits.nodesInUse()[take.Count]; take.Measure == cluster.Nodes {
+			left, others := take.Most-min(take.Most, uint64(len(inUse))), uint64(0)
+			if left < take.Amount {
+				rows = slices.DeleteFunc(rows, func(row int) bool {
+					if inUse[a.Nodes.List[row].Name] {
+						return false
+					}
+					others++
+					return others > left
+				})
+				take.Amount = min(left, others)
+			}
+		}
+		if take.Amount > 0 {
+			takes = append(takes, take)
+		}
+	}
+	if len(rows) < int(r.Nodes) {
+		return r
+	}
+	r.Set, r.Size, r.Split, r.Takes = a.Match.Sets.AddRows(rows), uint32(len(rows)), nil, takes
+	r.Count, r.reached = a.Limits.room(takes)
+	return r
+}
+
+// atNodeLimit reports whether a limit on nodes is the first that leaves a request no room.
+func (a *Assessor) atNodeLimit(r *Request) bool {
+	return r.reached != nil && r.reached.Measure == cluster.Nodes && !a.RoundUp
+}
