@@ -50,7 +50,7 @@ GCFLAGS = '-gcflags=all=$(QUICK)' -gcflags=std= $(INLINED:%=-gcflags=%=-dwarf=fa
 
 # The builds that tests start inherit these flags, so all checks share one compilation, also across checkouts.
 # Compilers, linters and test processes are short-lived, and spend much of their time collecting garbage by default.
-CHECKS       := lint compat test test-short test-install test-timed test-mutations test-ecosystem
+CHECKS       := lint compat test test-short test-install test-timed test-mutations test-ecosystem test-differential
 USER_GOFLAGS := $(shell go env GOFLAGS)
 $(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(TAGS) -ldflags=-w $(GCFLAGS)
 $(CHECKS) demo: export GOGC ?= 400
@@ -157,6 +157,14 @@ test-slurm:
 
 test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them; requires root
 	CI=true test/tools.sh go $(GOTEST) -parallel 2 -tags ecosystem ./test/ecosystem
+
+SEEDS ?= 1-300
+
+# None of these packages starts a service that listens on the network. Most of a seed's time is spent waiting.
+.PHONY: test-differential
+test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS=1-300; requires root
+	bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
+	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^TestSeeds$$' ./test/differential -seeds $(SEEDS) $(TESTFLAGS)
 
 .PHONY: test-kubelet
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root

@@ -1,0 +1,154 @@
+package differential
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// exception is an intended difference from Slurm. docs/slurm.md repeats its reason.
+type exception struct {
+	name, reason string
+	applies      func(*scenario, *difference) bool
+}
+
+var intended = []exception{
+	{
+		"node choice",
+		"Where a job leaves the choice of nodes open, the totals that follow from it can differ: memory per node, and " +
+			"whole cores and nodes.",
+		func(s *scenario, d *difference) bool {
+			a, b := d.slurm.Jobs[d.job], d.rowel.Jobs[d.job]
+			whole := d.asks("--exclusive") || a.Partition == "high" && s.sets("EXCLUSIVE")
+			switch d.field {
+			case "cpu":
+				return d.probed() && (whole && a.Nodes != b.Nodes || s.threaded() && max(a.amount("node"), b.amount("node")) > 1)
+			case "gres/gpu":
+				return d.probed() && a.Nodes != b.Nodes && (whole || a.amount("node") != b.amount("node"))
+			}
+			return d.field == "mem" && d.probed() && a.Nodes != b.Nodes &&
+				(whole || a.amount("node") != b.amount("node") || d.asks("--mem=0") || !s.sets("DefMemPerCPU") && !d.asks("--mem"))
+		},
+	},
+	{
+		"backfill",
+		"A job may start beside a waiting one if it leaves that job enough. Slurm reserves whole nodes for it.",
+		func(_ *scenario, d *difference) bool {
+			for name, other := range d.rowel.Jobs {
+				if name != d.job && other.State == "PENDING" && other.Reason == "Resources" {
+					return d.slurm.Jobs[d.job].State == "PENDING" && d.rowel.Jobs[d.job].State == "RUNNING" &&
+						(slices.Contains([]string{"Priority", "Resources", "None"}, d.slurm.Jobs[d.job].Reason) ||
+							strings.Contains(d.slurm.Jobs[d.job].Reason, "UnavailableNodes"))
+				}
+			}
+			return false
+		},
+	},
+	{
+		"reserved limits",
+		"A waiting job's backfill reservation also keeps room for it under its limits. Slurm lets later jobs use that up.",
+		func(s *scenario, d *difference) bool {
+			reason, limits := d.rowel.Jobs[d.job].Reason, strings.Join(s.Accounting, " ")
+			return d.slurm.Jobs[d.job].State == "RUNNING" && (reason == "Policy" || reason == "Priority") &&
+				(strings.Contains(limits, "Grp") || strings.Contains(limits, "PerUser") || strings.Contains(limits, "MaxJobs"))
+		},
+	},
+	{
+		"shared nodes",
+		"At a limit on nodes, a job starts on any node that already counts and has room. Slurm may choose another, and wait.",
+		func(_ *scenario, d *difference) bool {
+			reason := d.slurm.Jobs[d.job].Reason
+			return d.probed() && d.rowel.Jobs[d.job].State == "RUNNING" &&
+				(strings.HasSuffix(reason, "GrpNodeLimit") || reason == "QOSMaxNodePerUserLimit")
+		},
+	},
+	{
+		"victims",
+		"Where several choices of jobs to preempt would do, the two systems may choose differently.",
+		func(_ *scenario, d *difference) bool {
+			preempted := func(j job) bool { return j.State == "PREEMPTED" || j.Requeued }
+			return d.field == "state" && d.job != d.played.Job && d.slurm.Jobs[d.played.Job].State == "RUNNING" &&
+				slices.ContainsFunc(slices.Collect(maps.Values(d.slurm.Jobs)), preempted) &&
+				slices.ContainsFunc(slices.Collect(maps.Values(d.rowel.Jobs)), preempted)
+		},
+	},
+	{
+		"early refusal",
+		"A job that could never start, because of a limit or the size of the nodes, is refused. Slurm often leaves it pending.",
+		func(_ *scenario, d *difference) bool {
+			j := d.slurm.Jobs[d.job]
+			queued := slices.Contains([]string{"Resources", "Priority", "Licenses", "None"}, j.Reason)
+			return d.field == "refusal" && d.rowel.Refusal != "" && j.State == "PENDING" &&
+				(!queued || strings.Contains(d.rowel.Refusal, "maximum time limit"))
+		},
+	},
+	{
+		"alternative features",
+		"A constraint such as `[old|new]` is accepted if any alternative exists. Slurm requires that all do.",
+		func(_ *scenario, d *difference) bool {
+			return d.field == "refusal" && d.asks("[old|new]") && strings.Contains(d.slurm.Refusal, "Invalid feature")
+		},
+	},
+	{
+		"all memory under a limit",
+		"A job that takes all memory gets the nodes on which it is within its memory limits. Slurm judges it by the " +
+			"partition's first node.",
+		func(s *scenario, d *difference) bool {
+			all := d.asks("--mem=0") || !d.asks("--mem") && !s.sets("DefMemPerCPU") && !s.sets("DefMemPerNode")
+			return d.field == "refusal" && all && strings.Contains(d.slurm.Refusal, "Mem")
+		},
+	},
+	{
+		"memory of an exclusive job",
+		"An exclusive job's memory per CPU counts for all CPUs, up to the node's memory. Slurm does not use a node that " +
+			"has less.",
+		func(s *scenario, d *difference) bool {
+			whole := d.asks("--exclusive") || d.asks("--partition=high") && s.sets("EXCLUSIVE")
+			return whole && d.asks("--mem-per-cpu=3000") && d.job == d.played.Job && d.slurm.Jobs[d.job].State != "RUNNING"
+		},
+	},
+	{
+		"CPUs for memory",
+		"A `--mem` above the maximum per CPU always adds CPUs. Slurm leaves them out for some jobs with GPUs or `-c`.",
+		func(s *scenario, d *difference) bool {
+			return s.sets("MaxMemPerCPU") && d.field == "cpu" && d.asks("--mem=") &&
+				(d.asks("gpu") || d.asks("--cpus-per-task")) && d.slurm.Jobs[d.job].amount("cpu") < d.rowel.Jobs[d.job].amount("cpu")
+		},
+	},
+	{
+		"update without a change",
+		"An update of a running job's partition or QOS is refused even if it names the present one.",
+		func(_ *scenario, d *difference) bool {
+			j := d.slurm.Jobs[d.job]
+			return d.field == "refusal" && j.State == "RUNNING" && (d.asks("Partition="+j.Partition) || d.asks("QOS="+j.QOS))
+		},
+	},
+	{
+		"all memory under a maximum",
+		"With a maximum of memory per CPU, `--mem=0` takes whole nodes. Slurm derives a CPU count from the partition's " +
+			"first node, which a larger node's memory would exceed.",
+		func(s *scenario, d *difference) bool {
+			return s.sets("MaxMemPerCPU") && d.job == d.played.Job && d.asks("--mem=0")
+		},
+	},
+}
+
+func (s *scenario) sets(word string) bool {
+	return strings.Contains(strings.Join(s.Settings, " "), word)
+}
+
+func (s *scenario) threaded() bool { return strings.Contains(s.Nodes[0], "ThreadsPerCore=2") }
+
+func (d *difference) probed() bool { return d.played.Verb == "probe" && d.job == d.played.Job }
+
+func (d *difference) asks(word string) bool { return strings.Contains(d.played.String(), word) }
+
+func TestManualListsIntendedDifferences(t *testing.T) {
+	manual := strings.Join(strings.Fields(readFile(t, "../../docs/slurm.md")), " ")
+	for _, e := range intended {
+		if !strings.Contains(manual, e.reason) {
+			t.Errorf("docs/slurm.md lacks: %s", e.reason)
+		}
+	}
+}

@@ -1,0 +1,273 @@
+package differential
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// outcome is the result of a step, once the scheduler has nothing more to do.
+type outcome struct {
+	Refusal string         `json:",omitempty"`
+	Jobs    map[string]job // those of the round, by name
+}
+
+// job is a line of squeue.
+type job struct {
+	State, Reason, Nodes, TRES, TimeLimit, Partition, QOS, Account string
+	Requeued                                                       bool `json:",omitempty"`
+}
+
+// transcript is what one system made of a scenario.
+type transcript struct {
+	Rounds [][]outcome
+	Final  map[string]string // states in sacct, by job
+}
+
+// player runs inside a cluster's namespaces, and uses only Slurm's commands.
+type player struct {
+	slurm bool
+	ids   map[string]string   // of the round's jobs
+	all   []string            // the IDs of all rounds
+	locks map[string]*os.File // a job runs until its lock is released
+}
+
+// playerVersion must change with what a player does on Slurm, because the transcripts are cached.
+const playerVersion = 1
+
+const patience = 2 * time.Minute
+
+var uids = map[string]uint32{"root": 0, "ann": 2001, "bob": 2002, "cy": 2003} // as in testdata/common.sh
+
+// play reads scenario.json and writes transcript.json.
+func play(system string) error {
+	var s scenario
+	if err := readJSON("scenario.json", &s); err != nil {
+		return err
+	}
+	p, result := player{slurm: system == "slurm", locks: map[string]*os.File{}}, transcript{}
+	for _, round := range s.Rounds {
+		outcomes, err := p.round(round)
+		if err != nil {
+			return err
+		}
+		result.Rounds = append(result.Rounds, outcomes)
+	}
+	var err error
+	if result.Final, err = p.finalStates(); err != nil {
+		return err
+	}
+	data, _ := json.Marshal(result)
+	return os.WriteFile("transcript.json", data, 0o644)
+}
+
+func (p *player) round(steps []step) (outcomes []outcome, err error) {
+	p.ids = map[string]string{}
+	for _, s := range steps {
+		var o outcome
+		if o.Refusal, err = p.perform(s); err != nil {
+			return nil, err
+		}
+		if o.Jobs, err = p.settle(); err != nil {
+			return nil, fmt.Errorf("after %v: %w", s, err)
+		}
+		outcomes = append(outcomes, o)
+		// Slurm keeps a requeued job from starting for two minutes, so it cannot be compared further.
+		if err = p.remove(o.Jobs, func(name string) bool {
+			return o.Jobs[name].Requeued || name == s.Job && s.Verb == "probe"
+		}); err != nil {
+			return nil, err
+		}
+	}
+	if len(p.ids) > 0 {
+		// The pending ones first, or they might start.
+		_, _ = run("root", "scancel", append([]string{"--state=PENDING"}, slices.Collect(maps.Values(p.ids))...)...)
+		_, _ = run("root", "scancel", slices.Collect(maps.Values(p.ids))...)
+	}
+	_, err = p.settle()
+	return outcomes, err
+}
+
+func (p *player) remove(jobs map[string]job, selected func(name string) bool) (err error) {
+	var ids []string
+	for name, j := range jobs {
+		if selected(name) && (j.State == "PENDING" || j.State == "RUNNING") {
+			ids = append(ids, p.ids[name])
+		}
+	}
+	if ids != nil {
+		if _, err = run("root", "scancel", ids...); err == nil {
+			_, err = p.settle()
+		}
+	}
+	return err
+}
+
+// perform runs a step's command and returns its error message, if any.
+func (p *player) perform(s step) (refusal string, err error) {
+	jobs, err := p.queue()
+	if err != nil {
+		return "", err
+	}
+	var refused error
+	switch id, state := p.ids[s.Job], jobs[s.Job].State; {
+	case s.submits():
+		return p.submit(s)
+	case s.Verb == "exit" && state == "RUNNING":
+		_, err = p.locks[s.Job].WriteString(s.Words[0])
+		err = errors.Join(err, p.locks[s.Job].Close(), await("the exit of "+s.Job, func() bool {
+			jobs, _ := p.queue()
+			return jobs[s.Job].State != "RUNNING"
+		}))
+	case state != "PENDING" && state != "RUNNING":
+	case s.Verb == "cancel":
+		_, refused = run(s.User, "scancel", id)
+	case s.Verb == "update":
+		_, refused = run(s.User, "scontrol", append([]string{"update", "JobId=" + id}, s.Words...)...)
+	case s.Verb != "exit" && state == "PENDING":
+		_, refused = run(s.User, "scontrol", s.Verb, id)
+	}
+	if refused != nil {
+		refusal = refused.Error()
+	}
+	return refusal, err
+}
+
+func (p *player) submit(s step) (refusal string, err error) {
+	path, _ := filepath.Abs(s.Job + ".lock")
+	lock, err := os.Create(path)
+	if err != nil {
+		return "", err
+	}
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return "", err
+	}
+	id, refused := run(s.User, "sbatch", append([]string{
+		"--parsable", "--output=/dev/null", "--job-name=" + s.Job, fmt.Sprintf("--wrap=exit $(flock %s cat %[1]s)", path),
+	}, s.Words...)...)
+	if refused != nil {
+		return refused.Error(), lock.Close()
+	}
+	p.ids[s.Job], p.locks[s.Job], p.all = id, lock, append(p.all, id)
+	return "", nil
+}
+
+// settle waits until the scheduler has seen the queue and left it unchanged.
+func (p *player) settle() (jobs map[string]job, err error) {
+	late := await("a settled queue", func() bool {
+		before, waits := jobs, false
+		if jobs, err = p.queue(); err != nil {
+			return true
+		}
+		for _, j := range jobs {
+			if j.State == "COMPLETING" || j.State == "CONFIGURING" {
+				jobs = nil
+				return false
+			}
+			waits = waits || j.State == "PENDING" && !j.Requeued && !strings.HasPrefix(j.Reason, "JobHeld")
+		}
+		if !waits || maps.Equal(before, jobs) {
+			return true
+		}
+		err = p.awaitCycle(jobs)
+		return err != nil
+	})
+	return jobs, errors.Join(err, late)
+}
+
+// awaitCycle returns once the scheduler has considered the queue, or has changed it.
+func (p *player) awaitCycle(jobs map[string]job) error {
+	if p.slurm { // both of its schedulers run every second
+		for range 8 {
+			time.Sleep(300 * time.Millisecond)
+			if now, err := p.queue(); err != nil || !maps.Equal(now, jobs) {
+				return err
+			}
+		}
+		return nil
+	}
+	// A job for a partition that is down gets its reason from the next cycle.
+	id, err := run("root", "sbatch", "--parsable", "--partition=down", "--qos=free", "--wrap=true")
+	if err != nil {
+		return err
+	}
+	late := await("a scheduling cycle", func() bool {
+		reason, _ := run("root", "squeue", "-h", "-j", id, "-o", "%r")
+		return reason == "PartitionDown"
+	})
+	_, err = run("root", "scancel", id)
+	return errors.Join(late, err)
+}
+
+func (p *player) queue() (map[string]job, error) {
+	out, err := run("root", "squeue", "-h", "-t", "all", "-O",
+		"Name:|,State:|,Reason:|,NodeList:|,tres-alloc:|,TimeLimit:|,Partition:|,QOS:|,Account:|,RestartCnt:|")
+	jobs := map[string]job{}
+	for line := range strings.Lines(out) {
+		if f := strings.Split(line, "|"); p.ids[f[0]] != "" {
+			jobs[f[0]] = job{f[1], f[2], f[3], f[4], f[5], f[6], f[7], f[8], f[9] != "0"}
+		}
+	}
+	return jobs, err
+}
+
+func (p *player) finalStates() (states map[string]string, err error) {
+	if len(p.all) == 0 {
+		return nil, nil
+	}
+	var out string
+	err = await("the accounting records", func() bool {
+		out, _ = run("root", "sacct", "-anPX", "-j", strings.Join(p.all, ","), "-o", "JobName,State")
+		states = map[string]string{}
+		for line := range strings.Lines(out) {
+			name, state, _ := strings.Cut(strings.Fields(line)[0], "|")
+			if p.locks[name] != nil && state != "PENDING" && state != "RUNNING" && state != "REQUEUED" {
+				states[name] = state
+			}
+		}
+		return len(states) == len(p.locks)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%w; sacct prints:\n%s", err, out)
+	}
+	return states, nil
+}
+
+func await(what string, done func() bool) error {
+	for late, pause := time.Now().Add(patience), 10*time.Millisecond; !done(); pause = min(2*pause, time.Second) {
+		if time.Now().After(late) {
+			return fmt.Errorf("timed out waiting for %s", what)
+		}
+		time.Sleep(pause)
+	}
+	return nil
+}
+
+func run(user, program string, arguments ...string) (string, error) {
+	command := exec.Command(program, arguments...)
+	command.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uids[user], Gid: uids[user]}}
+	command.Env = append(os.Environ(), "USER="+user, "LOGNAME="+user)
+	var stderr strings.Builder
+	command.Stderr = &stderr
+	out, err := command.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s: %s", program, strings.Join(strings.Fields(stderr.String()), " "))
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
+func readJSON(path string, value any) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(data, value)
+}
