@@ -317,3 +317,14 @@ func TestUnequalSharesKeepAJobWithinItsNodeLimit(t *testing.T) {
 	c.runCycles(c.sharing(backfill.Options{}))
 	c.wants(id, core.JobRunning)
 }
+
+func TestExclusiveJobPreemptsBesideAnIdleNodeThatIsTooSmall(t *testing.T) {
+	c := newCluster(t, size(8, 8000), size(4, 8000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Partitions = []core.Partition{{Name: "main", Default: true, Preempt: core.PreemptCancel}, {Name: "urgent", Tier: 1}}
+	})
+	low := c.occupy("n1", 8)
+	c.submit(1, tasks(8, 0), inPartition("urgent"), func(s *core.JobSpec) { s.Exclusive = true })
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.wants(low, core.JobCompleting)
+}

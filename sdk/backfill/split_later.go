@@ -68,7 +68,7 @@ func (t *tally) divide(at int64, free func(n uint32) room) division {
 	return t.x.divide(offers, at)
 }
 
-// mostRefusals is how often a search divides offers in vain, as when Options.Select refuses them, before it tries
+// mostRefusals is how often a search fails to divide offers, as when Options.Select refuses them, before it tries
 // only its last chance.
 const mostRefusals = 32
 

@@ -129,7 +129,12 @@ func (h *hunt) all(n uint32, most int) ([]uint32, bool) {
 			return nil, false
 		}
 	}
-	return slices.Clone(h.rows), len(h.rows) <= most
+	for _, row := range h.rows {
+		h.given = h.c.Given(row, h.given[:0])
+		h.lack, _ = h.without(0, h.lack)
+	}
+	// The set of a job that takes unequal shares also has nodes that are too small for an even one.
+	return slices.Clone(h.rows), len(h.rows) <= most && slices.Max(h.lack) == 0
 }
 
 // choose returns the first count rows from one on that give what is lacking, or nil.
