@@ -186,7 +186,7 @@ func noControllerIsBetter(b *busyLAN) {
 	b.awaitUnreachable(follower, began)
 	b.awaitService(bothNodes, func() {})
 	waitFor(b.t.Context(), time.Until(began.Add(handoverBound)))
-	if _, err := b.client.TransferLeadership(b.t.Context(), b.replicas[follower].name); core.KindOf(err) != core.Conflict {
+	if _, err := b.clientOf(b.leader).TransferLeadership(b.t.Context(), b.replicas[follower].name); core.KindOf(err) != core.Conflict {
 		b.t.Errorf("a manual transfer to an unreachable controller: %v", err)
 	}
 	b.leaderStays(began, repairs...)
