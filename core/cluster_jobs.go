@@ -19,7 +19,18 @@ type JobRules struct {
 
 	DefaultMemory MemoryRule `json:"default_memory,omitzero"` // for jobs that request no memory
 	MaxMemory     MemoryRule `json:"max_memory,omitzero"`     // the most that a job may request
+
+	Oversubscribe Oversubscribe `json:"oversubscribe,omitzero"` // jobs share CPUs if none are idle
 }
+
+// Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
+type Oversubscribe struct {
+	Jobs  uint32 `json:"jobs,omitempty"`  // the most on one CPU; 0 is unset
+	Force bool   `json:"force,omitempty"` // all jobs share, not only those with --oversubscribe
+}
+
+// MaxJobsPerCPU bounds Oversubscribe.Jobs.
+const MaxJobsPerCPU = 1<<15 - 1
 
 // MemoryRule is an amount of memory in each of its forms; 0 is unset. PerCPU, PerNode and All exclude each other.
 type MemoryRule struct {
@@ -52,6 +63,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		MinRunTime:      cmp.Or(own.MinRunTime, all.MinRunTime),
 		DefaultMemory:   own.DefaultMemory.inheriting(all.DefaultMemory),
 		MaxMemory:       own.MaxMemory.inheriting(all.MaxMemory),
+		Oversubscribe:   cmp.Or(own.Oversubscribe, all.Oversubscribe),
 	}
 }
 
@@ -68,6 +80,9 @@ func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	c.duration(at+".min_run_time", r.MinRunTime)
 	if r.CPUsPerGPU > MaxCPUsPerTask {
 		c.addf(at+".cpus_per_gpu", "%d exceeds the maximum for a node", r.CPUsPerGPU)
+	}
+	if o := r.Oversubscribe; o.Jobs > MaxJobsPerCPU || o.Force && o.Jobs == 0 {
+		c.addf(at+".oversubscribe.jobs", "must be between 1 and %d: set how many jobs may share a CPU", MaxJobsPerCPU)
 	}
 	c.checkMemoryRule(at+".default_memory", r.DefaultMemory)
 	c.checkMemoryRule(at+".max_memory", r.MaxMemory)

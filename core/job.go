@@ -193,6 +193,8 @@ type Placer struct {
 	// Billing is the allocation's weighted size, if Weighted. They are set from feature level 5.
 	Billing  uint64
 	Weighted bool // billing weights applied when the job started
+
+	JobsPerCPU uint32 // how many jobs of its partition may share its CPUs; 0: it shares none. From feature level 5
 }
 
 // PlacedBy returns the policy and the cycle that placed the job.

@@ -67,6 +67,9 @@ type Vitals struct {
 // Free returns the node's unallocated resources, regardless of its state.
 func (n *Node) Free() Resources { return n.Capacity.Minus(n.Allocated) }
 
+// BusyCPUs returns how many CPUs are allocated. A CPU that jobs share counts once, unlike in Allocated.
+func (n *Node) BusyCPUs() uint32 { return min(n.Allocated.CPUs, n.Capacity.CPUs) }
+
 // Schedulable reports whether the node accepts new jobs.
 func (n *Node) Schedulable() bool { return !n.Down && !n.drained() }
 

@@ -63,6 +63,8 @@ type Terms struct {
 	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
 	AllMemory   bool   `json:"all_memory,omitempty"`    // --mem=0: the default memory does not apply; feature level 5
 
+	Oversubscribe bool `json:"oversubscribe,omitempty"` // it may share CPUs if its partition allows; feature level 5
+
 	// How the job's memory is counted. Its partition's JobRules set these, from feature level 5.
 	NodeMemory      bool `json:"node_memory,omitempty"`      // it holds all the memory of its nodes
 	ExactMemory     bool `json:"exact_memory,omitempty"`     // though exclusive, it holds only the memory that it requests
@@ -89,6 +91,9 @@ func (t *Terms) Preferred() *Terms {
 
 // Empty reports whether no term is set.
 func (t *Terms) Empty() bool { return reflect.ValueOf(*t).IsZero() }
+
+// Equal reports whether all terms are the same.
+func (t *Terms) Equal(other *Terms) bool { return reflect.DeepEqual(t, other) }
 
 // The dependency types of --dependency.
 const (

@@ -84,6 +84,10 @@ func readPartition(d *json.Decoder, p *abi.Partition) {
 			p.TotalCPUs = d.Uint()
 		case "default_mem_per_cpu_mib":
 			p.DefaultMemPerCPU = d.Uint()
+		case "jobs_per_cpu":
+			p.JobsPerCPU = uint32(d.Uint())
+		case "force_oversubscribe":
+			p.ForceOversubscribe = d.Bool()
 		case "tier":
 			p.Tier = uint32(d.Uint())
 		case "priority":

@@ -35,6 +35,7 @@ func bindJobFields() []jobField {
 		bindField("gres_per_job", &j.GresPerJob, &set.GresPerJob),
 		bindField("cpus_per_gpu", &j.CPUsPerGPU, &set.CPUsPerGPU),
 		bindField("mem_per_gpu_mib", &j.MemPerGPU, &set.MemPerGPU),
+		bindField("oversubscribe", &j.Oversubscribe, &set.Oversubscribe),
 		bindField("tmp_mib", &j.TmpMiB, &set.TmpMiB),
 		bindField("licenses", &j.Licenses, &set.Licenses),
 		bindField("constraint", &j.Constraint, &set.Constraint),

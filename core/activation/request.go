@@ -69,13 +69,15 @@ func (r *Room) partitions(view *state.View) []abi.Partition {
 }
 
 func summarizePartition(view *state.View, p *core.Partition) abi.Partition {
+	rules := view.Rules().Spec().JobRulesOf(p)
 	to := abi.Partition{
 		Name: p.Name, Default: p.Name == view.Rules().Default().Name, State: cmp.Or(p.State, core.PartitionUp),
 		MaxTimeSeconds:     uint64(time.Duration(p.MaxTime) / time.Second),
 		DefaultTimeSeconds: uint64(time.Duration(p.TimeLimit) / time.Second),
 		MinNodes:           p.MinNodes, MaxNodes: p.MaxNodes,
-		DefaultMemPerCPU: view.Rules().Spec().JobRulesOf(p).DefaultMemory.PerCPU,
-		Tier:             p.Tier, Priority: p.Priority, QOS: p.QOS, NodeList: p.Nodes,
+		DefaultMemPerCPU: rules.DefaultMemory.PerCPU,
+		JobsPerCPU:       rules.Oversubscribe.Jobs, ForceOversubscribe: rules.Oversubscribe.Force,
+		Tier: p.Tier, Priority: p.Priority, QOS: p.QOS, NodeList: p.Nodes,
 	}
 	partition, err := view.Rules().Partition(p.Name)
 	if err != nil {

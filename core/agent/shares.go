@@ -33,12 +33,13 @@ type demand struct {
 	cpusPerTask uint32
 	strict      bool
 	remote      bool // the job's first node is another
+	shared      bool // other jobs may have the same CPUs
 }
 
 func demandOf(job *core.Job, node string) demand {
 	return demand{
 		Resources: job.ShareOf(node), layout: job.Spec.On().Layout, cpusPerTask: job.Spec.CPUsPerTask,
-		remote: len(job.Placements) > 0 && job.Placements[0].Node != node,
+		remote: len(job.Placements) > 0 && job.Placements[0].Node != node, shared: job.PlacedBy().JobsPerCPU > 0,
 	}
 }
 
@@ -50,7 +51,7 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	share = &wire.Share{
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
 		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
-		Remote: d.remote,
+		Remote: d.remote, SharesCpus: d.shared,
 	}
 	if s.IsolateGPUs {
 		share.DeniedDevices = s.devices.Denied(share.Devices)
@@ -105,20 +106,32 @@ func (s *shares) pickCPUs(d demand, devices []*wire.Device) (cpus topology.CPUs,
 	if sockets := int(d.layout.Sockets); sockets > 1 && request.PerSocket == 0 {
 		request.PerSocket = (request.Count + sockets - 1) / sockets
 	}
+	if d.shared {
+		if cpus = s.pickShared(request, whole); cpus != nil {
+			return cpus, nil
+		}
+	}
 	if whole && int(d.CPUs) < len(s.cpus) {
 		if moves, possible := s.cpus.Defragment(s.taken(), request.Count); possible {
 			moved = s.move(moves)
-			for _, threads := range s.cpus.PickCores(s.taken(), request) {
-				// The step manager expects equally wide cores, so a narrower one repeats its last thread.
-				for i := range int(s.threads) {
-					cpus = append(cpus, threads[min(i, len(threads)-1)])
-				}
-			}
-			return cpus, moved
+			return s.threadsOf(s.cpus.PickCores(s.taken(), request)), moved
 		}
 	}
 	request.Count = int(d.CPUs)
+	if d.shared {
+		return s.pickShared(request, false), nil
+	}
 	return s.cpus.Pick(s.taken(), request), nil
+}
+
+// threadsOf lists the CPUs of cores. The step manager expects equally wide cores, so a narrower one repeats its last.
+func (s *shares) threadsOf(cores []topology.CPUs) (cpus topology.CPUs) {
+	for _, threads := range cores {
+		for i := range int(s.threads) {
+			cpus = append(cpus, threads[min(i, len(threads)-1)])
+		}
+	}
+	return cpus
 }
 
 func (s *shares) taken() map[uint32]bool {

@@ -43,7 +43,7 @@ func (s *shares) fits(d demand, suspended map[spool.Attempt]bool) bool {
 	defer s.mu.Unlock()
 	free := len(s.cpus)
 	for attempt, share := range s.held {
-		if !suspended[attempt] {
+		if !suspended[attempt] && !(d.shared && share.GetSharesCpus()) {
 			free -= len(share.GetCpus())
 		}
 	}

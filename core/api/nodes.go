@@ -25,6 +25,9 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 			if q.GetLoads() {
 				return &wire.ListNodesResponse{Loads: s.loads()}, nil
 			}
+			if q.GetMostCpus() {
+				return &wire.ListNodesResponse{MostCpus: s.mostCPUs()}, nil
+			}
 			answer := &wire.ListNodesResponse{}
 			if len(q.GetNames()) > 0 {
 				view := s.config.View()
@@ -46,6 +49,23 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 			}
 			return answer, nil
 		})
+}
+
+// mostCPUs returns the CPUs of each partition's largest node.
+func (s nodeService) mostCPUs() map[string]uint32 {
+	view, most := s.config.View(), map[string]uint32{}
+	for _, named := range view.Rules().Spec().Partitions {
+		partition, err := view.Rules().Partition(named.Name)
+		if err != nil {
+			continue
+		}
+		for node := range view.Nodes() {
+			if node.Capacity.CPUs > most[named.Name] && view.Rules().Has(partition, node) {
+				most[named.Name] = node.Capacity.CPUs
+			}
+		}
+	}
+	return most
 }
 
 // Get returns one node.

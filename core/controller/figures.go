@@ -180,7 +180,7 @@ func cpus(c *Controller) map[string]float64 {
 	for node := range c.store.View().Nodes() {
 		if !node.Down {
 			values["nodes"] += float64(node.Capacity.CPUs)
-			values["jobs"] += float64(node.Allocated.CPUs)
+			values["jobs"] += float64(node.BusyCPUs())
 		}
 	}
 	return values

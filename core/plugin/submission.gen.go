@@ -39,6 +39,7 @@ func submissionFields(spec *core.JobSpec, terms *core.Terms) abi.Submission {
 		CPUsPerGPU:       terms.CPUsPerGPU,
 		MemPerGPU:        terms.MemPerGPU,
 		AllMemory:        terms.AllMemory,
+		Oversubscribe:    terms.Oversubscribe,
 		TmpMiB:           terms.TmpMiB,
 		Licenses:         string(terms.Licenses),
 		Constraint:       terms.Constraint,
@@ -99,6 +100,7 @@ func amendFields(spec *core.JobSpec, terms *core.Terms, set *abi.Amendment) erro
 	replace(&terms.ExclusiveUser, set.ExclusiveUser)
 	replace(&terms.CPUsPerGPU, set.CPUsPerGPU)
 	replace(&terms.MemPerGPU, set.MemPerGPU)
+	replace(&terms.Oversubscribe, set.Oversubscribe)
 	replace(&terms.TmpMiB, set.TmpMiB)
 	replace(&terms.Constraint, set.Constraint)
 	replace(&terms.Prefer, set.Prefer)

@@ -52,6 +52,11 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 		return !active
 	})
 	s.reserved.keepOnly(assignments)
+	for _, a := range assignments {
+		if err := s.oversubscribe(ctx, a, force, &total); err != nil {
+			return total, err
+		}
+	}
 	s.publishStrandings()
 	return total, s.storeReservations(ctx, view, due, &total)
 }

@@ -27,7 +27,8 @@ type pipeline struct {
 	input     input.Builder
 	validator validate.Validator
 	stranded  strandedJobs
-	claims    []eligible.Claim // its reservations, as other policies must respect them
+	claims    []eligible.Claim           // its reservations, as other policies must respect them
+	shared    map[string]*sharedPipeline // by partition
 
 	turn   int // of the window's rotating share
 	turned time.Time

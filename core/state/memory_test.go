@@ -21,6 +21,7 @@ func TestPendingJobsAreSmall(t *testing.T) {
 				command := submission(fmt.Sprintf("%026d", i), specs(batch)...)
 				for j := range command.Jobs {
 					command.Jobs[j].Spec.Name = fmt.Sprint("job-", i+j)
+					command.Jobs[j].Spec.Terms = &core.Terms{NodeMemory: true, Layout: core.CPULayout{WholeCores: true}}
 					command.Jobs[j].Payload.Script = fmt.Appendf(nil, "#!/bin/sh\n%d\n", i+j)
 				}
 				one[core.Submitted](r, command)

@@ -64,6 +64,9 @@ func (e *entry) admits(start core.Start) error {
 	}
 	job := e.job(start.Job)
 	for i, need := range e.needs(job.Spec, start) {
+		if e.sharesCPUs(start.Nodes[i], job.Spec.Partition, e.rules.JobsPerCPU(job.Spec), need.CPUs) {
+			need.CPUs = 0
+		}
 		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.StartsAlone()); err != nil {
 			return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 		}
@@ -158,6 +161,16 @@ func (e *entry) nodeAdmits(name string, need core.Resources, alone bool) error {
 	return nil
 }
 
+// sharesCPUs reports whether a job that finds too few idle CPUs on a node may take them from those in use.
+func (e *entry) sharesCPUs(name, partition string, perCPU, cpus uint32) bool {
+	node := e.node(name)
+	if perCPU == 0 || node == nil || cpus <= node.Free().CPUs {
+		return false
+	}
+	e.flush()
+	return cpus <= cluster.SharedCPUsOf(node, partition, e.tables.jobs.on(name)).Most(perCPU)
+}
+
 // repeated returns a name that is in the list twice.
 func repeated(names []string) (string, bool) {
 	if len(names) < 2 {
@@ -187,7 +200,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	e.happened = append(e.happened, job.ID)
 	e.limitByDeadline(job)
 	job.Attempt = max(job.Attempt, e.restores*core.AttemptsBetweenRestores) + 1
-	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle}
+	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle, JobsPerCPU: e.rules.JobsPerCPU(job.Spec)}
 	job.StartedAt = e.at
 	job.Placements = e.placements(job.Spec, start)
 	held := cluster.Held(job.Spec, job.Placements)

@@ -118,6 +118,7 @@ type restoration struct {
 	// arrays has the first record's spec of each array in the snapshot, for the others
 	// to share: a hundred thousand elements have one.
 	arrays map[core.JobID]arraySpec
+	terms  *core.Terms // the last that were read, for the next jobs to share
 
 	stateBytesDue map[string]uint64 // by plugin: the size of the entries that are still to come
 }
@@ -267,6 +268,9 @@ func (b *restoration) readJob(m *wire.Job) (*core.Job, error) {
 	}
 	if job.ID == 0 || job.ID >= b.nextJob {
 		return nil, fmt.Errorf("job %d is not below the next ID, %d", job.ID, b.nextJob)
+	}
+	if job.Spec != shared.spec && job.Spec.Terms != nil && !shareTerms(job.Spec, b.terms) {
+		b.terms = job.Spec.Terms
 	}
 	if job.ArrayID != 0 && !known {
 		b.arrays[job.ArrayID] = arraySpec{message: m.GetSpec(), spec: job.Spec}

@@ -110,7 +110,8 @@ func (e *entry) awaken(job *core.Job) {
 func (e *entry) hasCPUsFor(job *core.Job) bool {
 	return !slices.ContainsFunc(job.Placements, func(p core.Placement) bool {
 		node := e.node(p.Node)
-		return node == nil || node.Free().CPUs < p.CPUs
+		return node == nil ||
+			node.Free().CPUs < p.CPUs && !e.sharesCPUs(p.Node, job.Spec.Partition, job.PlacedBy().JobsPerCPU, p.CPUs)
 	})
 }
 

@@ -10,13 +10,14 @@
 package wire
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -2877,6 +2878,7 @@ type ListNodesRequest struct {
 	Loads               bool                   `protobuf:"varint,2,opt,name=loads,proto3" json:"loads,omitempty"`                                                         // answer with loads instead of nodes
 	Names               []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`                                                          // only those of these nodes that exist, and no certificates; none: all
 	WithoutCertificates bool                   `protobuf:"varint,20,opt,name=without_certificates,json=withoutCertificates,proto3" json:"without_certificates,omitempty"` // leaves the certificates out of the response
+	MostCpus            bool                   `protobuf:"varint,21,opt,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty"`                                  // answer with most_cpus instead of nodes
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -2939,11 +2941,19 @@ func (x *ListNodesRequest) GetWithoutCertificates() bool {
 	return false
 }
 
+func (x *ListNodesRequest) GetMostCpus() bool {
+	if x != nil {
+		return x.MostCpus
+	}
+	return false
+}
+
 type ListNodesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                           // by name
-	Loads         map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by name, for the nodes that have sent this leader a heartbeat
-	Certificates  []*CertificateStatus   `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                            // of all agents, including those of login nodes, by name
+	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                                                   // by name
+	Loads         map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                         // by name, for the nodes that have sent this leader a heartbeat
+	Certificates  []*CertificateStatus   `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                                                    // of all agents, including those of login nodes, by name
+	MostCpus      map[string]uint32      `protobuf:"bytes,21,rep,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the CPUs of each partition's largest node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2995,6 +3005,13 @@ func (x *ListNodesResponse) GetLoads() map[string]*NodeLoad {
 func (x *ListNodesResponse) GetCertificates() []*CertificateStatus {
 	if x != nil {
 		return x.Certificates
+	}
+	return nil
+}
+
+func (x *ListNodesResponse) GetMostCpus() map[string]uint32 {
+	if x != nil {
+		return x.MostCpus
 	}
 	return nil
 }
@@ -4463,20 +4480,25 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bjob_size\x18\x04 \x01(\rR\ajobSize\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\rR\tpartition\x12\x10\n" +
 	"\x03qos\x18\x06 \x01(\rR\x03qos\x12\x12\n" +
-	"\x04nice\x18\a \x01(\rR\x04nice\"\x87\x01\n" +
+	"\x04nice\x18\a \x01(\rR\x04nice\"\xa4\x01\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
 	"\x05loads\x18\x02 \x01(\bR\x05loads\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x121\n" +
-	"\x14without_certificates\x18\x14 \x01(\bR\x13withoutCertificates\"\x86\x02\n" +
+	"\x14without_certificates\x18\x14 \x01(\bR\x13withoutCertificates\x12\x1b\n" +
+	"\tmost_cpus\x18\x15 \x01(\bR\bmostCpus\"\x8b\x03\n" +
 	"\x11ListNodesResponse\x12$\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\x12<\n" +
 	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x12?\n" +
-	"\fcertificates\x18\x14 \x03(\v2\x1b.rowel.v1.CertificateStatusR\fcertificates\x1aL\n" +
+	"\fcertificates\x18\x14 \x03(\v2\x1b.rowel.v1.CertificateStatusR\fcertificates\x12F\n" +
+	"\tmost_cpus\x18\x15 \x03(\v2).rowel.v1.ListNodesResponse.MostCpusEntryR\bmostCpus\x1aL\n" +
 	"\n" +
 	"LoadsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12(\n" +
-	"\x05value\x18\x02 \x01(\v2\x12.rowel.v1.NodeLoadR\x05value:\x028\x01\"U\n" +
+	"\x05value\x18\x02 \x01(\v2\x12.rowel.v1.NodeLoadR\x05value:\x028\x01\x1a;\n" +
+	"\rMostCpusEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"U\n" +
 	"\bNodeLoad\x12!\n" +
 	"\fload_average\x18\x01 \x01(\x01R\vloadAverage\x12&\n" +
 	"\x0ffree_memory_mib\x18\x02 \x01(\x04R\rfreeMemoryMib\":\n" +
@@ -4646,240 +4668,245 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 	return file_core_wire_api_proto_rawDescData
 }
 
-var file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
-var file_core_wire_api_proto_goTypes = []any{
-	(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
-	(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
-	(*SubmitResponse)(nil),        // 2: rowel.v1.SubmitResponse
-	(*SubmitEachRequest)(nil),     // 3: rowel.v1.SubmitEachRequest
-	(*SubmitEachResponse)(nil),    // 4: rowel.v1.SubmitEachResponse
-	(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
-	(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
-	(*JobRows)(nil),               // 8: rowel.v1.JobRows
-	(*GetJobRequest)(nil),         // 9: rowel.v1.GetJobRequest
-	(*GetJobResponse)(nil),        // 10: rowel.v1.GetJobResponse
-	(*CancelRequest)(nil),         // 11: rowel.v1.CancelRequest
-	(*CancelResponse)(nil),        // 12: rowel.v1.CancelResponse
-	(*HoldRequest)(nil),           // 13: rowel.v1.HoldRequest
-	(*ReleaseRequest)(nil),        // 14: rowel.v1.ReleaseRequest
-	(*RequeueRequest)(nil),        // 15: rowel.v1.RequeueRequest
-	(*UpdateRequest)(nil),         // 16: rowel.v1.UpdateRequest
-	(*SuspendJobsRequest)(nil),    // 17: rowel.v1.SuspendJobsRequest
-	(*ResumeJobsRequest)(nil),     // 18: rowel.v1.ResumeJobsRequest
-	(*SignalJobsRequest)(nil),     // 19: rowel.v1.SignalJobsRequest
-	(*ControlResponse)(nil),       // 20: rowel.v1.ControlResponse
-	(*CancelOutcome)(nil),         // 21: rowel.v1.CancelOutcome
-	(*WaitRequest)(nil),           // 22: rowel.v1.WaitRequest
-	(*WaitResponse)(nil),          // 23: rowel.v1.WaitResponse
-	(*LogsRequest)(nil),           // 24: rowel.v1.LogsRequest
-	(*LogsResponse)(nil),          // 25: rowel.v1.LogsResponse
-	(*PostStepsRequest)(nil),      // 26: rowel.v1.PostStepsRequest
-	(*PostStepsResponse)(nil),     // 27: rowel.v1.PostStepsResponse
-	(*FollowStepsRequest)(nil),    // 28: rowel.v1.FollowStepsRequest
-	(*HistoryRequest)(nil),        // 29: rowel.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 30: rowel.v1.HistoryResponse
-	(*EndedRequest)(nil),          // 31: rowel.v1.EndedRequest
-	(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
-	(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
-	(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
-	(*ReportSum)(nil),             // 35: rowel.v1.ReportSum
-	(*ExplainRequest)(nil),        // 36: rowel.v1.ExplainRequest
-	(*ExplainResponse)(nil),       // 37: rowel.v1.ExplainResponse
-	(*RuleCount)(nil),             // 38: rowel.v1.RuleCount
-	(*ExpectedRequest)(nil),       // 39: rowel.v1.ExpectedRequest
-	(*ExpectedResponse)(nil),      // 40: rowel.v1.ExpectedResponse
-	(*ExpectedStart)(nil),         // 41: rowel.v1.ExpectedStart
-	(*PrioritiesRequest)(nil),     // 42: rowel.v1.PrioritiesRequest
-	(*PrioritiesResponse)(nil),    // 43: rowel.v1.PrioritiesResponse
-	(*JobPriority)(nil),           // 44: rowel.v1.JobPriority
-	(*Factors)(nil),               // 45: rowel.v1.Factors
-	(*ListNodesRequest)(nil),      // 46: rowel.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),     // 47: rowel.v1.ListNodesResponse
-	(*NodeLoad)(nil),              // 48: rowel.v1.NodeLoad
-	(*GetNodeRequest)(nil),        // 49: rowel.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
-	(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
-	(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
-	(*ResumeRequest)(nil),         // 53: rowel.v1.ResumeRequest
-	(*ResumeResponse)(nil),        // 54: rowel.v1.ResumeResponse
-	(*RemoveNodesRequest)(nil),    // 55: rowel.v1.RemoveNodesRequest
-	(*RemoveNodesResponse)(nil),   // 56: rowel.v1.RemoveNodesResponse
-	(*StatusRequest)(nil),         // 57: rowel.v1.StatusRequest
-	(*StatusResponse)(nil),        // 58: rowel.v1.StatusResponse
-	(*ControllerStatistics)(nil),  // 59: rowel.v1.ControllerStatistics
-	(*CallStatistics)(nil),        // 60: rowel.v1.CallStatistics
-	(*EventsRequest)(nil),         // 61: rowel.v1.EventsRequest
-	(*EventsResponse)(nil),        // 62: rowel.v1.EventsResponse
-	(*Event)(nil),                 // 63: rowel.v1.Event
-	(*PolicyStatus)(nil),          // 64: rowel.v1.PolicyStatus
-	nil,                           // 65: rowel.v1.ListNodesResponse.LoadsEntry
-	nil,                           // 66: rowel.v1.StatusResponse.JobsEntry
-	nil,                           // 67: rowel.v1.StatusResponse.NodesEntry
-	nil,                           // 68: rowel.v1.ControllerStatistics.JobsEndedEntry
-	(*Submission)(nil),            // 69: rowel.v1.Submission
-	(JobState)(0),                 // 70: rowel.v1.JobState
-	(*Job)(nil),                   // 71: rowel.v1.Job
-	(*JobRef)(nil),                // 72: rowel.v1.JobRef
-	(*Payload)(nil),               // 73: rowel.v1.Payload
-	(*JobFilter)(nil),             // 74: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 75: rowel.v1.JobSelection
-	(*JobChanges)(nil),            // 76: rowel.v1.JobChanges
-	(SignalScope)(0),              // 77: rowel.v1.SignalScope
-	(OutputStream)(0),             // 78: rowel.v1.OutputStream
-	(*StepMessage)(nil),           // 79: rowel.v1.StepMessage
-	(*timestamppb.Timestamp)(nil), // 80: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 81: google.protobuf.Duration
-	(*Resources)(nil),             // 82: rowel.v1.Resources
-	(*Node)(nil),                  // 83: rowel.v1.Node
-	(*CertificateStatus)(nil),     // 84: rowel.v1.CertificateStatus
-	(*CheckReport)(nil),           // 85: rowel.v1.CheckReport
-	(*MemberStatus)(nil),          // 86: rowel.v1.MemberStatus
-	(*CertificateSummary)(nil),    // 87: rowel.v1.CertificateSummary
-}
+var (
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+	file_core_wire_api_proto_goTypes  = []any{
+		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
+		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
+		(*SubmitResponse)(nil),        // 2: rowel.v1.SubmitResponse
+		(*SubmitEachRequest)(nil),     // 3: rowel.v1.SubmitEachRequest
+		(*SubmitEachResponse)(nil),    // 4: rowel.v1.SubmitEachResponse
+		(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
+		(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
+		(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
+		(*JobRows)(nil),               // 8: rowel.v1.JobRows
+		(*GetJobRequest)(nil),         // 9: rowel.v1.GetJobRequest
+		(*GetJobResponse)(nil),        // 10: rowel.v1.GetJobResponse
+		(*CancelRequest)(nil),         // 11: rowel.v1.CancelRequest
+		(*CancelResponse)(nil),        // 12: rowel.v1.CancelResponse
+		(*HoldRequest)(nil),           // 13: rowel.v1.HoldRequest
+		(*ReleaseRequest)(nil),        // 14: rowel.v1.ReleaseRequest
+		(*RequeueRequest)(nil),        // 15: rowel.v1.RequeueRequest
+		(*UpdateRequest)(nil),         // 16: rowel.v1.UpdateRequest
+		(*SuspendJobsRequest)(nil),    // 17: rowel.v1.SuspendJobsRequest
+		(*ResumeJobsRequest)(nil),     // 18: rowel.v1.ResumeJobsRequest
+		(*SignalJobsRequest)(nil),     // 19: rowel.v1.SignalJobsRequest
+		(*ControlResponse)(nil),       // 20: rowel.v1.ControlResponse
+		(*CancelOutcome)(nil),         // 21: rowel.v1.CancelOutcome
+		(*WaitRequest)(nil),           // 22: rowel.v1.WaitRequest
+		(*WaitResponse)(nil),          // 23: rowel.v1.WaitResponse
+		(*LogsRequest)(nil),           // 24: rowel.v1.LogsRequest
+		(*LogsResponse)(nil),          // 25: rowel.v1.LogsResponse
+		(*PostStepsRequest)(nil),      // 26: rowel.v1.PostStepsRequest
+		(*PostStepsResponse)(nil),     // 27: rowel.v1.PostStepsResponse
+		(*FollowStepsRequest)(nil),    // 28: rowel.v1.FollowStepsRequest
+		(*HistoryRequest)(nil),        // 29: rowel.v1.HistoryRequest
+		(*HistoryResponse)(nil),       // 30: rowel.v1.HistoryResponse
+		(*EndedRequest)(nil),          // 31: rowel.v1.EndedRequest
+		(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
+		(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
+		(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
+		(*ReportSum)(nil),             // 35: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),        // 36: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),       // 37: rowel.v1.ExplainResponse
+		(*RuleCount)(nil),             // 38: rowel.v1.RuleCount
+		(*ExpectedRequest)(nil),       // 39: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),      // 40: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),         // 41: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),     // 42: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),    // 43: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),           // 44: rowel.v1.JobPriority
+		(*Factors)(nil),               // 45: rowel.v1.Factors
+		(*ListNodesRequest)(nil),      // 46: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),     // 47: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),              // 48: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),        // 49: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
+		(*ResumeRequest)(nil),         // 53: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),        // 54: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),    // 55: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),   // 56: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),         // 57: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 58: rowel.v1.StatusResponse
+		(*ControllerStatistics)(nil),  // 59: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),        // 60: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),         // 61: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 62: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 63: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 64: rowel.v1.PolicyStatus
+		nil,                           // 65: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                           // 66: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                           // 67: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 68: rowel.v1.StatusResponse.NodesEntry
+		nil,                           // 69: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),            // 70: rowel.v1.Submission
+		JobState(0),                   // 71: rowel.v1.JobState
+		(*Job)(nil),                   // 72: rowel.v1.Job
+		(*JobRef)(nil),                // 73: rowel.v1.JobRef
+		(*Payload)(nil),               // 74: rowel.v1.Payload
+		(*JobFilter)(nil),             // 75: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 76: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 77: rowel.v1.JobChanges
+		SignalScope(0),                // 78: rowel.v1.SignalScope
+		OutputStream(0),               // 79: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 80: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 81: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 82: google.protobuf.Duration
+		(*Resources)(nil),             // 83: rowel.v1.Resources
+		(*Node)(nil),                  // 84: rowel.v1.Node
+		(*CertificateStatus)(nil),     // 85: rowel.v1.CertificateStatus
+		(*CheckReport)(nil),           // 86: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 87: rowel.v1.MemberStatus
+		(*CertificateSummary)(nil),    // 88: rowel.v1.CertificateSummary
+	}
+)
+
 var file_core_wire_api_proto_depIdxs = []int32{
-	69,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	70,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	37,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	70,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	71,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	71,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	72,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	72,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	71,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	73,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	72,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	74,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	73,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	72,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	74,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	73,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	75,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	75,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	75,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	75,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	77,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	76,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	77,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	76,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	76,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	78,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	72,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	71,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	72,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	78,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	78,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	79,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	70,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	80,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	80,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	71,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	71,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	80,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	80,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	80,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	80,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	73,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	72,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	73,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	79,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	79,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	80,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	71,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	81,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	81,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	72,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	72,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	81,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	81,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	81,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	81,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	35,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	35,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	35,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	35,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	71,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	81,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	72,  // 46: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	71,  // 47: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	82,  // 48: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	72,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	82,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	73,  // 46: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	72,  // 47: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	83,  // 48: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	38,  // 49: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	41,  // 50: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
 	41,  // 51: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	80,  // 52: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	81,  // 52: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	44,  // 53: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	45,  // 54: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	71,  // 55: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	72,  // 55: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	45,  // 56: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	83,  // 57: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	84,  // 57: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
 	65,  // 58: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	84,  // 59: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	83,  // 60: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	71,  // 61: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	80,  // 62: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	81,  // 63: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	85,  // 64: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	84,  // 65: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	86,  // 66: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	66,  // 67: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	67,  // 68: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	64,  // 69: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	80,  // 70: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	59,  // 71: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	87,  // 72: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	68,  // 73: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	60,  // 74: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	80,  // 75: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	63,  // 76: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	80,  // 77: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	48,  // 78: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 79: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 80: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 81: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 82: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 83: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 84: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 85: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 86: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 87: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 88: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 89: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 90: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 91: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 92: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 93: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 94: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 95: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 96: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 97: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	36,  // 98: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	39,  // 99: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	42,  // 100: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	46,  // 101: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	49,  // 102: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	51,  // 103: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	53,  // 104: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	55,  // 105: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	57,  // 106: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	61,  // 107: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,   // 108: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 109: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 110: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 111: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 112: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 113: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 114: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 115: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 116: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 117: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 118: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 119: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 120: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 121: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 122: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	79,  // 123: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 124: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 125: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 126: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	37,  // 127: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	40,  // 128: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	43,  // 129: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	47,  // 130: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	50,  // 131: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	52,  // 132: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	54,  // 133: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	56,  // 134: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	58,  // 135: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	62,  // 136: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	108, // [108:137] is the sub-list for method output_type
-	79,  // [79:108] is the sub-list for method input_type
-	79,  // [79:79] is the sub-list for extension type_name
-	79,  // [79:79] is the sub-list for extension extendee
-	0,   // [0:79] is the sub-list for field type_name
+	85,  // 59: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	66,  // 60: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	84,  // 61: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	72,  // 62: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	81,  // 63: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	82,  // 64: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	86,  // 65: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	85,  // 66: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	87,  // 67: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	67,  // 68: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	68,  // 69: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	64,  // 70: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	81,  // 71: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	59,  // 72: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	88,  // 73: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	69,  // 74: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	60,  // 75: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	81,  // 76: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	63,  // 77: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	81,  // 78: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	48,  // 79: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 80: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 81: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 82: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 83: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 84: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 85: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 86: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 87: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 88: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 89: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 90: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 91: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 92: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 93: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 94: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 95: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 96: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 97: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 98: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	36,  // 99: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	39,  // 100: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	42,  // 101: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	46,  // 102: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	49,  // 103: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	51,  // 104: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	53,  // 105: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	55,  // 106: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	57,  // 107: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	61,  // 108: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,   // 109: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 110: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 111: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 112: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 113: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 114: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 115: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 116: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 117: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 118: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 119: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 120: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 121: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 122: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 123: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	80,  // 124: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 125: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 126: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 127: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	37,  // 128: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	40,  // 129: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	43,  // 130: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	47,  // 131: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	50,  // 132: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	52,  // 133: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	54,  // 134: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	56,  // 135: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	58,  // 136: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	62,  // 137: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	109, // [109:138] is the sub-list for method output_type
+	80,  // [80:109] is the sub-list for method input_type
+	80,  // [80:80] is the sub-list for extension type_name
+	80,  // [80:80] is the sub-list for extension extendee
+	0,   // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -4899,7 +4926,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   69,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -61,7 +61,7 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
-		m.Billing, m.Weighted = j.Placed.Billing, j.Placed.Weighted
+		m.Billing, m.Weighted, m.JobsPerCpu = j.Placed.Billing, j.Placed.Weighted, j.Placed.JobsPerCPU
 	}
 	return m
 }
@@ -139,8 +139,12 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 		Awaits:       awaits,
 		Usage:        toUsage(m.GetUsage()),
 	}
-	if m.GetPolicy() != "" || m.GetCycle() != 0 || m.GetBilling() != 0 || m.GetWeighted() {
-		job.Placed = &core.Placer{Policy: m.GetPolicy(), Cycle: m.GetCycle(), Billing: m.GetBilling(), Weighted: m.GetWeighted()}
+	placer := core.Placer{
+		Policy: m.GetPolicy(), Cycle: m.GetCycle(), Billing: m.GetBilling(), Weighted: m.GetWeighted(),
+		JobsPerCPU: m.GetJobsPerCpu(),
+	}
+	if placer != (core.Placer{}) {
+		job.Placed = new(placer)
 	}
 	if m.GetResult() != 0 {
 		if job.Result, err = ToState(m.GetResult()); err != nil {

@@ -53,6 +53,8 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Terms.all_memory":    true, // the job gets the default memory
 	"rowel.v1.Terms.node_memory":   true, // likewise
 
+	"rowel.v1.Terms.oversubscribe": true, // no partition allows it yet
+
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
 
 	"rowel.v1.JobReport.faulty_node":     true, // the job is requeued at once, and held at its third start

@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 )
 
 const (
@@ -470,6 +471,7 @@ type Share struct {
 	Isolated         bool                   `protobuf:"varint,12,opt,name=isolated,proto3" json:"isolated,omitempty"`                                           // the job can open only its own GPUs, which its libraries therefore number from 0
 	DefaultMemoryMib uint64                 `protobuf:"varint,13,opt,name=default_memory_mib,json=defaultMemoryMib,proto3" json:"default_memory_mib,omitempty"` // limit of a job that asked for no memory; 0: none
 	Remote           bool                   `protobuf:"varint,14,opt,name=remote,proto3" json:"remote,omitempty"`                                               // another node is the job's first, so the job may finish before this node learns of it
+	SharesCpus       bool                   `protobuf:"varint,15,opt,name=shares_cpus,json=sharesCpus,proto3" json:"shares_cpus,omitempty"`                     // other jobs may be given the same CPUs
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -598,6 +600,13 @@ func (x *Share) GetDefaultMemoryMib() uint64 {
 func (x *Share) GetRemote() bool {
 	if x != nil {
 		return x.Remote
+	}
+	return false
+}
+
+func (x *Share) GetSharesCpus() bool {
+	if x != nil {
+		return x.SharesCpus
 	}
 	return false
 }
@@ -1112,7 +1121,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"taskProlog\x12\x1f\n" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xb1\x03\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xd2\x03\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
@@ -1131,7 +1140,9 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x06strict\x18\v \x01(\bR\x06strict\x12\x1a\n" +
 	"\bisolated\x18\f \x01(\bR\bisolated\x12,\n" +
 	"\x12default_memory_mib\x18\r \x01(\x04R\x10defaultMemoryMib\x12\x16\n" +
-	"\x06remote\x18\x0e \x01(\bR\x06remote\"X\n" +
+	"\x06remote\x18\x0e \x01(\bR\x06remote\x12\x1f\n" +
+	"\vshares_cpus\x18\x0f \x01(\bR\n" +
+	"sharesCpus\"X\n" +
 	"\aMoveJob\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12%\n" +
 	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\"\x9c\x01\n" +
@@ -1178,32 +1189,35 @@ func file_core_wire_shim_proto_rawDescGZIP() []byte {
 	return file_core_wire_shim_proto_rawDescData
 }
 
-var file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_core_wire_shim_proto_goTypes = []any{
-	(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
-	(*RunJob)(nil),              // 1: rowel.v1.RunJob
-	(*Hooks)(nil),               // 2: rowel.v1.Hooks
-	(*Share)(nil),               // 3: rowel.v1.Share
-	(*MoveJob)(nil),             // 4: rowel.v1.MoveJob
-	(*Device)(nil),              // 5: rowel.v1.Device
-	(*EndJob)(nil),              // 6: rowel.v1.EndJob
-	(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
-	(*SpoolFailure)(nil),        // 8: rowel.v1.SpoolFailure
-	(*ShimHello)(nil),           // 9: rowel.v1.ShimHello
-	(*SuspendJob)(nil),          // 10: rowel.v1.SuspendJob
-	(*SignalJob)(nil),           // 11: rowel.v1.SignalJob
-	(*SetTimeLimit)(nil),        // 12: rowel.v1.SetTimeLimit
-	(*StepMessage)(nil),         // 13: rowel.v1.StepMessage
-	(*StepQuery)(nil),           // 14: rowel.v1.StepQuery
-	(*RunningJob)(nil),          // 15: rowel.v1.RunningJob
-	(*StepJob)(nil),             // 16: rowel.v1.StepJob
-	(*Launch)(nil),              // 17: rowel.v1.Launch
-	(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
-	(*JobReport)(nil),           // 19: rowel.v1.JobReport
-	(KillCause)(0),              // 20: rowel.v1.KillCause
-	(*StepAnswer)(nil),          // 21: rowel.v1.StepAnswer
-	(*StepRecord)(nil),          // 22: rowel.v1.StepRecord
-}
+var (
+	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_shim_proto_goTypes  = []any{
+		(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
+		(*RunJob)(nil),              // 1: rowel.v1.RunJob
+		(*Hooks)(nil),               // 2: rowel.v1.Hooks
+		(*Share)(nil),               // 3: rowel.v1.Share
+		(*MoveJob)(nil),             // 4: rowel.v1.MoveJob
+		(*Device)(nil),              // 5: rowel.v1.Device
+		(*EndJob)(nil),              // 6: rowel.v1.EndJob
+		(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
+		(*SpoolFailure)(nil),        // 8: rowel.v1.SpoolFailure
+		(*ShimHello)(nil),           // 9: rowel.v1.ShimHello
+		(*SuspendJob)(nil),          // 10: rowel.v1.SuspendJob
+		(*SignalJob)(nil),           // 11: rowel.v1.SignalJob
+		(*SetTimeLimit)(nil),        // 12: rowel.v1.SetTimeLimit
+		(*StepMessage)(nil),         // 13: rowel.v1.StepMessage
+		(*StepQuery)(nil),           // 14: rowel.v1.StepQuery
+		(*RunningJob)(nil),          // 15: rowel.v1.RunningJob
+		(*StepJob)(nil),             // 16: rowel.v1.StepJob
+		(*Launch)(nil),              // 17: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
+		(*JobReport)(nil),           // 19: rowel.v1.JobReport
+		KillCause(0),                // 20: rowel.v1.KillCause
+		(*StepAnswer)(nil),          // 21: rowel.v1.StepAnswer
+		(*StepRecord)(nil),          // 22: rowel.v1.StepRecord
+	}
+)
+
 var file_core_wire_shim_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.ShimRequest.run:type_name -> rowel.v1.RunJob
 	6,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob

@@ -10,13 +10,14 @@
 package wire
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -605,6 +606,7 @@ type Terms struct {
 	NodeMemory      bool                   `protobuf:"varint,40,opt,name=node_memory,json=nodeMemory,proto3" json:"node_memory,omitempty"`                // set by the cluster: the job holds all the memory of its nodes
 	ExactMemory     bool                   `protobuf:"varint,41,opt,name=exact_memory,json=exactMemory,proto3" json:"exact_memory,omitempty"`             // set by the cluster: though exclusive, it holds only the memory that it requests
 	UncountedMemory bool                   `protobuf:"varint,42,opt,name=uncounted_memory,json=uncountedMemory,proto3" json:"uncounted_memory,omitempty"` // set by the cluster: it holds no memory
+	Oversubscribe   bool                   `protobuf:"varint,43,opt,name=oversubscribe,proto3" json:"oversubscribe,omitempty"`                            // the job may share CPUs if its partition allows
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -929,6 +931,13 @@ func (x *Terms) GetExactMemory() bool {
 func (x *Terms) GetUncountedMemory() bool {
 	if x != nil {
 		return x.UncountedMemory
+	}
+	return false
+}
+
+func (x *Terms) GetOversubscribe() bool {
+	if x != nil {
+		return x.Oversubscribe
 	}
 	return false
 }
@@ -1348,6 +1357,7 @@ type Job struct {
 	ReleasedAt           *timestamppb.Timestamp `protobuf:"bytes,64,opt,name=released_at,json=releasedAt,proto3" json:"released_at,omitempty"`                                // when its last hold or dependency ended
 	Billing              uint64                 `protobuf:"varint,65,opt,name=billing,proto3" json:"billing,omitempty"`                                                       // the allocation's weighted size, if weighted
 	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
+	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1625,6 +1635,13 @@ func (x *Job) GetWeighted() bool {
 		return x.Weighted
 	}
 	return false
+}
+
+func (x *Job) GetJobsPerCpu() uint32 {
+	if x != nil {
+		return x.JobsPerCpu
+	}
+	return 0
 }
 
 // The usage of an attempt's processes on the node of its script.
@@ -2666,8 +2683,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
-	"\battached\x18\x1d \x01(\bR\battached\"\xe3\n" +
-	"\n" +
+	"\battached\x18\x1d \x01(\bR\battached\"\x89\v\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -2724,7 +2740,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vnode_memory\x18( \x01(\bR\n" +
 	"nodeMemory\x12!\n" +
 	"\fexact_memory\x18) \x01(\bR\vexactMemory\x12)\n" +
-	"\x10uncounted_memory\x18* \x01(\bR\x0funcountedMemory\"\xe5\x01\n" +
+	"\x10uncounted_memory\x18* \x01(\bR\x0funcountedMemory\x12$\n" +
+	"\roversubscribe\x18+ \x01(\bR\roversubscribe\"\xe5\x01\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
@@ -2755,7 +2772,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\x9f\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xc1\n" +
 	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
@@ -2799,7 +2816,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vreleased_at\x18@ \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"releasedAt\x12\x18\n" +
 	"\abilling\x18A \x01(\x04R\abilling\x12\x1a\n" +
-	"\bweighted\x18B \x01(\bR\bweighted\"|\n" +
+	"\bweighted\x18B \x01(\bR\bweighted\x12 \n" +
+	"\fjobs_per_cpu\x18C \x01(\rR\n" +
+	"jobsPerCpu\"|\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
@@ -2953,37 +2972,40 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_types_proto_rawDescData
 }
 
-var file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_core_wire_types_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
-var file_core_wire_types_proto_goTypes = []any{
-	(JobState)(0),                 // 0: rowel.v1.JobState
-	(*Resources)(nil),             // 1: rowel.v1.Resources
-	(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
-	(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
-	(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
-	(*Terms)(nil),                 // 5: rowel.v1.Terms
-	(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
-	(*Dependency)(nil),            // 7: rowel.v1.Dependency
-	(*Awaits)(nil),                // 8: rowel.v1.Awaits
-	(*Awaited)(nil),               // 9: rowel.v1.Awaited
-	(*Payload)(nil),               // 10: rowel.v1.Payload
-	(*Placement)(nil),             // 11: rowel.v1.Placement
-	(*Job)(nil),                   // 12: rowel.v1.Job
-	(*Usage)(nil),                 // 13: rowel.v1.Usage
-	(*Node)(nil),                  // 14: rowel.v1.Node
-	(*Objection)(nil),             // 15: rowel.v1.Objection
-	(*Claim)(nil),                 // 16: rowel.v1.Claim
-	(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
-	(*Member)(nil),                // 18: rowel.v1.Member
-	(*JobRef)(nil),                // 19: rowel.v1.JobRef
-	(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
-	(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
-	(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
-	nil,                           // 24: rowel.v1.Node.LabelsEntry
-	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
-}
+var (
+	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
+	file_core_wire_types_proto_goTypes   = []any{
+		JobState(0),                   // 0: rowel.v1.JobState
+		(*Resources)(nil),             // 1: rowel.v1.Resources
+		(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
+		(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
+		(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
+		(*Terms)(nil),                 // 5: rowel.v1.Terms
+		(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
+		(*Dependency)(nil),            // 7: rowel.v1.Dependency
+		(*Awaits)(nil),                // 8: rowel.v1.Awaits
+		(*Awaited)(nil),               // 9: rowel.v1.Awaited
+		(*Payload)(nil),               // 10: rowel.v1.Payload
+		(*Placement)(nil),             // 11: rowel.v1.Placement
+		(*Job)(nil),                   // 12: rowel.v1.Job
+		(*Usage)(nil),                 // 13: rowel.v1.Usage
+		(*Node)(nil),                  // 14: rowel.v1.Node
+		(*Objection)(nil),             // 15: rowel.v1.Objection
+		(*Claim)(nil),                 // 16: rowel.v1.Claim
+		(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
+		(*Member)(nil),                // 18: rowel.v1.Member
+		(*JobRef)(nil),                // 19: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
+		nil,                           // 24: rowel.v1.Node.LabelsEntry
+		(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
+	}
+)
+
 var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec

@@ -45,6 +45,10 @@ func planned(owner *v1alpha1.RowelJob, job *core.Job, gpu corev1.ResourceName) p
 	}
 	for rank, placement := range job.Placements {
 		pod := &corev1.Pod{ObjectMeta: *meta.DeepCopy(), Spec: podSpec(owner.Spec.DeepCopy(), placement, gpu)}
+		if jobs := int64(job.PlacedBy().JobsPerCPU); jobs > 0 { // the limit stays
+			pod.Spec.Containers[0].Resources.Requests[corev1.ResourceCPU] = *resource.NewMilliQuantity(
+				int64(placement.CPUs)*1000/jobs, resource.DecimalSI)
+		}
 		pod.Finalizers = []string{finalizer}
 		pod.Name = fmt.Sprintf("%s-%d", this.name(), rank)
 		pod.Labels[labelRank] = strconv.Itoa(rank)

@@ -89,6 +89,10 @@ type Partition struct {
 	QOS                string  `json:"qos,omitempty"`
 	Allow              *Access `json:"allow,omitempty"` // requires InputAccess
 	Deny               *Access `json:"deny,omitempty"`  // requires InputAccess
+
+	// Since ABI 1.4.
+	JobsPerCPU         uint32 `json:"jobs_per_cpu,omitempty"`        // above 1: jobs may share CPUs
+	ForceOversubscribe bool   `json:"force_oversubscribe,omitempty"` // also those without --oversubscribe
 }
 
 // Access is the allow list or the deny list of a partition.

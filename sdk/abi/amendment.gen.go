@@ -36,6 +36,7 @@ type Amendment struct {
 	GresPerJob       *string   `json:"gres_per_job,omitempty"`
 	CPUsPerGPU       *uint32   `json:"cpus_per_gpu,omitempty"`
 	MemPerGPU        *uint64   `json:"mem_per_gpu_mib,omitempty"`
+	Oversubscribe    *bool     `json:"oversubscribe,omitempty"`
 	TmpMiB           *uint64   `json:"tmp_mib,omitempty"`
 	Licenses         *string   `json:"licenses,omitempty"`
 	Constraint       *string   `json:"constraint,omitempty"`

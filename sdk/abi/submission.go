@@ -40,7 +40,8 @@ type Submission struct {
 	GresPerJob       string   `json:"gres_per_job,omitempty"`
 	CPUsPerGPU       uint32   `json:"cpus_per_gpu,omitempty"`
 	MemPerGPU        uint64   `json:"mem_per_gpu_mib,omitempty"`
-	AllMemory        bool     `json:"all_memory,omitempty"` // --mem=0, since ABI 1.4; it has no effect beside an amount of memory
+	AllMemory        bool     `json:"all_memory,omitempty"`    // --mem=0, since ABI 1.4; it has no effect beside an amount of memory
+	Oversubscribe    bool     `json:"oversubscribe,omitempty"` // since ABI 1.4
 	TmpMiB           uint64   `json:"tmp_mib,omitempty"`
 	Licenses         string   `json:"licenses,omitempty"` // such as "ansys:2"
 	Constraint       string   `json:"constraint,omitempty"`

@@ -102,7 +102,7 @@ func (g *generator) partitions() {
 		g.set(g.maybe(100, "PreemptMode=CANCEL", "PreemptMode=REQUEUE"))
 	}
 	main := slices.Concat([]string{"PartitionName=main Nodes=ALL Default=YES"},
-		g.maybe(70, "MaxTime=240", "MaxTime=240 DefaultTime=60"))
+		g.maybe(70, "MaxTime=240", "MaxTime=240 DefaultTime=60"), g.maybe(15, "OverSubscribe=FORCE:2", "OverSubscribe=YES:2"))
 	high := slices.Concat([]string{"PartitionName=high", g.one("Nodes=ALL", "Nodes=ALL", "Nodes=n[0-1]")},
 		g.maybe(70, "PriorityTier=2"), g.maybe(30, "MaxTime=100"), g.maybe(20, "MaxNodes=1", "MaxNodes=2"),
 		g.maybe(20, "QOS=part"), g.maybe(20, "AllowAccounts=lab", "DenyQos=fast"), g.maybe(15, "OverSubscribe=EXCLUSIVE"),
@@ -159,6 +159,9 @@ func (g *generator) round() (steps []step) {
 
 func (g *generator) submission(verb string, size []string) step {
 	g.jobs++
+	if g.sets("OverSubscribe=YES") {
+		size = append(size, g.maybe(70, "--oversubscribe")...)
+	}
 	return step{verb, fmt.Sprint("j", g.jobs), g.one("ann", "bob", "cy"), slices.Concat(size,
 		g.maybe(45, "--mem=3000", "--mem=10000", "--mem-per-cpu=700", "--mem-per-cpu=3000", "--mem=1000", "--mem=0"),
 		g.maybe(70, "--time=60", "--time=60", "--time=60", "--time=120"), g.maybe(30, "--partition=high"),

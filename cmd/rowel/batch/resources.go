@@ -56,8 +56,8 @@ func resourceOptions() []Option {
 			set:   func(r *Request, v string) error { return r.setExclusive(v) },
 		},
 		{
-			Name: "oversubscribe", Short: "s", Usage: "allow other jobs on the job's nodes; undoes --exclusive",
-			set: func(r *Request, _ string) error { return r.setExclusive("false") },
+			Name: "oversubscribe", Short: "s", Usage: "share CPUs with other jobs if the partition allows; undoes --exclusive",
+			set: func(r *Request, _ string) error { return r.setExclusive("oversubscribe") },
 		},
 		{
 			Name: "gres", Value: "LIST", Variable: "SBATCH_GRES",
@@ -183,13 +183,15 @@ func setGres(to *core.Gres, prefix, text string) (err error) {
 
 // setExclusive also accepts the values of a flag, which SBATCH_EXCLUSIVE and SLURM_EXCLUSIVE can have.
 func (r *Request) setExclusive(text string) error {
-	r.spec.Exclusive, r.terms.ExclusiveUser = false, false
+	r.spec.Exclusive, r.terms.ExclusiveUser, r.terms.Oversubscribe = false, false, false
 	switch word := strings.ToLower(text); {
 	case word == "user":
 		r.terms.ExclusiveUser = true
 	case word == "mcs" || word == "topo":
 		return fmt.Errorf("%s is not supported: use --exclusive or --exclusive=user", word)
-	case word == "false" || word == "no" || word == "oversubscribe" || word != "" && strings.Trim(word, "0") == "":
+	case word == "oversubscribe":
+		r.terms.Oversubscribe = true
+	case word == "false" || word == "no" || word != "" && strings.Trim(word, "0") == "":
 	case word == "true" || word == "yes" || word == "exclusive" || strings.Trim(word, "0123456789") == "":
 		r.spec.Exclusive = true
 	default:

@@ -39,6 +39,17 @@ func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*c
 	return found, err
 }
 
+// MostCPUs returns the CPUs of each partition's largest node. It is empty if the controller is older than the client.
+func (c *Client) MostCPUs(ctx context.Context) (most map[string]uint32, err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		request := &wire.ListNodesRequest{MostCpus: true, WithoutCertificates: true, Stale: true}
+		response, err := message(e.Nodes().List(ctx, connect.NewRequest(request)))
+		most = response.GetMostCpus()
+		return err
+	})
+	return most, err
+}
+
 // NodesAndCertificates lists all nodes and the certificates of all agents, including those of login nodes. Both are
 // sorted by name.
 func (c *Client) NodesAndCertificates(

@@ -151,17 +151,20 @@ func flag(name string, unset, ifTrue lua.LNumber, of func(*job) *bool) field {
 
 // sharing converts Slurm's job_desc.shared: 0 for --exclusive, 1 for --oversubscribe, 2 for --exclusive=user.
 func sharing() field {
-	const byUser = 2
+	const oversubscribe, byUser = 1, 2
 	whole := flag("exclusive", noVal16, 0, func(j *job) *bool { return &j.Exclusive })
 	return field{
 		get: func(d *descriptor) lua.LValue {
 			if d.ExclusiveUser && !d.Exclusive {
 				return lua.LNumber(byUser)
 			}
+			if d.Oversubscribe && !d.Exclusive {
+				return lua.LNumber(oversubscribe)
+			}
 			return whole.get(d)
 		},
 		setNumber: func(d *descriptor, n lua.LNumber) bool {
-			d.ExclusiveUser = n == byUser
+			d.Oversubscribe, d.ExclusiveUser = n == oversubscribe, n == byUser
 			return whole.setNumber(d, n) || n == byUser
 		},
 	}

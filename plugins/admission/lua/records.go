@@ -38,6 +38,10 @@ func (c *call) partList() *lua.LTable {
 
 func partitionFields(p *abi.Partition) map[string]lua.LValue {
 	maxNodes := cmp.Or(lua.LNumber(p.MaxNodes), infinite)
+	maxShare := max(p.JobsPerCPU, 1)
+	if p.ForceOversubscribe {
+		maxShare |= 1 << 15
+	}
 	values := map[string]lua.LValue{
 		"name": lua.LString(p.Name), "nodes": lua.LString(cmp.Or(p.NodeList, "ALL")), "qos": stringOrNil(p.QOS),
 		"flag_default": oneIf(p.Default), "flags": oneIf(p.Default),
@@ -50,9 +54,9 @@ func partitionFields(p *abi.Partition) map[string]lua.LValue {
 		"allow_accounts": commaList(p.Allow.Accounts), "allow_qos": commaList(p.Allow.QOS),
 		"deny_accounts": commaList(p.Deny.Accounts), "deny_qos": commaList(p.Deny.QOS),
 		"def_mem_per_cpu": lua.LNil, "def_mem_per_node": lua.LNumber(0),
+		"max_share": lua.LNumber(maxShare), "max_oversubscribe": lua.LNumber(maxShare),
 		// Rowel's partitions have none of these limits.
 		"max_mem_per_cpu": lua.LNil, "max_mem_per_node": lua.LNumber(0), "max_cpus_per_node": infinite,
-		"max_share": lua.LNumber(1), "max_oversubscribe": lua.LNumber(1),
 	}
 	if p.DefaultMemPerCPU > 0 {
 		values["def_mem_per_cpu"], values["def_mem_per_node"] = lua.LNumber(p.DefaultMemPerCPU), lua.LNil

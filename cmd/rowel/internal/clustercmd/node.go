@@ -104,7 +104,7 @@ func writeNode(w io.Writer, detail *api.NodeDetail) error {
 	lines := []string{
 		fmt.Sprintf("NodeName=%s State=%s", n.Name, n.State()),
 		fmt.Sprintf("NodeAddr=%s Version=%s OS=%s", n.Address, n.Version, n.OS),
-		fmt.Sprintf("CPUAlloc=%d CPUTot=%d CPULoad=%.2f", n.Allocated.CPUs, n.Capacity.CPUs, detail.Load),
+		fmt.Sprintf("CPUAlloc=%d CPUTot=%d CPULoad=%.2f", n.BusyCPUs(), n.Capacity.CPUs, detail.Load),
 		fmt.Sprintf("AllocMem=%s RealMemory=%s", notation.Memory(n.Allocated.MemoryMiB), notation.Memory(n.Capacity.MemoryMiB)),
 		fmt.Sprintf("RegisterTime=%s LastHeard=%s ClockSkew=%.3fs",
 			notation.Time(n.RegisteredAt), notation.Time(detail.HeardAt), detail.ClockSkew.Seconds()),

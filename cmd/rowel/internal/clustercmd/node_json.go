@@ -35,7 +35,7 @@ type nodeOutput struct {
 func toNodeOutput(n *core.Node, cert core.CertificateStatus) nodeOutput {
 	out := nodeOutput{
 		Name: n.Name, State: n.State(), Address: n.Address, Labels: n.Labels,
-		CPUs: n.Capacity.CPUs, CPUsAlloc: n.Allocated.CPUs,
+		CPUs: n.Capacity.CPUs, CPUsAlloc: n.BusyCPUs(),
 		MemoryMiB: n.Capacity.MemoryMiB, MemoryAlloc: n.Allocated.MemoryMiB,
 		Jobs: n.Jobs, Version: n.Version, OS: n.OS,
 		Down: n.Down, DownReason: view.OrNull(n.DownReason),

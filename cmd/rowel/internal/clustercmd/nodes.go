@@ -90,7 +90,7 @@ func writeNodes(w io.Writer, list []*core.Node, certs map[string]core.Certificat
 	t := view.NewTable(append(columns, view.Left("REASON"))...)
 	for _, n := range list {
 		row := []string{
-			n.Name, string(n.State()), fmt.Sprintf("%d/%d/%d", n.Allocated.CPUs, n.Free().CPUs, n.Capacity.CPUs),
+			n.Name, string(n.State()), fmt.Sprintf("%d/%d/%d", n.BusyCPUs(), n.Free().CPUs, n.Capacity.CPUs),
 			notation.Memory(n.Allocated.MemoryMiB) + "/" + notation.Memory(n.Capacity.MemoryMiB),
 			strconv.FormatUint(uint64(n.Jobs), 10),
 		}

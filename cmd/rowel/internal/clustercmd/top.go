@@ -109,7 +109,7 @@ func (s overview) write(w io.Writer, now time.Time, rows int) error {
 	var all, used core.Resources
 	for _, node := range s.nodes {
 		if !node.Down {
-			all, used = all.Plus(node.Capacity), used.Plus(node.Allocated)
+			all, used = all.Plus(node.Capacity), used.Plus(node.Capacity.Minus(node.Free()))
 		}
 	}
 	fmt.Fprintf(&page, "cpus   %s\nmemory %s\n", bar(uint64(used.CPUs), uint64(all.CPUs), ""),

@@ -166,6 +166,9 @@ func TestConversions(t *testing.T) {
 		{conf: "JobRequeue=0 PreemptExemptTime=1:30" + partition, want: `jobs { requeue = false whole_cores = true min_run_time = "1m30s"`},
 		{conf: "SelectType=select/linear" + partition, want: "whole_nodes = true"},
 		{conf: partition + " OverSubscribe=EXCLUSIVE DefCpuPerGPU=4", want: "jobs { whole_nodes = true cpus_per_gpu = 4 }"},
+		{conf: partition + " OverSubscribe=FORCE", want: "oversubscribe { jobs = 4 force = true }"},
+		{conf: partition + " Shared=yes:2", want: "oversubscribe { jobs = 2 }"},
+		{conf: partition + " OverSubscribe=FORCE:x", want: "write NO, EXCLUSIVE"},
 		{
 			conf: "DefMemPerNode=500" + partition + " DefMemPerGPU=900 MaxMemPerCPU=100",
 			want: "default_memory { per_node_mib = 500 per_gpu_mib = 900 } max_memory { per_cpu_mib = 100 }",

@@ -2,6 +2,7 @@ package slurmimport
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -71,10 +72,7 @@ func (im *importer) exemptTime(s *setting) core.Duration {
 
 func (im *importer) partitionJobRules(p *partition, line settings, defaults partitionDefaults) {
 	p.Jobs = im.sharedJobRules(line)
-	if lower(line["oversubscribe"]) == "exclusive" {
-		im.take(line, "oversubscribe")
-		p.Jobs.WholeNodes = new(true)
-	}
+	im.convertOversubscribe(&p.Jobs, im.take(line, "oversubscribe"))
 	perCPU, perNode := im.take(line, "defmempercpu"), im.take(line, "defmempernode")
 	if im.memory(perCPU) == 0 && im.memory(perNode) == 0 {
 		perCPU, perNode = defaults.memPerCPU, defaults.memPerNode
@@ -95,5 +93,26 @@ func (im *importer) partitionJobRules(p *partition, line settings, defaults part
 			"request of a single job", im.memoryLimit.Position)
 	case standard == 0 && most.PerCPU+most.PerNode > 0:
 		im.note(Changed, p.at, "has no default memory, so a job that asks for none gets the maximum")
+	}
+}
+
+// convertOversubscribe converts a partition's OverSubscribe.
+func (im *importer) convertOversubscribe(rules *core.JobRules, s *setting) {
+	mode, count, counted := strings.Cut(lower(s), ":")
+	jobs, err := strconv.ParseUint(count, 10, 15)
+	if !counted {
+		jobs, err = 4, nil // Slurm's default
+	}
+	switch {
+	case s == nil || mode == "no" && !counted:
+	case mode == "exclusive" && !counted:
+		rules.WholeNodes = new(true)
+	case mode != "yes" && mode != "force" || err != nil:
+		im.note(Restriction, s, "not carried over: write NO, EXCLUSIVE, YES[:COUNT] or FORCE[:COUNT]")
+	case jobs <= 1:
+	case im.spec.Jobs.GivesWholeNodes():
+		im.note(Restriction, s, "not carried over: jobs that get whole nodes start only on idle ones")
+	default:
+		rules.Oversubscribe = core.Oversubscribe{Jobs: uint32(jobs), Force: mode == "force"}
 	}
 }

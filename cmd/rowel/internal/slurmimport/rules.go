@@ -84,7 +84,6 @@ func partitionRules() []rule {
 		{Restriction, "maxcpuspernode maxcpuspersocket", "unlimited infinite -1", "not enforced: the partition's jobs " +
 			"can use all CPUs of its nodes"},
 		{Restriction, "exclusiveuser exclusivetopo", unset, "not enforced: jobs of different users share nodes"},
-		{Restriction, "oversubscribe", "no force:1 yes:1", "not carried over: jobs never share a CPU"},
 		{Restriction, "hidden", unset, "not enforced: all users see the partition"},
 		{Unsupported, "alternate", "", "jobs for a closed partition are refused, not redirected"},
 		{Unsupported, "gracetime", unset, "a preempted job has agent.kill_wait to end"},

@@ -19,6 +19,7 @@ type termsOutput struct {
 	Gres          string   `json:"gres"`           // generic resources per node
 	Exclusive     bool     `json:"exclusive"`      // allocates whole nodes
 	ExclusiveUser bool     `json:"exclusive_user"` // shares nodes only with the owner's jobs
+	Oversubscribe bool     `json:"oversubscribe"`  // shares CPUs if the partition allows
 	Licenses      string   `json:"licenses"`       // requested licenses
 	Constraint    string   `json:"constraint"`     // required node features
 	NodeList      string   `json:"node_list"`      // nodes that the allocation must include
@@ -53,7 +54,7 @@ func toTermsOutput(j *core.Job) termsOutput {
 	s, on := j.Spec, j.Spec.On()
 	out := termsOutput{
 		Account: s.Account, QOS: s.QOS, Partitions: s.Partitions(), MaxNodes: OrNull(s.MaxNodes), Gres: string(s.Gres),
-		Exclusive: s.Exclusive, ExclusiveUser: on.ExclusiveUser,
+		Exclusive: s.Exclusive, ExclusiveUser: on.ExclusiveUser, Oversubscribe: on.Oversubscribe,
 		Licenses: string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode,
 		Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
 		TmpMiB: on.TmpMiB, Contiguous: on.Contiguous, SpreadJob: on.Spread, NoKill: on.NoKill, WCKey: OrNull(on.WCKey),
@@ -100,6 +101,8 @@ func ConstraintLines(s *core.JobSpec) []string {
 		exclusive = "EXCLUSIVE"
 	} else if on.ExclusiveUser {
 		exclusive = "USER"
+	} else if on.Oversubscribe {
+		exclusive = "YES"
 	}
 	tmp := ""
 	if on.TmpMiB > 0 {

@@ -32,6 +32,16 @@ func (cpus CPUs) PickCores(taken map[uint32]bool, r Request) (cores []CPUs) {
 	return cores
 }
 
+// FreeCores returns the number of cores of which no thread is taken.
+func (cpus CPUs) FreeCores(taken map[uint32]bool) (count int) {
+	for _, core := range cpus.groups(coreOf) {
+		if core.taken(taken) == 0 {
+			count++
+		}
+	}
+	return count
+}
+
 func (cpus CPUs) taken(taken map[uint32]bool) (count int) {
 	for _, c := range cpus {
 		if taken[c.ID] {

@@ -32,7 +32,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	a.Limits.update(scope.Source, scope.Now)
 	a.Match.NextCycle()
 	a.variants.nextCycle()
-	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, !sameRules)
+	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, scope.Sharing, !sameRules)
 }
 
 func (a *Assessor) resetCaches() {

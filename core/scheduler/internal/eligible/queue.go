@@ -76,7 +76,7 @@ func (q *Queue) cacheSize() int { return q.Match.CacheSize() + q.Associations() 
 func (q *Queue) allocate() {
 	n := 0
 	for job := range q.Source.Pending() {
-		if q.Partitions == nil || q.hasJob(job.Spec) {
+		if q.Partitions == nil || q.Has(job.Spec) {
 			n++
 		}
 	}
@@ -89,7 +89,7 @@ func (q *Queue) collect() {
 	arrays := arrayCounts{source: q.Source}
 	q.records.beginPass()
 	for job := range q.Source.Pending() {
-		if q.Partitions != nil && !q.hasJob(job.Spec) {
+		if q.Partitions != nil && !q.Has(job.Spec) {
 			continue
 		}
 		r := q.records.advance(job)

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 )
 
 // Source is the state that a cycle reads: a state.View or a synthetic cluster.
@@ -30,14 +31,23 @@ type Scope struct {
 	LicenseWaits []LicenseWait   // likewise
 	RoundUp      bool            // see cluster.Classes
 	Splits       bool            // jobs may take unequal shares of their nodes
+
+	// Sharing, if set, limits the scope to the jobs that may share CPUs, and offers them those in use.
+	Sharing inventory.Sharing
 }
 
 func (s *Scope) hasPartition(name string) bool {
 	return s.Partitions == nil || slices.Contains(s.Partitions, name)
 }
 
-// hasJob reports whether a job may run in a partition of the scope.
-func (s *Scope) hasJob(spec *core.JobSpec) bool {
+// Has reports whether a job may run in a partition of the scope.
+func (s *Scope) Has(spec *core.JobSpec) bool {
+	if s.Sharing.JobsPerCPU > 0 {
+		there := core.JobSpec{Partition: s.Sharing.Partition, Exclusive: spec.Exclusive, Terms: spec.Terms}
+		if match.NeedsIdleNodes(spec) || s.Source.Rules().JobsPerCPU(&there) == 0 {
+			return false
+		}
+	}
 	for partition := range strings.SplitSeq(cmp.Or(spec.On().Partitions, spec.Partition), ",") {
 		if s.hasPartition(partition) {
 			return true

@@ -21,6 +21,8 @@ const (
 type FinishedJobs struct {
 	// Unseen is the number of newest jobs that no committed plan has answered. The caller resets it.
 	Unseen int
+	// Ignored leaves the list empty, because another input of the same policy has it.
+	Ignored bool
 
 	jobs  []*core.Job // oldest first
 	index uint64      // of the last view read
@@ -38,7 +40,9 @@ func (f *FinishedJobs) update(view *state.View) {
 }
 
 func (f *FinishedJobs) add(c *abi.FinishedColumns, d *dictionary, view *state.View) {
-	f.update(view)
+	if !f.Ignored {
+		f.update(view)
+	}
 	n := len(f.jobs)
 	c.Job, c.Sequence = make([]uint64, n), make([]uint64, n)
 	c.Submitted, c.Start, c.End = make([]int64, n), make([]int64, n), make([]int64, n)

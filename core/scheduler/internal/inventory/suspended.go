@@ -49,6 +49,8 @@ func (t *Table) Held(job *core.Job, placement core.Placement) core.Resources {
 	held := t.Owners.Held(job, placement)
 	if job.State == core.JobSuspended {
 		held.CPUs += t.claimed[claimKey{job.ID, placement.Node}]
+	} else if len(t.hidden) > 0 {
+		held.CPUs -= t.hidden[claimKey{job.ID, placement.Node}]
 	}
 	return held
 }

@@ -28,16 +28,25 @@ type Table struct {
 
 	source   Source
 	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
+	hidden   map[claimKey]uint32 // the shared CPUs that a policy does not see
 	releases [][]release         // by row, in time order; nil until needed
 }
 
 // Update reads the nodes, with the hidden ones as down. It rebuilds the table if the nodes can now hold other jobs than
 // before, or if asked to, which a change of the rules requires. It reports whether it did.
-func (t *Table) Update(source Source, hidden map[string]bool, rebuild bool) (rebuilt bool) {
+func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, rebuild bool) (rebuilt bool) {
 	t.source, t.releases, t.Owners = source, nil, findOwners(source)
 	suspended, row := findSuspended(source), 0
 	clear(t.claimed)
+	clear(t.hidden)
+	var running map[string][]*core.Job // nil until needed
 	for node := range source.Nodes() {
+		if node.Allocated.CPUs > node.Capacity.CPUs || sharing.JobsPerCPU > 0 && node.Jobs > 0 {
+			if running == nil {
+				running = jobsByNode(source)
+			}
+			node = t.withShared(node, running[node.Name], sharing)
+		}
 		if jobs := suspended[node.Name]; jobs != nil && t.Owners[node.Name] == nil {
 			node = t.withClaims(*node, jobs)
 		}

@@ -203,9 +203,7 @@ func (v *Validator) preempt(proposal abi.Proposal) error {
 			return violationf(wrongVictims, "placement %d of %d is out of range in a preemption for job %s", row, running.Len(), name)
 		}
 		id := core.JobID(running.Job[row])
-		allowed := v.input.Levels.May(v.input.Jobs.Level[proposal.Job], running.Level[row]) ||
-			v.input.MayPreemptPeer(proposal.Job, row)
-		if running.Ending[row] != 0 || !allowed || slices.Contains(victims, id) {
+		if !v.mayPreempt(proposal.Job, row) || slices.Contains(victims, id) {
 			return violationf(wrongVictims, "job %d cannot be preempted by job %s, is ending or is listed twice", id, name)
 		}
 		victims = append(victims, id)
@@ -215,6 +213,26 @@ func (v *Validator) preempt(proposal abi.Proposal) error {
 	}
 	v.Usage.Add(a.Takes) // so that no later start takes what it needs
 	v.jobs.note(proposal.Job, core.ReasonResources)
-	v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(&a), Victims: victims})
+	v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(&a), Victims: v.withSharers(proposal, victims)})
 	return nil
+}
+
+// mayPreempt reports whether the input lets a job preempt that of a placement.
+func (v *Validator) mayPreempt(job, placement uint32) bool {
+	running := &v.input.Running
+	return running.Ending[placement] == 0 &&
+		(v.input.Levels.May(v.input.Jobs.Level[job], running.Level[placement]) || v.input.MayPreemptPeer(job, placement))
+}
+
+// withSharers adds to the victims the jobs that share CPUs on the proposal's nodes unseen by the policy.
+func (v *Validator) withSharers(proposal abi.Proposal, victims []core.JobID) []core.JobID {
+	running, nodes := &v.input.Running, v.plan.NodesOf(proposal)
+	for row, node := range running.Node {
+		id := core.JobID(running.Job[row])
+		if v.window.Queue.Nodes.HidesCPUs(id, node) && slices.Contains(nodes, node) && !slices.Contains(victims, id) &&
+			v.mayPreempt(proposal.Job, uint32(row)) {
+			victims = append(victims, id)
+		}
+	}
+	return victims
 }

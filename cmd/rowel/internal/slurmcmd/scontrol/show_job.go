@@ -63,7 +63,7 @@ func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster st
 	if slurmcli.WantsDocument(s.Context) {
 		return slurmjob.WriteDocument(s.Context, from, cluster, jobs, s.now())
 	}
-	err := slurmjob.LoadExpected(s.Context, from, jobs)
+	err := cmp.Or(slurmjob.LoadExpected(s.Context, from, jobs), slurmjob.LoadNodeCounts(s.Context, from, jobs))
 	if err == nil && s.Bool("details") {
 		err = slurmjob.LoadDerived(s.Context, from, jobs)
 	}
@@ -122,7 +122,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 func jobResources(j *slurmjob.Job, details bool) record {
 	spec, on := j.Spec, j.Spec.On()
 	total, units, star := j.TRES(), slurmfmt.Units{}, slurmjob.Star
-	nodes := fmt.Sprint(total.Nodes)
+	nodes := fmt.Sprint(j.NodeCount())
 	if j.State == core.JobPending && spec.MaxNodes > spec.Nodes {
 		nodes += fmt.Sprintf("-%d", spec.MaxNodes)
 	}

@@ -160,7 +160,7 @@ func (n node) architecture() string {
 func (n node) tres() (configured, allocated string) {
 	total := slurmfmt.NodesTRES([]*core.Node{n.Node})
 	total.Nodes = 0
-	used := slurmfmt.TRES{CPUs: uint64(n.Allocated.CPUs), MemoryMiB: n.Allocated.MemoryMiB, Gres: n.Allocated.Gres}
+	used := slurmfmt.TRES{CPUs: uint64(n.BusyCPUs()), MemoryMiB: n.Allocated.MemoryMiB, Gres: n.Allocated.Gres}
 	return total.Format(slurmfmt.Units{}), used.Format(slurmfmt.Units{})
 }
 
@@ -175,7 +175,7 @@ func (n node) record(now time.Time) record {
 	return record{
 		{"NodeName", n.Name, "Arch", ifSet(n.architecture()), "CoresPerSocket", n.CoresPerSocket()},
 		{
-			"CPUAlloc", n.Allocated.CPUs, "CPUEfctv", n.Capacity.CPUs, "CPUTot", n.Capacity.CPUs,
+			"CPUAlloc", n.BusyCPUs(), "CPUEfctv", n.Capacity.CPUs, "CPUTot", n.Capacity.CPUs,
 			"CPULoad", fmt.Sprintf("%.2f", n.load.GetLoadAverage()),
 		},
 		{"AvailableFeatures", orNull(join(n.features))},
@@ -215,12 +215,12 @@ func (n node) json() slurmfmt.Object {
 		"architecture": n.architecture(), "operating_system": n.OS, "state": n.states(), "partitions": n.partitions,
 		"features": n.features, "active_features": n.features, "weight": n.weight, "reservation": n.reservation.Name,
 		"boards": 1, "sockets": n.Sockets(), "cores": n.CoresPerSocket(), "threads": n.ThreadsPerCore(),
-		"cpus": n.Capacity.CPUs, "effective_cpus": n.Capacity.CPUs, "alloc_cpus": n.Allocated.CPUs,
+		"cpus": n.Capacity.CPUs, "effective_cpus": n.Capacity.CPUs, "alloc_cpus": n.BusyCPUs(),
 		"alloc_idle_cpus": n.Free().CPUs, "cpu_load": int64(math.Round(n.load.GetLoadAverage() * 100)),
 		"real_memory": n.Capacity.MemoryMiB, "alloc_memory": n.Allocated.MemoryMiB, "temporary_disk": n.tmpDisk(),
 		"free_mem": slurmfmt.NumberOr(n.load.GetFreeMemoryMib(), slurmfmt.Unset()),
 		"gres":     n.Capacity.Gres, "gres_used": slurmfmt.GresUsed(n.Node), "gres_drained": notAvailable,
-		"tres": configured, "tres_used": allocated, "tres_weighted": n.Allocated.CPUs,
+		"tres": configured, "tres_used": allocated, "tres_weighted": n.BusyCPUs(),
 		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
 		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": never,
 		"resume_after": never,

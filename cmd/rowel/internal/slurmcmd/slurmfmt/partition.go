@@ -39,6 +39,11 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 	if p.TimeLimit > 0 {
 		defaultTime = Limit(time.Duration(p.TimeLimit))
 	}
+	jobs := max(rules.Oversubscribe.Jobs, 1)
+	shares, flags := jobs, []string{}
+	if rules.Oversubscribe.Force {
+		shares, flags = jobs|1<<15, []string{"force"}
+	}
 	return Object{
 		"name": p.Name, "alternate": "", "cluster": "", "node_sets": "", "grace_time": 0, "select_type": []string{},
 		"nodes":    Object{"allowed_allocation": "", "configured": NodeList(nodes), "total": len(nodes)},
@@ -55,7 +60,7 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 			"cpus_per_node": Infinite(), "cpus_per_socket": Infinite(), "memory_per_cpu": most.PerCPU,
 			"partition_memory_per_cpu": NumberOr(most.PerCPU, Unset()), "partition_memory_per_node": Number(most.PerNode),
 			"nodes": NumberOr(p.MaxNodes, Infinite()), "time": Limit(time.Duration(p.MaxTime)),
-			"shares": 1, "oversubscribe": Object{"jobs": 1, "flags": []string{}}, "over_time_limit": Unset(),
+			"shares": shares, "oversubscribe": Object{"jobs": jobs, "flags": flags}, "over_time_limit": Unset(),
 		},
 		"minimums":     Object{"nodes": p.MinNodes},
 		"priority":     Object{"job_factor": p.Priority, "tier": p.Tier},
@@ -87,8 +92,13 @@ func BillingWeights(b core.Billing) string {
 
 // OverSubscribe returns a partition's value of that key.
 func OverSubscribe(rules core.JobRules) string {
-	if rules.GivesWholeNodes() {
+	switch shared := rules.Oversubscribe; {
+	case rules.GivesWholeNodes():
 		return "EXCLUSIVE"
+	case shared.Force:
+		return fmt.Sprint("FORCE:", shared.Jobs)
+	case shared.Jobs > 1:
+		return fmt.Sprint("YES:", shared.Jobs)
 	}
 	return "NO"
 }

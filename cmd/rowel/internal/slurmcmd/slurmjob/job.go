@@ -23,6 +23,8 @@ type Job struct {
 	Cluster  string
 	Expected core.ExpectedStart // set by LoadExpected
 	Derived  Status             // set by LoadDerived
+
+	fewestNodes uint32 // set by LoadNodeCounts
 }
 
 // Status is an exit code or a signal.
@@ -137,9 +139,11 @@ func (j *Job) Dependency() string {
 	return strings.Join(items, separator)
 }
 
-// OverSubscribe returns NO or USER for an exclusive job, and OK otherwise.
+// OverSubscribe returns YES for a job that shares CPUs or asks to, NO or USER for an exclusive one, and OK otherwise.
 func (j *Job) OverSubscribe() string {
 	switch {
+	case j.Spec.On().Oversubscribe || j.PlacedBy().JobsPerCPU > 0:
+		return "YES"
 	case j.Spec.Exclusive:
 		return "NO"
 	case j.Spec.On().ExclusiveUser:

@@ -45,7 +45,7 @@ func absentFields() object {
 
 // WriteDocument prints jobs as squeue --json and scontrol --json show job do.
 func WriteDocument(c *cli.Context, from *client.Client, cluster string, jobs []*Job, now time.Time) error {
-	if err := cmp.Or(LoadExpected(c, from, jobs), LoadDerived(c, from, jobs)); err != nil {
+	if err := cmp.Or(LoadExpected(c, from, jobs), LoadNodeCounts(c, from, jobs), LoadDerived(c, from, jobs)); err != nil {
 		return err
 	}
 	absent, list := absentFields(), make([]object, len(jobs))
@@ -103,7 +103,7 @@ func (j *Job) requestJSON() object {
 	if s.MemPerCPU > 0 {
 		perNode = slurmfmt.Unset()
 	}
-	shared := map[string][]string{"OK": {}, "NO": {"none"}, "USER": {"user"}}[j.OverSubscribe()]
+	shared := map[string][]string{"OK": {}, "NO": {"none"}, "USER": {"user"}, "YES": {"oversubscribe"}}[j.OverSubscribe()]
 	return object{
 		"time_limit": slurmfmt.Limit(s.TimeLimit), "time_minimum": slurmfmt.Number(on.MinTime / time.Minute),
 		"tasks": number(s.Tasks), "cpus_per_task": number(s.CPUsPerTask), "tasks_per_node": number(on.TasksPerNode),
@@ -146,7 +146,7 @@ func (j *Job) allocationJSON() object {
 	}
 	return object{
 		"nodes": j.NodeList(), "batch_host": j.BatchHost(), "scheduled_nodes": core.FoldHosts(j.Expected.Nodes),
-		"cpus": slurmfmt.Number(total.CPUs), "node_count": slurmfmt.Number(total.Nodes),
+		"cpus": slurmfmt.Number(total.CPUs), "node_count": slurmfmt.Number(j.NodeCount()),
 		"billable_tres": slurmfmt.Number(total.Billing), "job_resources": resources, "gres_detail": gres,
 		"tres_alloc_str": slurmfmt.Allocated(j.Job).Format(slurmfmt.Units{}),
 	}

@@ -31,6 +31,25 @@ func LoadExpected(c *cli.Context, from *client.Client, jobs []*Job) error {
 	return err
 }
 
+// LoadNodeCounts estimates the nodes of the pending jobs that leave their number open: as many of their partition's
+// largest as hold their tasks.
+func LoadNodeCounts(c *cli.Context, from *client.Client, jobs []*Job) error {
+	isOpen := func(j *Job) bool { return j.State == core.JobPending && j.Spec.MaxNodes > j.Spec.Nodes }
+	if !slices.ContainsFunc(jobs, isOpen) {
+		return nil
+	}
+	most, err := from.MostCPUs(c.Context)
+	for _, j := range jobs {
+		if tasks := most[j.Spec.Partition] / max(j.Spec.CPUsPerTask, 1); tasks > 0 && isOpen(j) {
+			j.fewestNodes = min((j.Spec.Tasks+tasks-1)/tasks, j.Spec.MaxNodes)
+		}
+	}
+	return err
+}
+
+// NodeCount returns the allocated nodes, or else the fewest that the job can have.
+func (j *Job) NodeCount() uint32 { return max(view.NodeCount(j.Job), j.fewestNodes) }
+
 // LoadDerived fetches the steps of finished jobs and records their highest exit code and signal. It omits running
 // jobs, for which every node would have to answer.
 func LoadDerived(c *cli.Context, from *client.Client, jobs []*Job) error {

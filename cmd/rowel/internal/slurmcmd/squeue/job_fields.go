@@ -118,7 +118,7 @@ func resourceFields(units slurmfmt.Units) []jobField {
 	cpus := func(j job) uint64 { return j.TRES().CPUs }
 	orNA := func(n uint64) string { return cmp.Or(strings.TrimPrefix(strconv.FormatUint(n, 10), "0"), notAvailable) }
 	return []jobField{
-		number("NumNodes NODES D", func(j job) uint32 { return view.NodeCount(j.Job) }),
+		number("NumNodes NODES D", job.NodeCount),
 		number("MaxNodes MAX_NODES", func(j job) uint32 { return max(j.Spec.MaxNodes, view.NodeCount(j.Job)) }),
 		number("NumCPUs CPUS C", cpus),
 		number("MaxCPUs MAX_CPUS", cpus),

@@ -46,6 +46,9 @@ func listJobs(c *cli.Context, now time.Time) error {
 		if c.Bool("start") || shows(c, layout, fields, "StartTime", "EndTime", "SchedNodes") {
 			err = slurmjob.LoadExpected(c, from, jobs)
 		}
+		if err == nil && shows(c, layout, fields, "NumNodes") {
+			err = slurmjob.LoadNodeCounts(c, from, jobs)
+		}
 		if err == nil && shows(c, layout, fields, "DerivedEC") {
 			err = slurmjob.LoadDerived(c, from, jobs)
 		}

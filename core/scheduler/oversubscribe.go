@@ -1,0 +1,91 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// sharedPipeline schedules one partition's sharing jobs onto CPUs that are in use.
+type sharedPipeline struct {
+	pipeline
+	fingerprint uint64 // of the last input that the policy answered
+}
+
+// oversubscribe calls a policy again for each of its partitions in which jobs may share CPUs. The input has the sharing
+// jobs that found no idle CPUs, and shows as free the CPUs that they may share. So a policy needs to know nothing of
+// oversubscription. Reasons, backfill reservations and preemptions come only from the first call.
+func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool, total *Outcome) error {
+	first := s.pipelineOf(a.policy)
+	previous := first.shared
+	first.shared = nil
+	if len(first.queue.Entries) == 0 {
+		return nil
+	}
+	for _, name := range first.queue.Limits.Rules.Oversubscribed() {
+		if a.partitions != nil && !slices.Contains(a.partitions, name) {
+			continue
+		}
+		if first.shared == nil {
+			first.shared = map[string]*sharedPipeline{}
+		}
+		p := previous[name]
+		if p == nil {
+			p = &sharedPipeline{}
+			p.input.Optional.Finished.Ignored = true
+		}
+		first.shared[name], p.turn = p, first.turn
+		view := s.view()
+		out, err := s.scheduleShared(ctx, p, a.policy, s.sharingScope(a, view, name), view, force)
+		if out.Policy != "" {
+			s.record(out, err)
+			total.add(out)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sharingScope returns the scope of a partition's sharing jobs. All reservations bind them, except their own.
+func (s *Scheduler) sharingScope(a assignment, view *state.View, partition string) eligible.Scope {
+	scope := s.scopeOf(assignment{splits: a.splits, partitions: []string{partition}}, view, s.clock())
+	scope.Hidden = s.absent.hiddenNodes()
+	asked := core.JobSpec{Partition: partition, Terms: &core.Terms{Oversubscribe: true}}
+	scope.Sharing = inventory.Sharing{Partition: partition, JobsPerCPU: view.Rules().JobsPerCPU(&asked)}
+	for policy, other := range s.pipelines {
+		scope.Claims = append(scope.Claims, other.claimsOf(s.reserved.of(policy))...)
+		scope.LicenseWaits = append(scope.LicenseWaits, other.queue.Claimants()...)
+	}
+	scope.Claims = slices.DeleteFunc(scope.Claims, func(claim eligible.Claim) bool {
+		job := view.Job(claim.Job)
+		return job == nil || job.State != core.JobPending || scope.Has(job.Spec)
+	})
+	return scope
+}
+
+func (s *Scheduler) scheduleShared(
+	ctx context.Context, p *sharedPipeline, policy Policy, scope eligible.Scope, view *state.View, force bool,
+) (Outcome, error) {
+	s.number = max(s.number+1, view.Index())
+	s.prepare(&p.pipeline, policy, scope, view, s.number)
+	out, fingerprint := Outcome{Cycle: s.number}, p.input.Fingerprint()
+	if len(p.window.Jobs) == 0 || !force && fingerprint == p.fingerprint {
+		return out, nil
+	}
+	plan, err := s.decide(ctx, &p.pipeline, policy, view, &out)
+	if err != nil || ctx.Err() != nil {
+		return out, errors.Join(err, ctx.Err())
+	}
+	plan.Starts, plan.Preempts = s.absent.deferStarts(&p.queue, plan.Starts, scope.Now), nil
+	if err = s.commit(ctx, plan, &out); err == nil {
+		p.fingerprint = fingerprint
+	}
+	return out, err
+}
