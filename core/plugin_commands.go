@@ -73,7 +73,7 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 		return Errorf(Invalid, "plugin %s cannot use grants on the leader: run it on the nodes", p.Ref())
 	}
 	for _, grant := range c.Grants {
-		if p.Kind != PluginCheck && !slices.Contains(p.Grants, grant) {
+		if p.Kind != PluginCheck && p.Kind != PluginAutomation && !slices.Contains(p.Grants, grant) {
 			return Errorf(Invalid, "plugin %s does not request the grant %.80q", p.Ref(), grant)
 		}
 	}

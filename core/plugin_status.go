@@ -68,3 +68,20 @@ type PolicyStats struct {
 	// bound: Later jobs count only until their actual start.
 	Waited time.Duration
 }
+
+// ShadowFindings is what a shadow plugin other than a policy would have done since the current leader took over.
+type ShadowFindings struct {
+	Kind     PluginKind
+	Plugin   PluginRef
+	Index    uint64            // of its activation
+	Outcomes map[string]uint64 // how often each occurred
+	Last     []ShadowFinding   // those with a subject, oldest first
+}
+
+// ShadowFinding is one decision of a shadow plugin.
+type ShadowFinding struct {
+	At      time.Time
+	Outcome string // such as "accept", "reject", "drain", "cancel" or "fault"
+	Subject string // such as "job 7" or "node n1"; empty: the finding is only counted
+	Reason  string
+}

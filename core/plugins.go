@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -14,12 +15,19 @@ const (
 	PluginPolicy    PluginKind = "policy"    // orders the queue and places jobs
 	PluginCheck     PluginKind = "check"     // reports whether a node is healthy
 	PluginAdmission PluginKind = "admission" // accepts, rejects or amends submissions
+
+	// From feature level 5.
+	PluginGate       PluginKind = "gate"       // defers jobs or filters nodes in front of every policy
+	PluginAutomation PluginKind = "automation" // reacts to events with actions
 )
 
-// Known reports whether this version knows the kind.
-func (k PluginKind) Known() bool {
-	return k == PluginPolicy || k == PluginCheck || k == PluginAdmission
+// PluginKinds returns all kinds, in the order in which lists show them.
+func PluginKinds() []PluginKind {
+	return []PluginKind{PluginPolicy, PluginAdmission, PluginCheck, PluginGate, PluginAutomation}
 }
+
+// Known reports whether this version knows the kind.
+func (k PluginKind) Known() bool { return slices.Contains(PluginKinds(), k) }
 
 // The limits of plugin storage. Every controller holds all plugins in memory and in each snapshot.
 const (

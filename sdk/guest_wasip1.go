@@ -40,7 +40,7 @@ func exportConfigure(size uint32) uint64 {
 	return 0
 }
 
-// The host calls the one of these three that the manifest's kind names.
+// The host calls the one of these that the manifest's kind names.
 
 //go:wasmexport rowel_policy_cycle
 func exportPolicyCycle(size uint32) uint64 { return work(size) }
@@ -50,6 +50,9 @@ func exportCheck(size uint32) uint64 { return work(size) }
 
 //go:wasmexport rowel_admit
 func exportAdmit(size uint32) uint64 { return work(size) }
+
+//go:wasmexport rowel_react
+func exportReact(size uint32) uint64 { return work(size) }
 
 func work(size uint32) uint64 {
 	defer collect(size)

@@ -75,6 +75,8 @@ func (r *Room) rehearse(ctx context.Context, p *plugin.Plugin) error {
 	switch p.Manifest().Kind {
 	case abi.KindAdmission:
 		return rehearseRule(ctx, p, r.Data(p))
+	case abi.KindAutomation:
+		return rehearseAutomation(ctx, p, r.Data(p))
 	case abi.KindCheck:
 		return rehearseCheck(ctx, p, r.Data(p))
 	}

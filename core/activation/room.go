@@ -60,6 +60,8 @@ type Room struct {
 	countedFor *core.ClusterSpec  // guarded by mu
 	countedAt  time.Time          // guarded by mu
 
+	findings map[core.PluginKind]*core.ShadowFindings // guarded by mu
+
 	transaction chan struct{} // full while a Transaction uses the state of admission rules
 }
 
@@ -69,6 +71,7 @@ func New(config Config) *Room {
 	r := &Room{
 		config: config, log: config.Logger, turn: make(chan struct{}, 1), transaction: make(chan struct{}, 1),
 		seats: map[place]*seat{}, changed: make(chan struct{}), rulings: map[Verdict]uint64{},
+		findings: map[core.PluginKind]*core.ShadowFindings{},
 	}
 	r.turn <- struct{}{}
 	return r

@@ -45,7 +45,7 @@ func seated(kind core.PluginKind, a *core.Activation) bool {
 
 // slotsOf returns the slots whose guests run on controllers.
 func slotsOf(view *state.View) (slots []*core.PluginSlot) {
-	for _, kind := range []core.PluginKind{core.PluginPolicy, core.PluginAdmission, core.PluginCheck} {
+	for _, kind := range core.PluginKinds() {
 		for _, slot := range view.PluginSlots(kind) {
 			if seated(kind, slot.Active) {
 				slots = append(slots, slot)

@@ -51,7 +51,7 @@ func (s pluginService) List(ctx context.Context, request *connect.Request[wire.L
 			for plugin := range view.Plugins() {
 				answer.Plugins = append(answer.Plugins, wire.FromPlugin(plugin))
 			}
-			for _, kind := range pluginKinds {
+			for _, kind := range core.PluginKinds() {
 				for _, slot := range view.PluginSlots(kind) {
 					answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
 				}
@@ -60,8 +60,6 @@ func (s pluginService) List(ctx context.Context, request *connect.Request[wire.L
 			return answer, nil
 		})
 }
-
-var pluginKinds = []core.PluginKind{core.PluginPolicy, core.PluginAdmission, core.PluginCheck}
 
 // Show returns all that is known of a plugin.
 func (s pluginService) Show(ctx context.Context, request *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
@@ -83,7 +81,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 		}
 		return nil, core.Errorf(core.NotFound, "plugin %.80q is not installed: see rowel plugin list", ref)
 	}
-	for _, kind := range pluginKinds {
+	for _, kind := range core.PluginKinds() {
 		for _, slot := range view.PluginSlots(kind) {
 			if slotKnows(slot, q.GetName()) {
 				answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))

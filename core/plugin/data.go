@@ -39,6 +39,8 @@ func dataOf(request any) *abi.Data {
 		return r.Data
 	case *abi.AdmissionRequest:
 		return r.Data
+	case *abi.AutomationRequest:
+		return r.Data
 	}
 	return nil
 }

@@ -30,6 +30,8 @@ func validateGrant(m abi.Manifest, grant string) error {
 	name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
 	command, isCommand := strings.CutPrefix(grant, abi.GrantCommandPrefix)
 	switch {
+	case m.Kind == abi.KindAutomation:
+		return validateAutomationGrant(grant)
 	case !isRead && !isCommand:
 		return errors.New("which is neither read:PATH nor command:NAME")
 	case m.Kind != abi.KindCheck:

@@ -51,7 +51,7 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 	case m.ABI != abi.Major:
 		return m, fmt.Errorf("the manifest declares ABI %d, this controller supports ABI %d", m.ABI, abi.Major)
 	case workExport[m.Kind] == "":
-		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check or admission", shorten(m.Kind))
+		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check, admission or automation", shorten(m.Kind))
 	case !pluginName().MatchString(m.Name):
 		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'", shorten(m.Name))
 	case len(m.Version) > 64 || !semver().MatchString(m.Version):
@@ -67,9 +67,10 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 // checkInputs refuses an input that the host cannot give to a plugin of this kind.
 func checkInputs(m abi.Manifest) error {
 	known := map[string][]string{
-		abi.KindPolicy:    abi.PolicyInputs(),
-		abi.KindAdmission: abi.AdmissionInputs(),
-		abi.KindCheck:     {abi.InputCommands},
+		abi.KindPolicy:     abi.PolicyInputs(),
+		abi.KindAdmission:  abi.AdmissionInputs(),
+		abi.KindCheck:      {abi.InputCommands},
+		abi.KindAutomation: abi.AutomationInputs(),
 	}[m.Kind]
 	for _, input := range m.Inputs {
 		if isData, err := checkDataInput(m.Kind, input); err != nil {
@@ -93,6 +94,8 @@ var failureModes = map[string][2]string{
 func checkOnFailure(m abi.Manifest) error {
 	modes, has := failureModes[m.Kind]
 	switch {
+	case m.Kind == abi.KindAutomation && m.OnFailure != "":
+		return fmt.Errorf("invalid on_failure %q in the manifest: a failed call of an automation has no effect", shorten(m.OnFailure))
 	case !has && m.OnFailure != "":
 		return fmt.Errorf("invalid on_failure %q in the manifest: a failed %s is always replaced by the fallback", shorten(m.OnFailure), m.Kind)
 	case has && m.OnFailure != modes[0] && m.OnFailure != modes[1]:

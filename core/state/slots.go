@@ -126,7 +126,9 @@ func slotOf(txn *memdb.Txn, plugin, partition string) *core.PluginSlot {
 	}
 	candidates := []*core.PluginSlot{slot(core.PluginPolicy, partition)}
 	if partition == "" {
-		candidates = append(candidates, slot(core.PluginAdmission, plugin), slot(core.PluginCheck, plugin))
+		for _, kind := range core.PluginKinds()[1:] {
+			candidates = append(candidates, slot(kind, plugin))
+		}
 	}
 	for _, slot := range candidates {
 		if slot != nil && slot.Active != nil && slot.Active.Name == plugin {

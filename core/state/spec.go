@@ -73,7 +73,7 @@ func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index 
 
 // kindOrder puts the policy in front of the rules.
 func kindOrder(kind core.PluginKind) int {
-	return slices.Index([]core.PluginKind{core.PluginPolicy, core.PluginAdmission, core.PluginCheck}, kind)
+	return slices.Index(core.PluginKinds(), kind)
 }
 
 func useOf(a *core.Activation) core.PluginUse {

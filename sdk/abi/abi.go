@@ -30,6 +30,7 @@ const (
 	ExportPolicyCycle = "rowel_policy_cycle" // (size i32) -> i64, in: a Picture; Result: a Plan
 	ExportCheck       = "rowel_check"        // (size i32) -> i64, JSON in: a CheckRequest; Result: a CheckAnswer
 	ExportAdmit       = "rowel_admit"        // (size i32) -> i64, JSON in: an AdmissionRequest; Result: an AdmissionAnswer
+	ExportReact       = "rowel_react"        // (size i32) -> i64, JSON in: an AutomationRequest; Result: an AutomationAnswer
 )
 
 // The host functions that a guest can import.

@@ -5,6 +5,8 @@ const (
 	KindPolicy    = "policy"    // exports ExportPolicyCycle
 	KindCheck     = "check"     // exports ExportCheck
 	KindAdmission = "admission" // exports ExportAdmit
+
+	KindAutomation = "automation" // exports ExportReact; since ABI 1.4
 )
 
 // The fallbacks for a health check or an admission rule that fails. The manifest must choose one.
@@ -28,7 +30,7 @@ type Manifest struct {
 	Version      string   `json:"version"` // semantic version
 	Description  string   `json:"description,omitempty"`
 	ConfigSchema string   `json:"config_schema,omitempty"` // a JSON Schema, as text; empty: takes no configuration
-	Grants       []string `json:"grants,omitempty"`        // required permissions, such as "read:/proc"; for health checks only
+	Grants       []string `json:"grants,omitempty"`        // required permissions, such as "read:/proc"; for health checks and automations
 	OnFailure    string   `json:"on_failure,omitempty"`    // health check: keep or drain; admission rule: allow or deny
 	Inputs       []string `json:"inputs,omitempty"`        // the optional inputs that it reads, such as InputLabels
 }

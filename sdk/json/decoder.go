@@ -18,6 +18,13 @@ func (d *Decoder) End() error {
 // Value reads a value of any type.
 func (d *Decoder) Value() Value { return d.p.value() }
 
+// Raw calls read, and returns the text that it has consumed.
+func (d *Decoder) Raw(read func()) string {
+	from := d.p.at
+	read()
+	return d.p.src[min(from, len(d.p.src)):min(d.p.at, len(d.p.src))]
+}
+
 // Object calls field for each field of an object, and reports whether the value is one. A field's value that the call
 // does not read is skipped.
 func (d *Decoder) Object(field func(key string)) bool {

@@ -1,0 +1,84 @@
+package abi
+
+// The kinds of Action. Each requires the grant GrantActionPrefix + kind, except ActionRun.
+const (
+	ActionCancel   = "cancel"   // Job
+	ActionRequeue  = "requeue"  // Job, Ahead, KeepSeconds
+	ActionHold     = "hold"     // Job
+	ActionRelease  = "release"  // Job
+	ActionNotify   = "notify"   // Job: Reason goes to its owner
+	ActionAnnotate = "annotate" // Job, Key, Value
+	ActionDrain    = "drain"    // Nodes
+	ActionResume   = "resume"   // Nodes that this automation has drained
+	ActionPower    = "power"    // Nodes, Power, and optionally a command for those whose state changes
+	ActionReboot   = "reboot"   // Nodes, once they are idle; they accept no jobs until then
+	ActionAllow    = "allow"    // Account, Resource, and Seconds or Remove
+	ActionRun      = "run"      // Command, Stdin, Nodes, OnNode, Retry
+)
+
+// GrantedActions returns the kinds of action that need a grant of their own.
+func GrantedActions() []string {
+	return []string{
+		ActionCancel, ActionRequeue, ActionHold, ActionRelease, ActionNotify, ActionAnnotate, ActionDrain, ActionResume,
+		ActionPower, ActionReboot, ActionAllow,
+	}
+}
+
+// The prefixes of an automation's grants, besides GrantCommandPrefix for a command of the controllers.
+const (
+	GrantActionPrefix      = "action:"
+	GrantNodeCommandPrefix = "node-command:" // a command of the agents
+)
+
+// The limits of one answer.
+const (
+	MaxActions     = 1024
+	MaxAnswerBytes = 1 << 20
+	MaxTagBytes    = 128
+)
+
+// AutomationAnswer is the result of one call. Its actions and the call's state changes take effect together.
+type AutomationAnswer struct {
+	Actions []Action `json:"actions,omitempty"`
+
+	// WakeAt asks for a call with Timer, in Unix milliseconds. The earliest time since the last such call counts.
+	WakeAt int64 `json:"wake_at,omitempty"`
+}
+
+// Action is one proposal of an automation. One that no longer applies is refused, and the others still take effect.
+type Action struct {
+	Kind   string `json:"kind"`
+	Reason string `json:"reason,omitempty"` // one sentence, for the audit log and for users; required except to run and allow
+	Tag    string `json:"tag,omitempty"`    // returned in EventResult and EventRefused
+
+	Job     uint64 `json:"job,omitempty"`
+	Attempt uint32 `json:"attempt,omitempty"` // refuse if the job has started again since; 0: any
+	Key     string `json:"key,omitempty"`     // sets the hint PLUGIN.KEY
+	Value   string `json:"value,omitempty"`   // empty: removes it
+
+	Ahead       bool   `json:"ahead,omitempty"`        // the job is first in its tier until it starts again
+	KeepSeconds uint32 `json:"keep_seconds,omitempty"` // for so long, no other job starts on its healthy nodes
+
+	Nodes []string `json:"nodes,omitempty"`
+	Power string   `json:"power,omitempty"` // PoweringDown, PoweredDown or PoweringUp
+
+	Command string `json:"command,omitempty"` // a name; the host list of Nodes is its last argument
+	Stdin   string `json:"stdin,omitempty"`
+	OnNode  bool   `json:"on_node,omitempty"` // the agent of each of Nodes runs it, without the argument
+	Retry   bool   `json:"retry,omitempty"`   // repeat it until it exits with 0
+
+	Account  string `json:"account,omitempty"`
+	Resource string `json:"resource,omitempty"`
+	Seconds  int64  `json:"seconds,omitempty"` // added to Allowance.Left, which starts at 0
+	Remove   bool   `json:"remove,omitempty"`
+}
+
+// Wake asks for a timer call no later than at.
+func (a *AutomationAnswer) Wake(at int64) {
+	if a.WakeAt == 0 || at < a.WakeAt {
+		a.WakeAt = at
+	}
+}
+
+// Do adds an action.
+func (a *AutomationAnswer) Do(action Action) { a.Actions = append(a.Actions, action) }

@@ -1,0 +1,167 @@
+package abi
+
+// The inputs of an automation. The first four select events; the others add to a request.
+const (
+	InputJobStarts  = "job-starts" // EventSubmitted and EventStarted
+	InputJobEnds    = "job-ends"   // EventEnded and EventRequeued
+	InputNodeEvents = "node-events"
+	InputHealth     = "health" // EventUnhealthy and EventHealthy
+
+	InputNodes      = "nodes"      // AutomationRequest.Nodes
+	InputMeasured   = "measured"   // AutomationRequest.Running
+	InputAllowances = "allowances" // AutomationRequest.Allowances
+)
+
+// AutomationInputs returns the inputs that an automation can declare, besides state and feeds.
+func AutomationInputs() []string {
+	return []string{InputJobStarts, InputJobEnds, InputNodeEvents, InputHealth, InputNodes, InputMeasured, InputAllowances}
+}
+
+// The kinds of Event.
+const (
+	EventSubmitted = "submitted" // once for a whole array
+	EventStarted   = "started"
+	EventRequeued  = "requeued" // Job is the attempt that ended
+	EventEnded     = "ended"
+
+	EventNodeUp   = "node_up" // its agent registered for the first time or after a restart, or answers again
+	EventNodeDown = "node_down"
+	EventDrained  = "drained" // by an operator, an agent or an automation
+	EventResumed  = "resumed"
+	EventPower    = "power"  // NodeInfo.Power changed
+	EventWanted   = "wanted" // a job waits for this node, which is powered down
+
+	EventUnhealthy = "unhealthy"
+	EventHealthy   = "healthy"
+
+	// An automation always gets these two, about its own actions.
+	EventResult  = "result" // of a command with a tag
+	EventRefused = "refused"
+)
+
+// The values of NodeInfo.Power. A node that is on has none.
+const (
+	PoweringDown = "powering_down"
+	PoweredDown  = "powered_down"
+	PoweringUp   = "powering_up"
+	Rebooting    = "rebooting"
+)
+
+// MaxEvents is the most events in one request.
+const MaxEvents = 256
+
+// AutomationRequest is the input of one call of an automation. Times are in Unix milliseconds.
+type AutomationRequest struct {
+	Now    int64   `json:"now"`
+	Timer  bool    `json:"timer,omitempty"`  // WakeAt has come, or the automation has just been loaded
+	Behind bool    `json:"behind,omitempty"` // events were lost: reconcile with Nodes and Running. Implies Timer
+	More   bool    `json:"more,omitempty"`   // further events wait; the other inputs already reflect them
+	Events []Event `json:"events,omitempty"` // oldest first
+
+	Nodes      []NodeInfo  `json:"nodes,omitempty"`      // with Timer; requires InputNodes
+	Running    []JobInfo   `json:"running,omitempty"`    // with Timer; requires InputMeasured
+	Allowances []Allowance `json:"allowances,omitempty"` // requires InputAllowances
+
+	Data *Data `json:"-"` // state and feeds
+}
+
+// Event is one thing that happened. Its job and node are as they are now.
+type Event struct {
+	Kind   string    `json:"kind"`
+	At     int64     `json:"at"`
+	Job    *JobInfo  `json:"job,omitempty"`
+	Node   *NodeInfo `json:"node,omitempty"`
+	Check  string    `json:"check,omitempty"`  // of a health event
+	Reason string    `json:"reason,omitempty"` // why a node is out of service, an action was refused or a command failed
+
+	// Of EventResult and EventRefused.
+	Tag      string   `json:"tag,omitempty"`
+	Nodes    []string `json:"nodes,omitempty"`
+	ExitCode int32    `json:"exit_code,omitempty"` // -1: the command did not exit by itself
+	Output   string   `json:"output,omitempty"`    // the first 4 KiB of its standard output
+}
+
+// JobInfo describes one attempt of a job. Its sizes are totals: as allocated, or as requested if it has not started.
+type JobInfo struct {
+	ID         uint64 `json:"id"`
+	Attempt    uint32 `json:"attempt"`
+	ArrayID    uint64 `json:"array_id,omitempty"`
+	ArrayIndex uint32 `json:"array_index,omitempty"`
+	Elements   uint32 `json:"elements,omitempty"` // unstarted array elements that the record stands for
+
+	Name      string   `json:"name"`
+	User      string   `json:"user"`
+	UID       uint32   `json:"uid"`
+	Account   string   `json:"account,omitempty"`
+	Parents   []string `json:"parent_accounts,omitempty"` // nearest first
+	QOS       string   `json:"qos,omitempty"`
+	Partition string   `json:"partition"`
+	Comment   string   `json:"comment,omitempty"`
+	WorkDir   string   `json:"work_dir,omitempty"`
+	Hints     []string `json:"hints,omitempty"` // KEY=VALUE, including annotations
+
+	State    string `json:"state"` // such as "RUNNING" or "NODE_FAIL"
+	Message  string `json:"message,omitempty"`
+	ExitCode int32  `json:"exit_code"`
+	Signal   int32  `json:"signal,omitempty"`
+
+	Nodes     []string `json:"nodes,omitempty"`
+	CPUs      uint64   `json:"cpus"`
+	MemoryMiB uint64   `json:"memory_mib"`
+	GPUs      uint64   `json:"gpus"`
+	Billing   uint64   `json:"billing"`
+
+	TimeSeconds uint64 `json:"time_seconds,omitempty"` // its limit; 0: none
+	Submitted   int64  `json:"submitted"`
+	Start       int64  `json:"start,omitempty"`
+	End         int64  `json:"end,omitempty"`
+	RunSeconds  uint64 `json:"run_seconds"` // without suspensions
+
+	// The usage of a finished job, or the last measurement of one in AutomationRequest.Running.
+	Measured        int64              `json:"measured,omitempty"` // when; 0: there is no measurement
+	CPUMilliseconds uint64             `json:"cpu_milliseconds,omitempty"`
+	MemoryBytes     uint64             `json:"memory_bytes,omitempty"` // the peak
+	Values          map[string]float64 `json:"values,omitempty"`       // published by health checks
+
+	// JSON is the text from which the SDK decoded the other fields.
+	JSON string `json:"-"`
+}
+
+// NodeInfo describes a node.
+type NodeInfo struct {
+	Name       string   `json:"name"`
+	Partitions []string `json:"partitions,omitempty"`
+	CPUs       uint32   `json:"cpus"`
+	GPUs       uint32   `json:"gpus,omitempty"`
+	Jobs       []uint64 `json:"jobs,omitempty"`       // that hold resources on it
+	IdleSince  int64    `json:"idle_since,omitempty"` // without jobs; no earlier than the last change of leader
+
+	Down      bool     `json:"down,omitempty"`
+	DrainedBy string   `json:"drained_by,omitempty"` // a user, "agent" or "plugin:NAME"; empty: not drained
+	Unhealthy []string `json:"unhealthy,omitempty"`  // the health checks that keep it out of service
+	Reason    string   `json:"reason,omitempty"`     // why it accepts no jobs
+	Passing   int64    `json:"passing,omitempty"`    // since when all its checks have reported it healthy; 0: they have not
+
+	Power      string `json:"power,omitempty"`
+	PowerSince int64  `json:"power_since,omitempty"`
+	Wanted     bool   `json:"wanted,omitempty"`         // a job waits until it is powered up
+	RebootDue  bool   `json:"reboot_pending,omitempty"` // it reboots once it is idle
+
+	Values map[string]float64 `json:"values,omitempty"` // published by health checks
+}
+
+// The resources of an Allowance.
+const (
+	ResourceCPU     = "cpu"
+	ResourceGPU     = "gpu"
+	ResourceBilling = "billing"
+)
+
+// Allowance is what the jobs of an account and its sub-accounts may still reserve of one resource, in resource-seconds.
+// A start takes the job's size times its time limit, and waits while that exceeds Left.
+type Allowance struct {
+	Account  string `json:"account"`
+	Resource string `json:"resource"`
+	Left     int64  `json:"left"`
+	Reserved int64  `json:"reserved"` // size times time limit of the jobs that run now
+}
