@@ -22,7 +22,7 @@ func (r *Rules) Infeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why st
 		if asked > job.Nodes {
 			job.MaxNodes = max(job.Nodes, r.Class(KeyOf(&job)).mostNodes(asked))
 		}
-		if r.holds(&job, nodes) {
+		if r.holdsOnOneOption(&job, nodes) {
 			return ""
 		}
 		members := slices.DeleteFunc(slices.Collect(nodes), func(n *core.Node) bool {
@@ -47,6 +47,18 @@ func (c *Class) mostNodes(nodes uint32) uint32 {
 		}
 	}
 	return uint32(most)
+}
+
+// holdsOnOneOption is holds for nodes that all meet the same alternative of the job's constraint.
+func (r *Rules) holdsOnOneOption(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
+	where := job.On().Where()
+	if where == nil || len(where.Options()) < 2 {
+		return r.holds(job, nodes)
+	}
+	return slices.ContainsFunc(where.Options(), func(option core.FeatureTest) bool {
+		matching := slices.DeleteFunc(slices.Collect(nodes), func(n *core.Node) bool { return !option.Match(r.Features(n)) })
+		return r.holds(job, slices.Values(matching))
+	})
 }
 
 // holds reports whether enough candidate nodes are large enough for the job at some node count that it accepts.
@@ -117,6 +129,8 @@ func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) string {
 	switch {
 	case len(allowed) == 0 && job.On().Constraint != "":
 		return fmt.Sprintf("Invalid feature specification: no eligible node of %s has %s", in, job.On().Constraint)
+	case r.holds(job, slices.Values(members)):
+		return fmt.Sprintf(unavailable+"no alternative of %s has enough nodes in %s", job.On().Constraint, in)
 	case len(allowed) < int(job.Nodes):
 		return fmt.Sprintf(unavailable+"the job needs %d nodes, and %s has %d that it may use", job.Nodes, in, len(allowed))
 	}

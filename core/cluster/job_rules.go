@@ -21,11 +21,11 @@ func (r *Rules) ApplyDefaults(s *core.Submission) {
 		job.NoRequeue = requeue != nil && !*requeue
 	}
 	hasCPUs := job.CPUsPerTask > 1 || job.On().CPUsPerGPU > 0 || slices.Contains(s.Options, "cpus-per-task")
-	if p.jobs.CPUsPerGPU > 0 && !hasCPUs && hasGPUs(job) {
-		editTerms(job).CPUsPerGPU = p.jobs.CPUsPerGPU
-	}
 	if job.On().Partitions == "" {
 		p.complete(job)
+	}
+	if p.jobs.CPUsPerGPU > 0 && !hasCPUs && hasGPUs(job) { // last: as in Slurm, max_memory does not multiply it
+		editTerms(job).CPUsPerGPU = p.jobs.CPUsPerGPU
 	}
 }
 

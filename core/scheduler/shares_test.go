@@ -328,3 +328,24 @@ func TestExclusiveJobPreemptsBesideAnIdleNodeThatIsTooSmall(t *testing.T) {
 	c.runCycles(c.sharing(backfill.Options{}))
 	c.wants(low, core.JobCompleting)
 }
+
+func TestUnequalSharesOnOneAlternativeOfAConstraint(t *testing.T) {
+	c := newCluster(t, size(8, 1000), size(4, 1000), size(8, 1000))
+	c.feature("n[0-1]", "new")
+	c.feature("n2", "old")
+	id := c.submit(1, tasks(10, 0), func(s *core.JobSpec) { s.Terms = &core.Terms{Constraint: "[old|new]"} })
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.onNodes(id, "n0", "n1")
+}
+
+func TestUnequalSharesAtALimitOnNodes(t *testing.T) {
+	c := newCluster(t, size(4, 1000), size(4, 1000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.QOS = []core.QOS{{Name: "normal", Limits: core.Limits{Group: core.Bounds{Nodes: new(uint32(2))}}}}
+	})
+	normal := func(s *core.JobSpec) { s.QOS = "normal" }
+	c.occupy("n0", 2, normal)
+	id := c.submit(2, tasks(3, 0), normal)
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.wants(id, core.JobRunning)
+}

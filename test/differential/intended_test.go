@@ -104,16 +104,16 @@ var intended = []exception{
 		"An exclusive job's memory per CPU counts for all CPUs, up to the node's memory. Slurm does not use a node that " +
 			"has less.",
 		func(s *scenario, d *difference) bool {
-			whole := d.asks("--exclusive") || d.asks("--partition=high") && s.sets("EXCLUSIVE")
-			return whole && d.asks("--mem-per-cpu=3000") && d.job == d.played.Job && d.slurm.Jobs[d.job].State != "RUNNING"
+			return d.exclusive(s) && d.asks("--mem-per-cpu=3000") && d.job == d.played.Job && d.slurm.Jobs[d.job].State != "RUNNING"
 		},
 	},
 	{
 		"CPUs for memory",
-		"A `--mem` above the maximum per CPU always adds CPUs. Slurm leaves them out for some jobs with GPUs or `-c`.",
+		"Memory above the maximum per CPU always adds CPUs. Slurm leaves some out for jobs with GPUs, `-c` or several nodes.",
 		func(s *scenario, d *difference) bool {
-			return s.sets("MaxMemPerCPU") && d.field == "cpu" && d.asks("--mem=") &&
-				(d.asks("gpu") || d.asks("--cpus-per-task")) && d.slurm.Jobs[d.job].amount("cpu") < d.rowel.Jobs[d.job].amount("cpu")
+			return s.sets("MaxMemPerCPU") && d.field == "cpu" && d.asks("--mem") &&
+				(d.asks("gpu") || d.asks("--cpus-per-task") || d.asks("--nodes=2")) &&
+				d.slurm.Jobs[d.job].amount("cpu") < d.rowel.Jobs[d.job].amount("cpu")
 		},
 	},
 	{
@@ -132,6 +132,62 @@ var intended = []exception{
 			return s.sets("MaxMemPerCPU") && d.job == d.played.Job && d.asks("--mem=0")
 		},
 	},
+	{
+		"mixed sharing",
+		"Jobs that share CPUs and jobs that do not can run on different CPUs of one node. Slurm keeps most of them on " +
+			"separate nodes, by waiting or preempting.",
+		func(s *scenario, d *difference) bool {
+			preempted := func(j job) bool { return j.State == "PREEMPTED" || j.Requeued }
+			slurm := d.slurm.Jobs[d.job]
+			return s.shares() && d.field == "state" && d.rowel.Jobs[d.job].State == "RUNNING" &&
+				(slurm.Reason == "Resources" || preempted(slurm))
+		},
+	},
+	{
+		"exclusive sharing",
+		"An exclusive job starts only on idle nodes, also with `OverSubscribe=FORCE`.",
+		func(s *scenario, d *difference) bool {
+			return s.sets("FORCE") && d.asks("--exclusive") && d.job == d.played.Job && d.field == "state" &&
+				d.rowel.Jobs[d.job].Reason == "Resources"
+		},
+	},
+	{
+		"other partition",
+		"A new job does not delay the first waiting job of another partition, even by seconds. Slurm may start it.",
+		func(_ *scenario, d *difference) bool {
+			j := d.rowel.Jobs[d.job]
+			return d.slurm.Jobs[d.job].State == "RUNNING" && j.State == "PENDING" && d.job == d.played.Job &&
+				slices.ContainsFunc(slices.Collect(maps.Values(d.slurm.Jobs)), func(other job) bool {
+					return other.Reason == "Resources" && other.Partition != j.Partition
+				})
+		},
+	},
+	{
+		"CPUs of exclusive GPUs",
+		"CPUs per GPU count for the GPUs that an exclusive job requests. Slurm counts all GPUs of the node.",
+		func(s *scenario, d *difference) bool {
+			return d.exclusive(s) && d.asks("gpu") && (s.sets("DefCpuPerGPU") || d.asks("--cpus-per-gpu")) &&
+				d.job == d.played.Job && d.rowel.Jobs[d.job].State == "RUNNING" && d.slurm.Jobs[d.job].State != "RUNNING"
+		},
+	},
+	{
+		"node within limits",
+		"An exclusive job starts on any node whose size is within its limits. Slurm may choose a larger one, and " +
+			"wait.",
+		func(s *scenario, d *difference) bool {
+			reason := d.slurm.Jobs[d.job].Reason
+			return d.exclusive(s) && d.probed() && d.rowel.Jobs[d.job].State == "RUNNING" &&
+				(strings.HasPrefix(reason, "QOS") || strings.HasPrefix(reason, "Assoc"))
+		},
+	},
+	{
+		"longer than its reservation",
+		"A job whose time limit is longer than its reservation is refused. Slurm starts it, and ends it with the " +
+			"reservation.",
+		func(_ *scenario, d *difference) bool {
+			return d.field == "refusal" && strings.Contains(d.rowel.Refusal, "longer than reservation")
+		},
+	},
 }
 
 func (s *scenario) sets(word string) bool {
@@ -139,6 +195,12 @@ func (s *scenario) sets(word string) bool {
 }
 
 func (s *scenario) threaded() bool { return strings.Contains(s.Nodes[0], "ThreadsPerCore=2") }
+
+func (s *scenario) shares() bool { return s.sets("OverSubscribe=FORCE") || s.sets("OverSubscribe=YES") }
+
+func (d *difference) exclusive(s *scenario) bool {
+	return d.asks("--exclusive") || d.asks("--partition=high") && s.sets("EXCLUSIVE")
+}
 
 func (d *difference) probed() bool { return d.played.Verb == "probe" && d.job == d.played.Job }
 

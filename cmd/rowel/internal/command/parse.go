@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -131,7 +132,9 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	case flag == nil:
 		return nil, unknownOption(l, flags, word)
 	}
-	name = flag.Names()[0]
+	if name = flag.Names()[0]; name == "exclusive" { // the later one wins, but job options are applied in a fixed order
+		l.flags = slices.DeleteFunc(l.flags, func(given string) bool { return given == "--oversubscribe=true" })
+	}
 	if refused, ok := flag.(*refusedFlag); ok {
 		return nil, UsageErrorf("%s%w", l.errorPrefix(), refused.option.Refusal())
 	}

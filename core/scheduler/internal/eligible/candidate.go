@@ -23,6 +23,8 @@ type Request struct {
 
 	spareCPUs uint32         // the part of Need that only keeps other users away
 	reached   *cluster.Limit // the limit that makes Count 0
+
+	atNodeLimit bool // any choice from its set is within the limits on nodes, of which Takes has only the new ones
 }
 
 // Allocation returns the resources that the job is allocated on each node.

@@ -10,14 +10,17 @@ import (
 // onSharedNodes serves a request that has reached a limit on nodes. It is offered the nodes that already count, and as
 // many others as the limit leaves: those with room first. The result is the same request if these are too few.
 func (a *Assessor) onSharedNodes(r Request) Request {
-	if a.volatile = true; r.Uneven {
-		return r
+	a.volatile = true
+	least := r.Allocation()
+	if r.Split != nil {
+		least = r.Split.Least
 	}
 	rows := slices.DeleteFunc(slices.Collect(a.Match.Sets.Nodes(r.Set).All()), func(row int) bool {
-		return !r.Allocation().FitsIn(a.Nodes.List[row].Capacity)
+		return !least.FitsIn(a.Nodes.List[row].Capacity)
 	})
 	slices.SortStableFunc(rows, func(x, y int) int {
-		return cmp.Compare(a.Nodes.AvailableAt(x, r.Need, r.Whole), a.Nodes.AvailableAt(y, r.Need, r.Whole))
+		return cmp.Or(cmp.Compare(a.Nodes.AvailableAt(x, r.Need, r.Whole), a.Nodes.AvailableAt(y, r.Need, r.Whole)),
+			cmp.Compare(a.Nodes.Free[y].CPUs, a.Nodes.Free[x].CPUs))
 	})
 	var takes []cluster.Take
 	for _, take := range r.Takes {
@@ -41,7 +44,7 @@ func (a *Assessor) onSharedNodes(r Request) Request {
 	if len(rows) < int(r.Nodes) {
 		return r
 	}
-	r.Set, r.Size, r.Split, r.Takes = a.Match.Sets.AddRows(rows), uint32(len(rows)), nil, takes
+	r.Set, r.Size, r.Takes, r.atNodeLimit = a.Match.Sets.AddRows(rows), uint32(len(rows)), takes, true
 	r.Count, r.reached = a.Limits.room(takes)
 	return r
 }

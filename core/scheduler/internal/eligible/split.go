@@ -77,8 +77,16 @@ func (a *Assessor) limitSplit(r *Request) {
 
 // TakesFor returns the amounts by which a start with these resources on its nodes uses each limit, or the per-job limit
 // that it exceeds.
-func (l *Limits) TakesFor(spec *core.JobSpec, needs []core.Resources) ([]cluster.Take, cluster.Verdict) {
-	class, demand := l.class(spec), cluster.Total(spec, needs)
+func (l *Limits) TakesFor(r *Request, needs []core.Resources) ([]cluster.Take, cluster.Verdict) {
+	class, demand := l.class(r.Spec), cluster.Total(r.Spec, needs)
 	takes := class.Takes(nil, &demand)
+	if r.atNodeLimit {
+		takes = slices.DeleteFunc(takes, func(t cluster.Take) bool { return t.Measure == cluster.Nodes })
+		for _, take := range r.Takes {
+			if take.Measure == cluster.Nodes {
+				takes = append(takes, take)
+			}
+		}
+	}
 	return takes, class.Exceeds(&demand)
 }

@@ -59,8 +59,7 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 	case even.Possible(): // the nodes are chosen, so only their shares are open
 		s.Split.MinNodes, s.Split.MaxNodes = s.Nodes, s.Nodes
 	default:
-		s.Split.MaxNodes = spec.Nodes
-		if s.Set, s.Size = m.choose(query{least, s.Split.Least, spec.Nodes, NeedsIdleNodes(spec)}, c); s.Size < spec.Nodes {
+		if !m.chooseUneven(&s, least, c) {
 			return even
 		}
 	}
@@ -73,6 +72,27 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 	}
 	s.Need, s.Uneven = spec.Charged(spec.PerNode(s.Nodes), threads), true
 	return s
+}
+
+// chooseUneven finds a set for a split under a constraint that couples nodes. It doubles the node count until the
+// chosen nodes hold the request.
+func (m *Matcher) chooseUneven(s *Shape, least request, c *constraint) (found bool) {
+	most := s.Split.MaxNodes
+	for tried, nodes := uint32(0), s.Split.Spec.Nodes; nodes > tried; {
+		s.Set, s.Size = m.choose(query{least, s.Split.Least, nodes, NeedsIdleNodes(s.Split.Spec)}, c)
+		if s.Size < nodes {
+			if nodes, most = s.Size, s.Size; nodes < s.Split.MinNodes {
+				return false
+			}
+			continue
+		}
+		s.Split.MaxNodes = nodes
+		if s.Split.FewestNodes(m.rooms(*s, func(row int) core.Resources { return m.nodes.List[row].Capacity })) > 0 {
+			return true
+		}
+		tried, nodes = nodes, min(2*nodes, most)
+	}
+	return false
 }
 
 // SplitOn returns a shape with a split on exactly the named nodes, if they are in its set.

@@ -114,7 +114,7 @@ func (v *Validator) start(proposal abi.Proposal) error {
 	takes := c.Takes
 	if a.needs != nil {
 		var exceeded cluster.Verdict
-		if takes, exceeded = v.window.Queue.Limits.TakesFor(c.Spec, a.needs); exceeded != (cluster.Verdict{}) {
+		if takes, exceeded = v.window.Queue.Limits.TakesFor(&c.Request, a.needs); exceeded != (cluster.Verdict{}) {
 			v.jobs.limited[row] = exceeded
 			return nil
 		}
