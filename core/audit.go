@@ -21,6 +21,8 @@ type AuditEvent struct {
 	Refused string // why the request failed; empty if it succeeded
 	Denied  bool   // refused with permission denied
 	Times   uint32 // the number of identical denials merged into this event
+
+	Automatic bool // an automation's action. These are numbered and limited separately, like denials
 }
 
 // Audited is a command with its audit event. Both are applied atomically, and the event records the command's

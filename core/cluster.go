@@ -175,6 +175,8 @@ type NodeSpec struct {
 	Nodes    string   `json:"nodes" hcl:"nodes,label"` // host list
 	Features []string `json:"features,omitempty"`      // in addition to those from the agent's labels
 	Weight   uint32   `json:"weight,omitempty"`        // lower is used first; 0: 1
+
+	Cloud CloudNode `json:"cloud,omitzero"` // feature level 5
 }
 
 // Reservation sets nodes aside during a period, for some users and accounts or for maintenance.

@@ -211,6 +211,7 @@ func (c *specChecker) limits(at string, l *Limits) {
 func (c *specChecker) checkNodes(n *NodeSpec) {
 	at := "node." + n.Nodes
 	c.hosts(at, n.Nodes)
+	c.checkCloudNode(at+".cloud", n.Cloud)
 	for _, feature := range n.Features {
 		if !isFeature(feature) {
 			c.addf(at+".features", "invalid feature %.80q: use a word, or NAME=VALUE", feature)

@@ -214,6 +214,7 @@ type Pause struct {
 	PreemptedBy JobID         // the job that is preempting it, or that ended it; 0: none
 
 	Released time.Time // when its last hold or dependency ended; set from feature level 5
+	Recovery Recovery  // likewise
 }
 
 // Suspended reports whether the job has ever been suspended.

@@ -47,6 +47,7 @@ type Node struct {
 	// jobs, even if an operator resumes it.
 	Objections []Objection
 	Claim      Claim
+	Power      Power
 
 	RegisteredAt time.Time
 	ChangedAt    time.Time // when Down, Drain or the presence of Objections last changed
@@ -71,10 +72,12 @@ func (n *Node) Free() Resources { return n.Capacity.Minus(n.Allocated) }
 func (n *Node) BusyCPUs() uint32 { return min(n.Allocated.CPUs, n.Capacity.CPUs) }
 
 // Schedulable reports whether the node accepts new jobs.
-func (n *Node) Schedulable() bool { return !n.Down && !n.drained() }
+func (n *Node) Schedulable() bool { return !n.Down && !n.drained() && n.Power.State == "" }
 
 // drained reports whether an operator, an agent or a check keeps new jobs away.
-func (n *Node) drained() bool { return n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" }
+func (n *Node) drained() bool {
+	return n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP
+}
 
 // Why returns the reason why the node accepts no new jobs: why it is down, or else the operator's reason, or
 // else a health check's. It is empty if the node accepts jobs or no reason was given.
@@ -89,7 +92,7 @@ func (n *Node) Why() string {
 	case n.Claim.Check != "":
 		return "check " + n.Claim.Check + " has exclusive use of the node"
 	}
-	return ""
+	return n.Power.why()
 }
 
 // State returns the node's state as sinfo shows it.

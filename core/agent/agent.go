@@ -57,6 +57,7 @@ type Agent struct {
 	records  *stepOutbox
 	relay    *relay
 	vitals   vitals
+	commands commandRuns
 
 	// unreadable holds the attempts whose record could not be read. Filled by Run before
 	// anything else runs; constant afterwards.

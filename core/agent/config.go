@@ -49,7 +49,7 @@ type Config struct {
 	DirectLinks DirectLinks
 	Hardware    Hardware
 
-	Commands []checkup.Command // that health checks can be granted
+	Commands []checkup.Command // that health checks and automations can be granted
 
 	Limits  plugin.Limits // of the checks that are asked here
 	Trusted plugin.Trust  // whose plugins are run

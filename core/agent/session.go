@@ -20,14 +20,15 @@ const defaultHeartbeat = 5 * time.Second
 // conversation is one stream, from hello to its loss. One goroutine sends and one
 // receives; readers of output hand what they read to the sender.
 type conversation struct {
-	agent   *Agent
-	stream  Stream
-	end     context.CancelCauseFunc // ends the stream's context
-	chunks  chan *wire.OutputChunk
-	answers chan *wire.StepAnswer
-	queries sync.WaitGroup // the goroutines that answer step queries
-	readers *readers
-	welcome chan time.Duration // the heartbeat interval, once
+	agent    *Agent
+	stream   Stream
+	end      context.CancelCauseFunc // ends the stream's context
+	chunks   chan *wire.OutputChunk
+	answers  chan *wire.StepAnswer
+	outcomes chan *wire.CommandOutcome
+	queries  sync.WaitGroup // the goroutines that answer step queries
+	readers  *readers
+	welcome  chan time.Duration // the heartbeat interval, once
 }
 
 // converse dials a controller and talks to it until the stream is lost, and returns why
@@ -46,9 +47,10 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 	}
 	c := &conversation{
 		agent: a, stream: stream, end: end,
-		chunks:  make(chan *wire.OutputChunk, 4),
-		answers: make(chan *wire.StepAnswer),
-		welcome: make(chan time.Duration, 1),
+		chunks:   make(chan *wire.OutputChunk, 4),
+		answers:  make(chan *wire.StepAnswer),
+		outcomes: make(chan *wire.CommandOutcome),
+		welcome:  make(chan time.Duration, 1),
 	}
 	c.readers = newReaders(a, c.chunks)
 
@@ -128,7 +130,7 @@ func (a *Agent) hello() *wire.AgentHello {
 
 		TimeLimits: a.timeLimitSupport(),
 
-		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "",
+		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
 	}
 }
 
@@ -169,6 +171,8 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 				err = c.sendEnds(c.agent.records.takeDue(), nil)
 			case answer := <-c.answers:
 				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_StepAnswer{StepAnswer: answer}})
+			case outcome := <-c.outcomes:
+				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Outcome{Outcome: outcome}})
 			case chunk := <-c.chunks:
 				err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Output{Output: chunk}})
 			}
@@ -295,6 +299,8 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 		}
 	case *wire.ControllerMessage_StepQuery:
 		c.queries.Go(func() { c.answer(ctx, kind.StepQuery) })
+	case *wire.ControllerMessage_Call:
+		c.queries.Go(func() { c.answerCall(ctx, wire.ToCommandCall(kind.Call)) })
 	case *wire.ControllerMessage_Ack:
 		a.records.acknowledge(kind.Ack.GetSteps())
 		for _, key := range kind.Ack.GetJobs() {

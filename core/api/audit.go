@@ -110,6 +110,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return fmt.Sprintf("token %s for agent %s", c.Token, c.Certificate.Name), true
 	case core.RevokeCertificates:
 		return revokedText(c.Revocations), true
+	case core.RebootNodes:
+		return "node " + core.FoldHosts(c.Names), true
 	case core.RemoveNodes:
 		return "node " + core.FoldHosts(c.Names), true
 	case core.RedeemToken:

@@ -65,6 +65,7 @@ var rights = map[string]right{
 	wireconnect.NodeServiceGetProcedure:         {does: "show a node", takes: core.RoleViewer},
 	wireconnect.NodeServiceDrainProcedure:       {does: "drain nodes", takes: core.RoleOperator},
 	wireconnect.NodeServiceResumeProcedure:      {does: "resume nodes", takes: core.RoleOperator},
+	wireconnect.NodePowerServiceRebootProcedure: {does: "reboot nodes", takes: core.RoleOperator},
 	wireconnect.NodeAdminServiceRemoveProcedure: {does: "remove nodes", takes: core.RoleAdmin},
 
 	wireconnect.CertificateServiceRenewProcedure:       {does: "renew a machine's own certificate", takes: core.RoleAdmin, agents: true},

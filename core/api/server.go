@@ -185,6 +185,7 @@ func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle(wireconnect.NewJobServiceHandler(jobService{s}, options...))
 	mux.Handle(wireconnect.NewNodeServiceHandler(nodeService{s}, options...))
+	mux.Handle(wireconnect.NewNodePowerServiceHandler(nodePowerService{s}, options...))
 	mux.Handle(wireconnect.NewNodeAdminServiceHandler(nodeAdminService{s}, options...))
 	mux.Handle(wireconnect.NewClusterServiceHandler(clusterService{s}, options...))
 	mux.Handle(wireconnect.NewMemberServiceHandler(memberService{s}, options...))

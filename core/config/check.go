@@ -256,6 +256,7 @@ func (k *checker) limits() {
 	k.positive("plugins.log_lines", k.Plugins.LogLines)
 	k.positive("plugins.log_burst", k.Plugins.LogBurst)
 	k.positive("plugins.strikes", k.Plugins.Strikes)
+	k.positive("plugins.actions_per_minute", k.Plugins.ActionsPerMinute)
 	if _, err := k.Plugins.Keys(); err != nil {
 		k.addf("plugins.trusted_keys", "%v", err)
 	}
@@ -273,6 +274,7 @@ func (k *checker) limits() {
 	}
 	k.between("jobs.max_queued_bytes", k.Jobs.MaxQueuedBytes, 0, 1<<50)
 	k.atLeast("health.down_after", k.Health.DownAfter, time.Second)
+	k.atLeast("health.reboot_timeout", k.Health.RebootTimeout, time.Second)
 	if k.Mail.Program != "" && !filepath.IsAbs(k.Mail.Program) {
 		k.addf("mail.program", "%.80q is not an absolute path", k.Mail.Program)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Command is a program that the agent runs for the health checks that are granted command:NAME.
+// Command is a program that an agent or the leader runs for the plugins that are granted it.
 type Command struct {
 	Name      string            `hcl:"name,label"`
 	Argv      []string          `hcl:"argv"`

@@ -191,6 +191,9 @@ type Plugins struct {
 	LogLines int           `hcl:"log_lines"` // of one plugin in a minute
 	LogBurst int           `hcl:"log_burst"` // of these in one call
 	Strikes  int           `hcl:"strikes"`   // until the circuit opens
+
+	ActionsPerMinute int `hcl:"actions_per_minute"` // of one automation
+
 	// TrustedKeys are minisign's public keys, of which one must have signed a plugin that
 	// is installed or loaded; none: signatures are not asked for. Keys reads them.
 	TrustedKeys []string `hcl:"trusted_keys"`
@@ -249,7 +252,8 @@ type Postgres struct {
 
 // Health says when a silent node is down.
 type Health struct {
-	DownAfter time.Duration `hcl:"down_after"`
+	DownAfter     time.Duration `hcl:"down_after"`
+	RebootTimeout time.Duration `hcl:"reboot_timeout"`
 }
 
 // Mail says how people hear of their jobs.
@@ -278,16 +282,19 @@ func Default() *Config {
 			OnRemoved:         OnRemovedExit,
 			LogStore:          LogStoreBolt,
 		},
-		Probes:    Listener{Enabled: true, Listen: ":6823"},
-		Metrics:   Listener{Enabled: true, Listen: "127.0.0.1:6822"},
-		Log:       Log{Level: "info", Format: "text"},
-		Agent:     Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB, DirectLinks: true},
-		Hooks:     Hooks{Timeout: time.Minute},
-		Plugins:   Plugins{Memory: 256 * MiB, Fuel: 20_000, Deadline: 5 * time.Second, Answer: 32 * MiB, Verdict: 64 * KiB, LogLines: 600, LogBurst: 100, Strikes: 3},
+		Probes:  Listener{Enabled: true, Listen: ":6823"},
+		Metrics: Listener{Enabled: true, Listen: "127.0.0.1:6822"},
+		Log:     Log{Level: "info", Format: "text"},
+		Agent:   Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB, DirectLinks: true},
+		Hooks:   Hooks{Timeout: time.Minute},
+		Plugins: Plugins{
+			Memory: 256 * MiB, Fuel: 20_000, Deadline: 5 * time.Second, Answer: 32 * MiB, Verdict: 64 * KiB, LogLines: 600,
+			LogBurst: 100, Strikes: 3, ActionsPerMinute: 600,
+		},
 		Scheduler: Scheduler{MaxJobsPerCycle: 10_000},
 		OIDC:      OIDC{UserClaim: "preferred_username"},
 		Jobs:      Jobs{Retention: time.Hour, MaxScript: 4 * MiB, MaxQueued: 5_000_000, MaxQueuedBytes: 64 * GiB},
-		Health:    Health{DownAfter: time.Minute},
+		Health:    Health{DownAfter: time.Minute, RebootTimeout: 10 * time.Minute},
 		Mail:      Mail{Timeout: 30 * time.Second},
 
 		Accounting: Accounting{MaxSize: 8 * GiB},

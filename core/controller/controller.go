@@ -78,6 +78,8 @@ type Controller struct {
 	mail      *mail.Office
 	network   network
 
+	automations automations
+
 	configured *configuredPolicy // nil: none, or loadPolicies has taken it
 
 	refusal atomic.Pointer[error] // why nothing is served any more
@@ -216,6 +218,7 @@ func (c *Controller) openRooms(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{
 		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
+		RebootTimeout:   c.config.Health.RebootTimeout,
 		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
 	}, view, c.door(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
@@ -263,6 +266,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Logger:         c.log.Named("api"),
 	})
 	c.mail = mail.New(mail.Config{Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster}, view, c.log.Named("mail"))
+	c.openAutomations()
 	c.seeder = &seeder{
 		name: c.config.Name, seeds: c.config.Seeds, shipped: c.shipped(),
 		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"), release: func() {},

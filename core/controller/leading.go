@@ -13,7 +13,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	forget := &forgetter{
 		retention: c.config.Jobs.Retention,
 		view:      c.store.View,
-		history:   c.history.Index,
+		history:   func() uint64 { return min(c.history.Index(), c.store.View().ConsumedIndex()) },
 		proposer:  c.door(),
 		clock:     c.clocks.strict.Now,
 		log:       c.log.Named("forget"),
@@ -27,6 +27,8 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("dispatch", c.dispatch.Run)
 	tasks.Add("health", c.health.Run)
 	tasks.Add("checks", c.health.RunChecks)
+	tasks.Add("automations", c.automations.supervisor.Run)
+	tasks.Add("commands", c.automations.executor.Run)
 	tasks.Add("forget", forget.run)
 	tasks.Add("room", c.makeRoom)
 	if c.credentials != nil {

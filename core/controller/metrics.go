@@ -157,6 +157,8 @@ func newMetrics(c *Controller) *metrics {
 	counter("scheduler_fallbacks", "Cycles that fell back to the embedded policy because another policy failed.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Fallbacks)) })
 	counter("scheduler_jobs_started", "Jobs started by this controller's scheduler.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Started)) })
 	counter("scheduler_seconds", "Time spent in scheduling cycles, by phase.", "phase", cyclePhases)
+	counter("automation_actions", "Actions that automations have proposed on this leader.", "plugin,action", automationActions)
+	gauge("automation_backlog_events", "Events that an automation has not committed as consumed.", "plugin", automationBacklog)
 	counter("policy_strikes", "Policy faults by kind.", "policy,kind", policyStrikes)
 	gauge("policy_stranded_jobs", "Runnable jobs that the policy leaves pending beside idle nodes without a reason.", "policy", strandedJobs)
 	gauge("policy_fuel_used", "Units of fuel that the policy's last cycle used.", "policy", ofPolicy(func(p policy) float64 { return float64(p.Stats().LastFuel) }))

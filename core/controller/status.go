@@ -73,6 +73,7 @@ func (c *Controller) status() *wire.StatusResponse {
 	}
 	if leadership.Leading {
 		status.Policy = c.policyStatus()
+		status.Warnings = append(status.Warnings, c.automationWarnings()...)
 		if c.archive != nil && c.archive.Trouble() != "" {
 			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}
@@ -99,6 +100,8 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 	for _, s := range c.room.Standings() {
 		rule := s.Kind == core.PluginAdmission
 		switch {
+		case s.Kind == core.PluginAutomation && (s.State == activation.StandingFailed || s.State == activation.StandingOpen):
+			warnings = append(warnings, automationWarning(&s))
 		case s.State == activation.StandingFailed && rule:
 			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so submissions are refused unless its previous version is loaded: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:

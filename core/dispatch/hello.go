@@ -39,6 +39,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 		registration.Address = host(s.address)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
+	s.calls.defined = hello.GetCommands()
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
 	s.hasEpilog = hello.GetEpilog()
 	if err := s.tenure.checkCluster(hello); err != nil {

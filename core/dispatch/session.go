@@ -32,6 +32,7 @@ type session struct {
 	outbox  *outbox
 	outputs *outputs
 	queries stepQueries
+	calls   commandCalls
 	checks  *wire.Checks // that the agent was told of last; once it has joined the router's alone
 
 	welcomed     atomic.Bool  // the outbox begins with Welcome
@@ -224,6 +225,8 @@ func (s *session) handle(message *wire.AgentMessage) error {
 			s.push(leaderTime(kind.Heartbeat))
 		}
 		return nil
+	case *wire.AgentMessage_Outcome:
+		s.calls.finish(wire.ToCommandOutcome(kind.Outcome))
 	case *wire.AgentMessage_StepAnswer:
 		s.takeStepAnswer(kind.StepAnswer)
 		return nil

@@ -182,7 +182,7 @@ func (m *Monitor) wanted(view *state.View, active *core.Activation) []string {
 	var due []candidate
 	for node := range view.NodesInScope(routine) {
 		b := m.beats[node.Name]
-		if node.Down || node.Jobs > 0 || node.Claim.Check != "" || b == nil || b.heard.IsZero() {
+		if node.Down || node.Jobs > 0 || node.Claim.Check != "" || node.Power.State != "" || b == nil || b.heard.IsZero() {
 			continue
 		}
 		interval := time.Duration(routine.Interval)

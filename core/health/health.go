@@ -46,6 +46,9 @@ type Config struct {
 	// Nil: never.
 	HandingOver func() bool
 
+	// RebootTimeout is how long a rebooting node may be silent before it is down. Default 10 minutes.
+	RebootTimeout time.Duration
+
 	// ProposeTimeout bounds the wait for one command. Default 10 s.
 	ProposeTimeout time.Duration
 }
@@ -62,6 +65,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.RecoverAfter <= 0 {
 		c.RecoverAfter = 2
+	}
+	if c.RebootTimeout <= 0 {
+		c.RebootTimeout = 10 * time.Minute
 	}
 	if c.ProposeTimeout <= 0 {
 		c.ProposeTimeout = 10 * time.Second

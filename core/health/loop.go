@@ -95,7 +95,16 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 	for node := range view.Nodes() {
 		b := m.beatOf(node, now)
 		silence := now.Sub(b.since)
-		switch {
+		switch power := &node.Power; {
+		case power.State == core.PoweringUp && b.heard.After(power.Since): // it was never off
+			marks = append(marks, core.NodeMark{Name: node.Name})
+		case power.State == core.Rebooting && now.Sub(power.Since) >= m.config.RebootTimeout:
+			b.streak = 0
+			marks = append(marks, core.NodeMark{
+				Name: node.Name, Down: true, Reason: fmt.Sprintf("not back from its reboot after %v", m.config.RebootTimeout),
+			})
+		case power.State != "":
+			b.since = now
 		case node.Down && b.streak >= m.config.RecoverAfter && silence < missedBeats*m.config.HeartbeatEvery:
 			marks = append(marks, core.NodeMark{Name: node.Name})
 		case !node.Down && silence >= limit:
@@ -121,7 +130,7 @@ const handoverTime = 20 * time.Second
 func (m *Monitor) silenceLimit(view *state.View, now time.Time) time.Duration {
 	var up, silent, overdue int
 	for node := range view.Nodes() {
-		if node.Down {
+		if node.Down || node.Power.State != "" {
 			continue
 		}
 		up++

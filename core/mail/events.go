@@ -19,6 +19,7 @@ const (
 	requeued      event = "REQUEUE"
 	invalidDepend event = "INVALID_DEPEND"
 	timeLimit     event = "TIME_LIMIT"
+	notice        event = "NOTICE" // of an automation; it needs no --mail-type
 )
 
 // Of a time limit, the parts that can be told of.
@@ -35,6 +36,8 @@ type news struct {
 	event event
 	job   *core.Job
 	array bool
+
+	message string // of a notice
 }
 
 // wants reports whether a job asks for mail about one of the events.

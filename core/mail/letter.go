@@ -72,6 +72,8 @@ func what(n news, now time.Time) string {
 		return fmt.Sprintf("Ended, Run time %s, %s, ExitCode %d", clock(ran), job.State, job.ExitCode)
 	case failed:
 		return fmt.Sprintf("Failed, Run time %s, %s, ExitCode %d", clock(ran), job.State, job.ExitCode)
+	case notice:
+		return n.message
 	case requeued:
 		return "Requeued"
 	case invalidDepend:

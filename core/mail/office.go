@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -138,4 +139,16 @@ func (b *bounded) Write(data []byte) (int, error) {
 	room := max(b.most-b.Len(), 0)
 	b.Buffer.Write(data[:min(len(data), room)])
 	return len(data), nil
+}
+
+// Notify mails a message about a job to its recipients at once. It does nothing without a mail program.
+func (o *Office) Notify(ctx context.Context, job *core.Job, message string) error {
+	if o.config.Program == "" {
+		return nil
+	}
+	l, err := write(news{event: notice, job: job, message: message}, o.config.Cluster, time.Now())
+	if err != nil {
+		return err
+	}
+	return o.send(ctx, l)
 }

@@ -31,7 +31,7 @@ func (a *absentNodes) refresh(view *state.View, now time.Time) (changed bool) {
 	}
 	hidden := make(map[string]bool)
 	for name, since := range a.since {
-		if node := view.Node(name); node == nil || node.Down || a.agents.Connected(node) {
+		if node := view.Node(name); node == nil || node.Down || node.Power.State != "" || a.agents.Connected(node) {
 			delete(a.since, name)
 			changed = true
 		} else if now.Sub(since).Abs() >= reconnectGrace {

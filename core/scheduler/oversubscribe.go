@@ -83,6 +83,9 @@ func (s *Scheduler) scheduleShared(
 	if err != nil || ctx.Err() != nil {
 		return out, errors.Join(err, ctx.Err())
 	}
+	if err := s.awaitPower(ctx, &p.queue, &plan); err != nil {
+		return out, err
+	}
 	plan.Starts, plan.Preempts = s.absent.deferStarts(&p.queue, plan.Starts, scope.Now), nil
 	if err = s.commit(ctx, plan, &out); err == nil {
 		p.fingerprint = fingerprint

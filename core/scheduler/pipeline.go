@@ -54,7 +54,7 @@ func (p *pipeline) reservations() (starts []core.ExpectedStart) {
 
 // claimsOf returns those of the reservations whose jobs are still eligible, or lack only licenses.
 func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
-	claims, byJob := slices.Clone(p.queue.Carried), make(map[core.JobID]core.ExpectedStart, len(starts))
+	claims, byJob := slices.Concat(p.queue.Carried, p.queue.Kept), make(map[core.JobID]core.ExpectedStart, len(starts))
 	for _, start := range starts {
 		byJob[start.Job] = start
 	}
@@ -127,6 +127,7 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 	if p.window.SetBacklogReasons(usage) {
 		p.queue.WakeAt(now.Add(backlogInterval))
 	}
+	err = errors.Join(err, s.awaitPower(ctx, &p.queue, &plan))
 	plan.Starts = s.absent.deferStarts(&p.queue, plan.Starts, now)
 	if ctx.Err() == nil {
 		began := s.clock()

@@ -8,16 +8,25 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// auditKey keeps denials apart from what was done: each has a bound of its own.
-func auditKey(denied bool, number uint64) []byte {
-	return append(auditKind(denied), numberKey(number)...)
+// Denials and the actions of automations are kept apart from what users did: each kind has a bound of its own.
+const (
+	auditDone byte = iota
+	auditDenied
+	auditAutomatic
+)
+
+func auditKind(event *core.AuditEvent) byte {
+	switch {
+	case event.Automatic:
+		return auditAutomatic
+	case event.Denied:
+		return auditDenied
+	}
+	return auditDone
 }
 
-func auditKind(denied bool) []byte {
-	if denied {
-		return []byte{1}
-	}
-	return []byte{0}
+func auditKey(event *core.AuditEvent, number uint64) []byte {
+	return append([]byte{auditKind(event)}, numberKey(number)...)
 }
 
 // applyAudited applies a command and records what came of it.
@@ -35,7 +44,7 @@ func (e *entry) applyAudited(c core.Audited) core.Result {
 func (e *entry) recordEvents(events []core.AuditEvent) {
 	for _, event := range events {
 		event.Number = 1
-		if last := lastAudit(e.txn, event.Denied); last != nil {
+		if last := lastAudit(e.txn, auditKind(&event)); last != nil {
 			event.Number = last.Number + 1
 		}
 		if event.At.IsZero() || event.At.After(e.at) {
@@ -50,14 +59,14 @@ func (e *entry) recordEvents(events []core.AuditEvent) {
 			most = core.MaxAuditDenials
 		}
 		if event.Number > most {
-			_, err := e.txn.DeleteAll(tableAudit, indexID, auditKey(event.Denied, event.Number-most))
+			_, err := e.txn.DeleteAll(tableAudit, indexID, auditKey(&event, event.Number-most))
 			must(err)
 		}
 	}
 }
 
-func lastAudit(txn *memdb.Txn, denied bool) *core.AuditEvent {
-	iterator, err := txn.GetReverse(tableAudit, indexID+"_prefix", auditKind(denied))
+func lastAudit(txn *memdb.Txn, kind byte) *core.AuditEvent {
+	iterator, err := txn.GetReverse(tableAudit, indexID+"_prefix", []byte{kind})
 	must(err)
 	if record := iterator.Next(); record != nil {
 		return record.(*core.AuditEvent)
@@ -68,8 +77,8 @@ func lastAudit(txn *memdb.Txn, denied bool) *core.AuditEvent {
 // AuditEvents returns the newest events that keep passes, newest first and at most limit.
 func (v *View) AuditEvents(limit int, keep func(*core.AuditEvent) bool) []*core.AuditEvent {
 	var events []*core.AuditEvent
-	for _, denied := range []bool{false, true} {
-		iterator, err := v.read().GetReverse(tableAudit, indexID+"_prefix", auditKind(denied))
+	for _, kind := range []byte{auditDone, auditDenied, auditAutomatic} {
+		iterator, err := v.read().GetReverse(tableAudit, indexID+"_prefix", []byte{kind})
 		must(err)
 		n := 0
 		for record := iterator.Next(); record != nil && n < limit; record = iterator.Next() {

@@ -85,7 +85,7 @@ func (e *entry) claimNodes(c core.ClaimNodes) error {
 		if most == 0 {
 			break
 		}
-		if node == nil || node.Down || node.Jobs > 0 || node.Claim.Check != "" || !inScope(node) {
+		if node == nil || node.Down || node.Jobs > 0 || node.Claim.Check != "" || node.Power.State != "" || !inScope(node) {
 			continue
 		}
 		e.editNode(name).Claim = core.Claim{Check: c.Check, At: e.at, Index: e.index}

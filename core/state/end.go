@@ -20,6 +20,7 @@ func (e *entry) end(job *core.Job, state core.JobState) {
 	e.transition(job, state)
 	job.EndedAt = e.at
 	e.awaken(job)
+	endRecovery(job)
 	job.ArrayRunning = 0
 	job.Held = core.NotHeld
 	job.Awaits = nil

@@ -42,6 +42,9 @@ type entry struct {
 	happened  []core.JobID        // records that started or ended
 	failures  map[core.JobID]bool // by array: see anyFailed
 
+	events []core.AutomationEvent // for automations, until commit
+	calls  uint32                 // counts the commands that it has queued
+
 	unhashed map[core.JobID]*core.Job // written, and not yet in the sum: see wrote
 
 	broken error // the first invariant found broken; the entry is then given up
@@ -94,6 +97,7 @@ func (e *entry) commit() *View {
 	e.resumeSuspended()
 	e.settleDependencies()
 	e.trimRetired()
+	e.storeEvents()
 	changes := e.txn.Changes()
 	if slices.ContainsFunc(changes, func(c memdb.Change) bool { return c.Table == tableSlots }) {
 		e.edition = new(Edition)
@@ -117,15 +121,23 @@ func (e *entry) commit() *View {
 // flush writes what is staged, so that indexes tell the truth. It must be called before
 // any lookup by an index other than the key of a table.
 func (e *entry) flush() {
+	automated := len(e.jobs.order)+len(e.nodes.order) > 0 && e.automated()
 	for _, id := range e.jobs.order {
 		job := e.jobs.records[id]
 		e.counts.add(job)
-		e.wrote(record(e.tables.jobs.put(job)), job)
+		old := e.tables.jobs.put(job)
+		if e.wrote(record(old), job); automated {
+			e.noteJob(old, job)
+		}
 	}
 	e.jobs.clear()
 	for _, name := range e.nodes.order {
 		node := e.nodes.records[name]
-		e.wrote(record(e.tables.nodes.put(node)), node)
+		e.startDueReboot(node)
+		old := e.tables.nodes.put(node)
+		if e.wrote(record(old), node); automated {
+			e.noteNode(old, node)
+		}
 	}
 	e.nodes.clear()
 	for _, id := range e.payloads.order {

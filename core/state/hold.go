@@ -49,7 +49,7 @@ const levelOfReleaseTimes = 5
 // noteRelease restarts the age of a staged record that is pending.
 func (e *entry) noteRelease(job *core.Job) {
 	if e.level >= levelOfReleaseTimes {
-		job.SetPause(core.Pause{Released: e.at})
+		job.SetPause(core.Pause{Released: e.at, Recovery: job.Paused().Recovery})
 	}
 }
 

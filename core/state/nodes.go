@@ -36,6 +36,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 		e.failJobsOn(c.Name, e.storedText("rebooted while the job ran"))
 	}
 	node := e.editNode(c.Name)
+	e.wake(node, c.Agent)
 	node.Address = c.Address
 	node.Labels = c.Labels
 	node.Capacity = c.Capacity
@@ -111,6 +112,14 @@ func (e *entry) markNodes(c core.MarkNodes) error {
 		reason := shorten(mark.Reason, maxMessageBytes)
 		if !mark.Down {
 			reason = ""
+		}
+		switch node := e.node(mark.Name); {
+		case node.Power.State == core.PoweringUp && !mark.Down:
+			e.wake(e.editNode(node.Name), node.Agent)
+		case node.Power.State == core.Rebooting && mark.Down:
+			e.endReboot(e.editNode(node.Name))
+		case node.Power.Asleep():
+			continue
 		}
 		if node := e.node(mark.Name); node.Down == mark.Down && node.DownReason == reason {
 			continue

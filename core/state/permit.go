@@ -35,6 +35,9 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
 		return v.Error(core.Conflict)
 	}
+	if starts, v := e.rules.Affords(job.Spec, &held, allowancesOf(e.txn, e.rules, job.Spec.Account)); starts == 0 {
+		return v.Error(core.Conflict)
+	}
 	for _, take := range class.Takes(nil, &held) {
 		if e.account.used(&take.Count)+take.Amount > take.Most && !e.sharesLimitedNodes(take.Limit, nodes) {
 			return take.Verdict().Error(core.Conflict)

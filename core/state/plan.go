@@ -197,6 +197,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	e.transition(job, core.JobRunning)
 	job.Reason, job.Message = core.ReasonNone, ""
 	job.Awaits = nil
+	endRecovery(job)
 	e.happened = append(e.happened, job.ID)
 	e.limitByDeadline(job)
 	job.Attempt = max(job.Attempt, e.restores*core.AttemptsBetweenRestores) + 1
@@ -204,6 +205,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	job.StartedAt = e.at
 	job.Placements = e.placements(job.Spec, start)
 	held := cluster.Held(job.Spec, job.Placements)
+	e.drawOnAllowances(job.Spec, &held)
 	if size, weighted := e.rules.Billing(job.Spec, &held); weighted && e.level >= cluster.SharesLevel {
 		job.Placed.Billing, job.Placed.Weighted = size/1000, true
 	}

@@ -59,8 +59,8 @@ func (e *entry) requeue(job *core.Job, end core.JobReport) {
 	e.keepAttempt(job, end)
 	e.free(job)
 	e.transition(job, core.JobPending)
+	job.SetPause(core.Pause{Released: job.Paused().Released, Recovery: e.recoveryOf(job, end.State)})
 	job.Placements, job.Placed, job.StartedAt = nil, nil, time.Time{}
-	job.SetPause(core.Pause{Released: job.Paused().Released})
 	job.Reason, job.Message = core.ReasonNone, ""
 	if job.Held != core.NotHeld {
 		hold(job, job.Held, job.RequeuedBy)

@@ -98,6 +98,10 @@ const (
 	certificateRecord
 	revocationRecord
 	evictionRecord
+	cursorRecord
+	batchRecord
+	callRecord
+	allowanceRecord
 	endRecord
 )
 
@@ -179,7 +183,7 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		if err != nil {
 			return err
 		}
-		return b.insert(auditRecord, tableAudit, string(auditKey(event.Denied, event.Number)), &event)
+		return b.insert(auditRecord, tableAudit, string(auditKey(&event, event.Number)), &event)
 	case *wire.SnapshotRecord_Promise:
 		promise, err := wire.ToPromise(k.Promise)
 		if err != nil {
@@ -204,7 +208,7 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		b.ended = true
 		return b.follows(endRecord, "")
 	}
-	return b.addPluginRecord(message)
+	return b.addAutomationRecord(message)
 }
 
 func (b *restoration) addHeader(h *wire.SnapshotHeader) error {

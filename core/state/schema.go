@@ -31,6 +31,11 @@ const (
 	tableRevocations  = "revocations"
 	tableEvictions    = "evictions"
 
+	tableCursors    = "cursors" // of automations
+	tableBatches    = "batches" // of their events
+	tableCalls      = "calls"
+	tableAllowances = "allowances"
+
 	indexID = "id"
 )
 
@@ -38,6 +43,13 @@ func schema() *memdb.DBSchema {
 	return &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{
 		tableMembers: table(tableMembers,
 			unique(indexID, func(m *core.Member) []byte { return []byte(m.ServerID) })),
+		tableCursors: table(tableCursors,
+			unique(indexID, func(c *core.EventCursor) []byte { return []byte(c.Slot) })),
+		tableBatches: table(tableBatches,
+			unique(indexID, func(b *core.EventBatch) []byte { return numberKey(b.End()) })),
+		tableCalls: table(tableCalls,
+			unique(indexID, func(c *core.CommandCall) []byte { return []byte(c.ID) })),
+		tableAllowances: table(tableAllowances, unique(indexID, allowanceKey)),
 		tableSpec: table(tableSpec,
 			unique(indexID, func(*storedSpec) []byte { return []byte(specKey) })),
 		tablePlugins: table(tablePlugins,
@@ -58,7 +70,7 @@ func schema() *memdb.DBSchema {
 		tableEvictions: table(tableEvictions,
 			unique(indexID, func(e *eviction) []byte { return []byte(e.node) })),
 		tableAudit: table(tableAudit,
-			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a.Denied, a.Number) })),
+			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a, a.Number) })),
 		tablePromises: table(tablePromises,
 			unique(indexID, func(p *core.Promise) []byte { return numberKey(uint64(p.Job)) })),
 		tableFeeds: table(tableFeeds,

@@ -47,7 +47,7 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 	case *core.AuditEvent:
 		m.Kind = &wire.SnapshotRecord_Event{Event: wire.FromAuditEvent(r)}
 	default:
-		return pluginMessageOf(record)
+		return automationMessageOf(record)
 	}
 	return m
 }

@@ -218,6 +218,9 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 		other.Position = uint32(i + 1)
 		must(e.txn.Insert(tableSlots, other))
 	}
+	if slot.Kind == core.PluginAutomation {
+		e.followAutomation(slot)
+	}
 	if slot.Kind == core.PluginCheck {
 		e.forgetChecks()
 		e.enforceScope(slot.Active, e.allNodes())

@@ -23,7 +23,7 @@ import (
 // against nodes, what attempts used, attempts whose jobs were queued again, bills, tokens and
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
 // Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
-// and stores payloads as deltas. Version 9 added jobs that end with their client.
+// and stores payloads as deltas. Version 9 added jobs that end with their client, and automations.
 const snapshotVersion = 9
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
@@ -104,7 +104,8 @@ func (v *View) everything() iter.Seq[any] {
 			v.stored(yield, tablePlugins, tableSlots, tableEvents, tableUploads, tablePieces, tableTokens, tableAudit, tablePromises) &&
 			v.stored(yield, tableFeeds, tableStates, tableEntries) &&
 			passed(yield, records(v.tables.steps)) &&
-			v.stored(yield, tableCertificates, tableRevocations, tableEvictions)
+			v.stored(yield, tableCertificates, tableRevocations, tableEvictions) &&
+			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances)
 	}
 }
 

@@ -117,6 +117,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	e.account = account{countUsage(e.tables.jobs, rules)}
 	e.openBills()
 	e.usePlugins(activations, c.By)
+	e.declareCloudNodes()
 	e.enforceScopes(e.allNodes())
 	return core.SpecReplaced{Index: e.index}, nil
 }

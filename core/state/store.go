@@ -151,6 +151,9 @@ func (e *entry) apply(command core.Command) core.Result {
 	if result, known := e.applyFleetCommand(command); known {
 		return result
 	}
+	if result, known := e.applyAutomationCommand(command); known {
+		return result
+	}
 	e.breaks("%T was decoded and cannot be applied", command)
 	return nil
 }

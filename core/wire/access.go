@@ -71,6 +71,7 @@ func FromAuditEvent(e *core.AuditEvent) *AuditEvent {
 	return &AuditEvent{
 		Number: e.Number, At: FromTime(e.At), User: ValidText(e.User), From: ValidText(e.From), Call: ValidText(e.Call),
 		Target: ValidText(e.Target), Refused: ValidText(e.Refused), Denied: e.Denied, Times: e.Times,
+		Automatic: e.Automatic,
 	}
 }
 
@@ -79,7 +80,7 @@ func ToAuditEvent(m *AuditEvent) (core.AuditEvent, error) {
 	at, err := ToTime(m.GetAt())
 	return core.AuditEvent{
 		Number: m.GetNumber(), At: at, User: m.GetUser(), From: m.GetFrom(), Call: m.GetCall(), Target: m.GetTarget(),
-		Refused: m.GetRefused(), Denied: m.GetDenied(), Times: m.GetTimes(),
+		Refused: m.GetRefused(), Denied: m.GetDenied(), Times: m.GetTimes(), Automatic: m.GetAutomatic(),
 	}, err
 }
 

@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -159,6 +160,7 @@ type AuditEvent struct {
 	Refused       string                 `protobuf:"bytes,7,opt,name=refused,proto3" json:"refused,omitempty"`
 	Denied        bool                   `protobuf:"varint,8,opt,name=denied,proto3" json:"denied,omitempty"`
 	Times         uint32                 `protobuf:"varint,9,opt,name=times,proto3" json:"times,omitempty"`
+	Automatic     bool                   `protobuf:"varint,10,opt,name=automatic,proto3" json:"automatic,omitempty"` // an action of an automation
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -254,6 +256,13 @@ func (x *AuditEvent) GetTimes() uint32 {
 		return x.Times
 	}
 	return 0
+}
+
+func (x *AuditEvent) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
 }
 
 type CreateTokenRequest struct {
@@ -916,7 +925,7 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x14\n" +
 	"\x05hosts\x18\n" +
 	" \x01(\tR\x05hosts\x12\x1a\n" +
-	"\breusable\x18\v \x01(\bR\breusable\"\xec\x01\n" +
+	"\breusable\x18\v \x01(\bR\breusable\"\x8a\x02\n" +
 	"\n" +
 	"AuditEvent\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12*\n" +
@@ -927,7 +936,9 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x06target\x18\x06 \x01(\tR\x06target\x12\x18\n" +
 	"\arefused\x18\a \x01(\tR\arefused\x12\x16\n" +
 	"\x06denied\x18\b \x01(\bR\x06denied\x12\x14\n" +
-	"\x05times\x18\t \x01(\rR\x05times\"\xa9\x01\n" +
+	"\x05times\x18\t \x01(\rR\x05times\x12\x1c\n" +
+	"\tautomatic\x18\n" +
+	" \x01(\bR\tautomatic\"\xa9\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -988,24 +999,27 @@ func file_core_wire_access_proto_rawDescGZIP() []byte {
 	return file_core_wire_access_proto_rawDescData
 }
 
-var file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
-var file_core_wire_access_proto_goTypes = []any{
-	(*Token)(nil),                 // 0: rowel.v1.Token
-	(*AuditEvent)(nil),            // 1: rowel.v1.AuditEvent
-	(*CreateTokenRequest)(nil),    // 2: rowel.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),   // 3: rowel.v1.CreateTokenResponse
-	(*ListTokensRequest)(nil),     // 4: rowel.v1.ListTokensRequest
-	(*ListTokensResponse)(nil),    // 5: rowel.v1.ListTokensResponse
-	(*RevokeTokenRequest)(nil),    // 6: rowel.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),   // 7: rowel.v1.RevokeTokenResponse
-	(*EnrolRequest)(nil),          // 8: rowel.v1.EnrolRequest
-	(*EnrolResponse)(nil),         // 9: rowel.v1.EnrolResponse
-	(*ListEventsRequest)(nil),     // 10: rowel.v1.ListEventsRequest
-	(*ListEventsResponse)(nil),    // 11: rowel.v1.ListEventsResponse
-	(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
-	(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_access_proto_goTypes  = []any{
+		(*Token)(nil),                 // 0: rowel.v1.Token
+		(*AuditEvent)(nil),            // 1: rowel.v1.AuditEvent
+		(*CreateTokenRequest)(nil),    // 2: rowel.v1.CreateTokenRequest
+		(*CreateTokenResponse)(nil),   // 3: rowel.v1.CreateTokenResponse
+		(*ListTokensRequest)(nil),     // 4: rowel.v1.ListTokensRequest
+		(*ListTokensResponse)(nil),    // 5: rowel.v1.ListTokensResponse
+		(*RevokeTokenRequest)(nil),    // 6: rowel.v1.RevokeTokenRequest
+		(*RevokeTokenResponse)(nil),   // 7: rowel.v1.RevokeTokenResponse
+		(*EnrolRequest)(nil),          // 8: rowel.v1.EnrolRequest
+		(*EnrolResponse)(nil),         // 9: rowel.v1.EnrolResponse
+		(*ListEventsRequest)(nil),     // 10: rowel.v1.ListEventsRequest
+		(*ListEventsResponse)(nil),    // 11: rowel.v1.ListEventsResponse
+		(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
+		(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
+		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_access_proto_depIdxs = []int32{
 	14, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
 	14, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp

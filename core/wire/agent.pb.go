@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -189,6 +190,7 @@ type AgentMessage struct {
 	//	*AgentMessage_Output
 	//	*AgentMessage_Step
 	//	*AgentMessage_StepAnswer
+	//	*AgentMessage_Outcome
 	Kind          isAgentMessage_Kind    `protobuf_oneof:"kind"`
 	SentAt        *timestamppb.Timestamp `protobuf:"bytes,20,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // by the node's clock; lets the leader convert the times in reports
 	unknownFields protoimpl.UnknownFields
@@ -286,6 +288,15 @@ func (x *AgentMessage) GetStepAnswer() *StepAnswer {
 	return nil
 }
 
+func (x *AgentMessage) GetOutcome() *CommandOutcome {
+	if x != nil {
+		if x, ok := x.Kind.(*AgentMessage_Outcome); ok {
+			return x.Outcome
+		}
+	}
+	return nil
+}
+
 func (x *AgentMessage) GetSentAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.SentAt
@@ -321,6 +332,10 @@ type AgentMessage_StepAnswer struct {
 	StepAnswer *StepAnswer `protobuf:"bytes,30,opt,name=step_answer,json=stepAnswer,proto3,oneof"`
 }
 
+type AgentMessage_Outcome struct {
+	Outcome *CommandOutcome `protobuf:"bytes,110,opt,name=outcome,proto3,oneof"` // answers a CommandCall
+}
+
 func (*AgentMessage_Hello) isAgentMessage_Kind() {}
 
 func (*AgentMessage_Heartbeat) isAgentMessage_Kind() {}
@@ -333,6 +348,8 @@ func (*AgentMessage_Step) isAgentMessage_Kind() {}
 
 func (*AgentMessage_StepAnswer) isAgentMessage_Kind() {}
 
+func (*AgentMessage_Outcome) isAgentMessage_Kind() {}
+
 type AgentHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -343,6 +360,7 @@ type AgentHello struct {
 	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                       // not set: neither managed steps nor direct links
 	UnequalShares bool                   `protobuf:"varint,50,opt,name=unequal_shares,json=unequalShares,proto3" json:"unequal_shares,omitempty"` // the agent reads Placement.tasks
 	Epilog        bool                   `protobuf:"varint,51,opt,name=epilog,proto3" json:"epilog,omitempty"`                                    // the node has an epilog, and the agent obeys Terminate.confirm
+	Commands      []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                // the names of those that it runs for a CommandCall
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -431,6 +449,13 @@ func (x *AgentHello) GetEpilog() bool {
 		return x.Epilog
 	}
 	return false
+}
+
+func (x *AgentHello) GetCommands() []string {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
 }
 
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
@@ -724,6 +749,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_LeaderTime
 	//	*ControllerMessage_StepQuery
 	//	*ControllerMessage_TimeLimit
+	//	*ControllerMessage_Call
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -892,6 +918,15 @@ func (x *ControllerMessage) GetTimeLimit() *SetTimeLimit {
 	return nil
 }
 
+func (x *ControllerMessage) GetCall() *CommandCall {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_Call); ok {
+			return x.Call
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -952,6 +987,10 @@ type ControllerMessage_TimeLimit struct {
 	TimeLimit *SetTimeLimit `protobuf:"bytes,40,opt,name=time_limit,json=timeLimit,proto3,oneof"`
 }
 
+type ControllerMessage_Call struct {
+	Call *CommandCall `protobuf:"bytes,110,opt,name=call,proto3,oneof"` // run a command of the agent's configuration
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -979,6 +1018,8 @@ func (*ControllerMessage_LeaderTime) isControllerMessage_Kind() {}
 func (*ControllerMessage_StepQuery) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_TimeLimit) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_Call) isControllerMessage_Kind() {}
 
 type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -1943,7 +1984,7 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xf7\x02\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xad\x03\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -1951,9 +1992,10 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06output\x18\x04 \x01(\v2\x15.rowel.v1.OutputChunkH\x00R\x06output\x12+\n" +
 	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x1e \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
-	"stepAnswer\x123\n" +
+	"stepAnswer\x124\n" +
+	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xe8\x02\n" +
+	"\x04kind\"\x84\x03\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -1965,7 +2007,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05steps\x18\n" +
 	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\x12%\n" +
 	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\x12\x16\n" +
-	"\x06epilog\x183 \x01(\bR\x06epilog\"a\n" +
+	"\x06epilog\x183 \x01(\bR\x06epilog\x12\x1a\n" +
+	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -1988,7 +2031,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\x12)\n" +
 	"\x05exits\x18\x03 \x03(\v2\x13.rowel.v1.JobReportR\x05exits\x12.\n" +
-	"\acleared\x18\x04 \x03(\v2\x14.rowel.v1.RunningJobR\acleared\"\xd9\x05\n" +
+	"\acleared\x18\x04 \x03(\v2\x14.rowel.v1.RunningJobR\acleared\"\x86\x06\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2009,7 +2052,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"step_query\x18\x1e \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x127\n" +
 	"\n" +
-	"time_limit\x18( \x01(\v2\x16.rowel.v1.SetTimeLimitH\x00R\ttimeLimitB\x06\n" +
+	"time_limit\x18( \x01(\v2\x16.rowel.v1.SetTimeLimitH\x00R\ttimeLimit\x12+\n" +
+	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04callB\x06\n" +
 	"\x04kind\"\xc9\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
@@ -2116,49 +2160,54 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 	return file_core_wire_agent_proto_rawDescData
 }
 
-var file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_core_wire_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
-var file_core_wire_agent_proto_goTypes = []any{
-	(KillCause)(0),                // 0: rowel.v1.KillCause
-	(SignalScope)(0),              // 1: rowel.v1.SignalScope
-	(OutputStream)(0),             // 2: rowel.v1.OutputStream
-	(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
-	(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
-	(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
-	(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
-	(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
-	(*JobReports)(nil),            // 8: rowel.v1.JobReports
-	(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
-	(*Welcome)(nil),               // 10: rowel.v1.Welcome
-	(*Checks)(nil),                // 11: rowel.v1.Checks
-	(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
-	(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
-	(*Launch)(nil),                // 14: rowel.v1.Launch
-	(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
-	(*Terminate)(nil),             // 16: rowel.v1.Terminate
-	(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
-	(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
-	(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
-	(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
-	(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
-	(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
-	(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
-	(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
-	(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
-	(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
-	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
-	(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
-	(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
-	(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
-	(*JobReport)(nil),             // 31: rowel.v1.JobReport
-	(*StepReport)(nil),            // 32: rowel.v1.StepReport
-	(*StepJob)(nil),               // 33: rowel.v1.StepJob
-	(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
-	(*Activation)(nil),            // 35: rowel.v1.Activation
-	(*Job)(nil),                   // 36: rowel.v1.Job
-	(*Payload)(nil),               // 37: rowel.v1.Payload
-	(*StepRange)(nil),             // 38: rowel.v1.StepRange
-}
+var (
+	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 22)
+	file_core_wire_agent_proto_goTypes   = []any{
+		KillCause(0),                  // 0: rowel.v1.KillCause
+		SignalScope(0),                // 1: rowel.v1.SignalScope
+		OutputStream(0),               // 2: rowel.v1.OutputStream
+		(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
+		(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
+		(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
+		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
+		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
+		(*JobReports)(nil),            // 8: rowel.v1.JobReports
+		(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 10: rowel.v1.Welcome
+		(*Checks)(nil),                // 11: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 14: rowel.v1.Launch
+		(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 16: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 27: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 28: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 29: rowel.v1.RegisterNode
+		(*StepSupport)(nil),           // 30: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 31: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 32: rowel.v1.JobReport
+		(*StepReport)(nil),            // 33: rowel.v1.StepReport
+		(*StepJob)(nil),               // 34: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 35: rowel.v1.StepQuery
+		(*CommandCall)(nil),           // 36: rowel.v1.CommandCall
+		(*Activation)(nil),            // 37: rowel.v1.Activation
+		(*Job)(nil),                   // 38: rowel.v1.Job
+		(*Payload)(nil),               // 39: rowel.v1.Payload
+		(*StepRange)(nil),             // 40: rowel.v1.StepRange
+	}
+)
+
 var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
@@ -2166,55 +2215,57 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	24, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
 	25, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
 	26, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	27, // 6: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	28, // 7: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	6,  // 8: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	5,  // 9: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	18, // 10: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	29, // 11: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	27, // 12: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	30, // 13: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	31, // 14: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	32, // 15: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	31, // 16: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 17: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	10, // 18: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	14, // 19: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	16, // 20: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	21, // 21: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	22, // 22: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	23, // 23: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	19, // 24: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	20, // 25: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	25, // 26: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	33, // 27: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	11, // 28: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	13, // 29: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	34, // 30: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	17, // 31: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	5,  // 32: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	11, // 33: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	12, // 34: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	35, // 35: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	27, // 36: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	27, // 37: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	36, // 38: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	37, // 39: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	15, // 40: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 41: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 42: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 43: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 44: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	38, // 45: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	36, // 46: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 47: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 48: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	9,  // 49: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	49, // [49:50] is the sub-list for method output_type
-	48, // [48:49] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	27, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	28, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	29, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	18, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	30, // 12: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	28, // 13: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	31, // 14: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	32, // 15: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	33, // 16: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	32, // 17: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 18: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	10, // 19: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	14, // 20: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	16, // 21: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	21, // 22: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	22, // 23: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	23, // 24: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	19, // 25: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	20, // 26: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	25, // 27: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	34, // 28: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	11, // 29: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	13, // 30: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	35, // 31: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	17, // 32: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	36, // 33: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	5,  // 34: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	11, // 35: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	12, // 36: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	37, // 37: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	28, // 38: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	28, // 39: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	38, // 40: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	39, // 41: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	15, // 42: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 43: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 44: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 45: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 46: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	40, // 47: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	38, // 48: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 49: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 50: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	9,  // 51: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	51, // [51:52] is the sub-list for method output_type
+	50, // [50:51] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2222,6 +2273,7 @@ func file_core_wire_agent_proto_init() {
 	if File_core_wire_agent_proto != nil {
 		return
 	}
+	file_core_wire_automation_proto_init()
 	file_core_wire_log_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_step_proto_init()
@@ -2235,6 +2287,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_Output)(nil),
 		(*AgentMessage_Step)(nil),
 		(*AgentMessage_StepAnswer)(nil),
+		(*AgentMessage_Outcome)(nil),
 	}
 	file_core_wire_agent_proto_msgTypes[6].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
@@ -2251,6 +2304,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_LeaderTime)(nil),
 		(*ControllerMessage_StepQuery)(nil),
 		(*ControllerMessage_TimeLimit)(nil),
+		(*ControllerMessage_Call)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

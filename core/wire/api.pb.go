@@ -3309,6 +3309,118 @@ func (*DrainResponse) Descriptor() ([]byte, []int) {
 	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
+type RebootNodesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Asap          bool                   `protobuf:"varint,3,opt,name=asap,proto3" json:"asap,omitempty"`     // the nodes accept no jobs until then
+	Next          string                 `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`      // resume or drain afterwards; empty: neither
+	Cancel        bool                   `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"` // withdraw reboots that have not begun
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RebootNodesRequest) Reset() {
+	*x = RebootNodesRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RebootNodesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RebootNodesRequest) ProtoMessage() {}
+
+func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RebootNodesRequest.ProtoReflect.Descriptor instead.
+func (*RebootNodesRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *RebootNodesRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *RebootNodesRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RebootNodesRequest) GetAsap() bool {
+	if x != nil {
+		return x.Asap
+	}
+	return false
+}
+
+func (x *RebootNodesRequest) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
+func (x *RebootNodesRequest) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
+type RebootNodesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RebootNodesResponse) Reset() {
+	*x = RebootNodesResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RebootNodesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RebootNodesResponse) ProtoMessage() {}
+
+func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RebootNodesResponse.ProtoReflect.Descriptor instead.
+func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+}
+
 type ResumeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
@@ -3318,7 +3430,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3330,7 +3442,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +3455,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -3362,7 +3474,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3374,7 +3486,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3387,7 +3499,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -3407,7 +3519,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3419,7 +3531,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3432,7 +3544,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -3458,7 +3570,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3582,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3595,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -3502,7 +3614,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3514,7 +3626,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3527,7 +3639,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -3570,7 +3682,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3694,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3707,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3794,7 +3906,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3806,7 +3918,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3819,7 +3931,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -3917,7 +4029,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3929,7 +4041,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4054,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -3976,7 +4088,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4100,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4113,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4027,7 +4139,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4039,7 +4151,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4052,7 +4164,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -4077,7 +4189,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4201,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4214,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -4171,7 +4283,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4183,7 +4295,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4196,7 +4308,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -4519,7 +4631,14 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\fDrainRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x0f\n" +
-	"\rDrainResponse\"%\n" +
+	"\rDrainResponse\"\x82\x01\n" +
+	"\x12RebootNodesRequest\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04asap\x18\x03 \x01(\bR\x04asap\x12\x12\n" +
+	"\x04next\x18\x04 \x01(\tR\x04next\x12\x16\n" +
+	"\x06cancel\x18\x05 \x01(\bR\x06cancel\"\x15\n" +
+	"\x13RebootNodesResponse\"%\n" +
 	"\rResumeRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"&\n" +
 	"\x0eResumeResponse\x12\x14\n" +
@@ -4651,7 +4770,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05Drain\x12\x16.rowel.v1.DrainRequest\x1a\x17.rowel.v1.DrainResponse\x12;\n" +
 	"\x06Resume\x12\x17.rowel.v1.ResumeRequest\x1a\x18.rowel.v1.ResumeResponse2Y\n" +
 	"\x10NodeAdminService\x12E\n" +
-	"\x06Remove\x12\x1c.rowel.v1.RemoveNodesRequest\x1a\x1d.rowel.v1.RemoveNodesResponse2\x8c\x01\n" +
+	"\x06Remove\x12\x1c.rowel.v1.RemoveNodesRequest\x1a\x1d.rowel.v1.RemoveNodesResponse2Y\n" +
+	"\x10NodePowerService\x12E\n" +
+	"\x06Reboot\x12\x1c.rowel.v1.RebootNodesRequest\x1a\x1d.rowel.v1.RebootNodesResponse2\x8c\x01\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.rowel.v1.StatusRequest\x1a\x18.rowel.v1.StatusResponse\x12=\n" +
 	"\x06Events\x12\x17.rowel.v1.EventsRequest\x1a\x18.rowel.v1.EventsResponse0\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
@@ -4669,7 +4790,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
@@ -4724,125 +4845,127 @@ var (
 		(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
 		(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
 		(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
-		(*ResumeRequest)(nil),         // 53: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 54: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),    // 55: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),   // 56: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),         // 57: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 58: rowel.v1.StatusResponse
-		(*ControllerStatistics)(nil),  // 59: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),        // 60: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),         // 61: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 62: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 63: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 64: rowel.v1.PolicyStatus
-		nil,                           // 65: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                           // 66: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                           // 67: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 68: rowel.v1.StatusResponse.NodesEntry
-		nil,                           // 69: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),            // 70: rowel.v1.Submission
-		JobState(0),                   // 71: rowel.v1.JobState
-		(*Job)(nil),                   // 72: rowel.v1.Job
-		(*JobRef)(nil),                // 73: rowel.v1.JobRef
-		(*Payload)(nil),               // 74: rowel.v1.Payload
-		(*JobFilter)(nil),             // 75: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 76: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 77: rowel.v1.JobChanges
-		SignalScope(0),                // 78: rowel.v1.SignalScope
-		OutputStream(0),               // 79: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 80: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 81: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 82: google.protobuf.Duration
-		(*Resources)(nil),             // 83: rowel.v1.Resources
-		(*Node)(nil),                  // 84: rowel.v1.Node
-		(*CertificateStatus)(nil),     // 85: rowel.v1.CertificateStatus
-		(*CheckReport)(nil),           // 86: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 87: rowel.v1.MemberStatus
-		(*CertificateSummary)(nil),    // 88: rowel.v1.CertificateSummary
+		(*RebootNodesRequest)(nil),    // 53: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),   // 54: rowel.v1.RebootNodesResponse
+		(*ResumeRequest)(nil),         // 55: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),        // 56: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),    // 57: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),   // 58: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),         // 59: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 60: rowel.v1.StatusResponse
+		(*ControllerStatistics)(nil),  // 61: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),        // 62: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),         // 63: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 64: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 65: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 66: rowel.v1.PolicyStatus
+		nil,                           // 67: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                           // 68: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                           // 69: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 70: rowel.v1.StatusResponse.NodesEntry
+		nil,                           // 71: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),            // 72: rowel.v1.Submission
+		JobState(0),                   // 73: rowel.v1.JobState
+		(*Job)(nil),                   // 74: rowel.v1.Job
+		(*JobRef)(nil),                // 75: rowel.v1.JobRef
+		(*Payload)(nil),               // 76: rowel.v1.Payload
+		(*JobFilter)(nil),             // 77: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 78: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 79: rowel.v1.JobChanges
+		SignalScope(0),                // 80: rowel.v1.SignalScope
+		OutputStream(0),               // 81: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 82: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 83: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 84: google.protobuf.Duration
+		(*Resources)(nil),             // 85: rowel.v1.Resources
+		(*Node)(nil),                  // 86: rowel.v1.Node
+		(*CertificateStatus)(nil),     // 87: rowel.v1.CertificateStatus
+		(*CheckReport)(nil),           // 88: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 89: rowel.v1.MemberStatus
+		(*CertificateSummary)(nil),    // 90: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	70,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	72,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	37,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	71,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	72,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	73,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	74,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	73,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	72,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	74,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	73,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	75,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	75,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	74,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	76,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	75,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	77,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	76,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	77,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	76,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	78,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	78,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	78,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	78,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	78,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	79,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	78,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	78,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	78,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	73,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	72,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	73,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	79,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	79,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	80,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	71,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	81,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	81,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	72,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	72,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	81,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	81,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	81,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	81,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	75,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	74,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	75,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	81,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	81,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	82,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	73,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	83,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	83,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	74,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	74,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	83,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	83,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	83,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	83,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	35,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	35,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	35,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	35,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	72,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	82,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	73,  // 46: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	72,  // 47: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	83,  // 48: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	74,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	84,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	75,  // 46: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	74,  // 47: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	85,  // 48: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	38,  // 49: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	41,  // 50: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
 	41,  // 51: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	81,  // 52: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	83,  // 52: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	44,  // 53: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	45,  // 54: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	72,  // 55: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	74,  // 55: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	45,  // 56: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	84,  // 57: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	65,  // 58: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	85,  // 59: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	66,  // 60: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	84,  // 61: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	72,  // 62: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	81,  // 63: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	82,  // 64: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	86,  // 65: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	85,  // 66: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	87,  // 67: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	67,  // 68: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	68,  // 69: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	64,  // 70: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	81,  // 71: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	59,  // 72: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	88,  // 73: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	69,  // 74: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	60,  // 75: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	81,  // 76: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	63,  // 77: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	81,  // 78: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	86,  // 57: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	67,  // 58: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	87,  // 59: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	68,  // 60: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	86,  // 61: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	74,  // 62: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	83,  // 63: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	84,  // 64: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	88,  // 65: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	87,  // 66: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	89,  // 67: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	69,  // 68: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	70,  // 69: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	66,  // 70: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	83,  // 71: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	61,  // 72: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	90,  // 73: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	71,  // 74: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	62,  // 75: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	83,  // 76: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	65,  // 77: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	83,  // 78: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
 	48,  // 79: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
 	0,   // 80: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
 	3,   // 81: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
@@ -4869,41 +4992,43 @@ var file_core_wire_api_proto_depIdxs = []int32{
 	46,  // 102: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
 	49,  // 103: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
 	51,  // 104: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	53,  // 105: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	55,  // 106: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	57,  // 107: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	61,  // 108: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,   // 109: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 110: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 111: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 112: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 113: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 114: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 115: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 116: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 117: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 118: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 119: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 120: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 121: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 122: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 123: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	80,  // 124: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 125: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 126: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 127: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	37,  // 128: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	40,  // 129: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	43,  // 130: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	47,  // 131: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	50,  // 132: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	52,  // 133: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	54,  // 134: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	56,  // 135: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	58,  // 136: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	62,  // 137: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	109, // [109:138] is the sub-list for method output_type
-	80,  // [80:109] is the sub-list for method input_type
+	55,  // 105: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	57,  // 106: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	53,  // 107: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	59,  // 108: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	63,  // 109: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,   // 110: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 111: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 112: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 113: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 114: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 115: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 116: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 117: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 118: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 119: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 120: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 121: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 122: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 123: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 124: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	82,  // 125: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 126: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 127: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 128: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	37,  // 129: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	40,  // 130: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	43,  // 131: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	47,  // 132: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	50,  // 133: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	52,  // 134: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	56,  // 135: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	58,  // 136: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	54,  // 137: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	60,  // 138: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	64,  // 139: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	110, // [110:140] is the sub-list for method output_type
+	80,  // [80:110] is the sub-list for method input_type
 	80,  // [80:80] is the sub-list for extension type_name
 	80,  // [80:80] is the sub-list for extension extendee
 	0,   // [0:80] is the sub-list for field type_name
@@ -4926,9 +5051,9 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   70,
+			NumMessages:   72,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_core_wire_api_proto_goTypes,
 		DependencyIndexes: file_core_wire_api_proto_depIdxs,

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
@@ -74,7 +76,7 @@ func fromCommand(command core.Command) (*Command, error) {
 	if m, err := fromPluginCommand(command); m != nil || err != nil {
 		return m, err
 	}
-	if m := fromFleetCommand(command); m != nil {
+	if m := cmp.Or(fromFleetCommand(command), fromAutomationCommand(command)); m != nil {
 		return m, nil
 	}
 	if m := fromAccessCommand(command); m != nil {
@@ -150,6 +152,9 @@ func toCommand(message *Command) (core.Command, error) {
 		return command, err
 	}
 	if command := toFleetCommand(message); command != nil {
+		return command, nil
+	}
+	if command := toAutomationCommand(message); command != nil {
 		return command, nil
 	}
 	if command, err := toAccessCommand(message); command != nil || err != nil {

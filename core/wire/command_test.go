@@ -47,7 +47,21 @@ func examples(t testing.TB) map[string]core.Command {
 	return map[string]core.Command{
 		"record_certificate": core.RecordCertificate{Certificate: cert, Previous: cert},
 		"enrol_agent":        core.EnrolAgent{Token: "id", Hash: "ab", Certificate: cert},
-		"remove_nodes":       core.RemoveNodes{Names: []string{"n1", "n2"}, Force: true, Connected: []string{"n2"}},
+		"apply_actions": core.ApplyActions{
+			Slot: "heal", Activation: 7, From: 1, To: 2,
+			State: []core.StateChange{{Plugin: "heal", Base: 3, Entries: []core.StateEntry{{Key: "k", Value: []byte("v")}}}},
+			Actions: []core.Action{{
+				Kind: "run", Reason: "r", Tag: "t", Job: 4, Attempt: 5, Key: "k", Value: "v", Ahead: true, KeepSeconds: 6,
+				Nodes: []string{"n1"}, Power: core.PoweringUp, Command: "c", Stdin: "s", OnNode: true, Retry: true, Account: "a",
+				Resource: "cpu", Seconds: -8, Remove: true,
+			}},
+		},
+		"finish_calls": core.FinishCalls{Outcomes: []core.CommandOutcome{{ID: "1", ExitCode: -1, Error: "e", Output: "o"}}},
+		"reboot_nodes": core.RebootNodes{
+			Names: []string{"n1"}, Reboot: core.Reboot{By: "ann", Reason: "r", ASAP: true, Next: "resume"}, Cancel: true,
+		},
+		"want_nodes":   core.WantNodes{Names: []string{"n1"}},
+		"remove_nodes": core.RemoveNodes{Names: []string{"n1", "n2"}, Force: true, Connected: []string{"n2"}},
 		"revoke_certificates": core.RevokeCertificates{Revocations: []core.Revocation{{
 			Role: "agent", Name: "n1", Serial: "0a", Key: "0b", All: true, Reason: "lost", By: "ann", RevokedAt: day, ExpiresAt: day,
 		}}},

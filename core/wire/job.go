@@ -58,6 +58,7 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 		SuspendedAt:          FromTime(pause.Since),
 		SuspendedNanoseconds: int64(pause.Earlier),
 		ReleasedAt:           FromTime(pause.Released),
+		Recovery:             fromRecovery(pause.Recovery),
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
@@ -176,9 +177,13 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	if err != nil {
 		return err
 	}
+	recovery, err := toRecovery(m.GetRecovery())
+	if err != nil {
+		return err
+	}
 	job.SetPause(core.Pause{
 		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
-		Released: released,
+		Released: released, Recovery: recovery,
 	})
 	job.EndedAt, err = ToTime(m.GetEndedAt())
 	return err

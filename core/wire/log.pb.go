@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -140,6 +141,10 @@ type Command struct {
 	//	*Command_EnrolAgent
 	//	*Command_RevokeCertificates
 	//	*Command_RemoveNodes
+	//	*Command_ApplyActions
+	//	*Command_FinishCalls
+	//	*Command_RebootNodes
+	//	*Command_WantNodes
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // audit event of the command; not set: it is not audited
 	unknownFields protoimpl.UnknownFields
@@ -552,6 +557,42 @@ func (x *Command) GetRemoveNodes() *RemoveNodes {
 	return nil
 }
 
+func (x *Command) GetApplyActions() *ApplyActions {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ApplyActions); ok {
+			return x.ApplyActions
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetFinishCalls() *FinishCalls {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_FinishCalls); ok {
+			return x.FinishCalls
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRebootNodes() *RebootNodes {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RebootNodes); ok {
+			return x.RebootNodes
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetWantNodes() *WantNodes {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_WantNodes); ok {
+			return x.WantNodes
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -727,6 +768,22 @@ type Command_RemoveNodes struct {
 	RemoveNodes *RemoveNodes `protobuf:"bytes,93,opt,name=remove_nodes,json=removeNodes,proto3,oneof"`
 }
 
+type Command_ApplyActions struct {
+	ApplyActions *ApplyActions `protobuf:"bytes,110,opt,name=apply_actions,json=applyActions,proto3,oneof"`
+}
+
+type Command_FinishCalls struct {
+	FinishCalls *FinishCalls `protobuf:"bytes,111,opt,name=finish_calls,json=finishCalls,proto3,oneof"`
+}
+
+type Command_RebootNodes struct {
+	RebootNodes *RebootNodes `protobuf:"bytes,112,opt,name=reboot_nodes,json=rebootNodes,proto3,oneof"`
+}
+
+type Command_WantNodes struct {
+	WantNodes *WantNodes `protobuf:"bytes,113,opt,name=want_nodes,json=wantNodes,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -808,6 +865,14 @@ func (*Command_EnrolAgent) isCommand_Kind() {}
 func (*Command_RevokeCertificates) isCommand_Kind() {}
 
 func (*Command_RemoveNodes) isCommand_Kind() {}
+
+func (*Command_ApplyActions) isCommand_Kind() {}
+
+func (*Command_FinishCalls) isCommand_Kind() {}
+
+func (*Command_RebootNodes) isCommand_Kind() {}
+
+func (*Command_WantNodes) isCommand_Kind() {}
 
 type CreateToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3521,6 +3586,10 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Certificate
 	//	*SnapshotRecord_Revocation
 	//	*SnapshotRecord_Eviction
+	//	*SnapshotRecord_Cursor
+	//	*SnapshotRecord_Batch
+	//	*SnapshotRecord_Call
+	//	*SnapshotRecord_Allowance
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -3780,6 +3849,42 @@ func (x *SnapshotRecord) GetEviction() *StoredEviction {
 	return nil
 }
 
+func (x *SnapshotRecord) GetCursor() *EventCursor {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Cursor); ok {
+			return x.Cursor
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetBatch() *EventBatch {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Batch); ok {
+			return x.Batch
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetCall() *CommandCall {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Call); ok {
+			return x.Call
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetAllowance() *Allowance {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Allowance); ok {
+			return x.Allowance
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -3889,6 +3994,22 @@ type SnapshotRecord_Eviction struct {
 	Eviction *StoredEviction `protobuf:"bytes,102,opt,name=eviction,proto3,oneof"`
 }
 
+type SnapshotRecord_Cursor struct {
+	Cursor *EventCursor `protobuf:"bytes,110,opt,name=cursor,proto3,oneof"`
+}
+
+type SnapshotRecord_Batch struct {
+	Batch *EventBatch `protobuf:"bytes,111,opt,name=batch,proto3,oneof"`
+}
+
+type SnapshotRecord_Call struct {
+	Call *CommandCall `protobuf:"bytes,112,opt,name=call,proto3,oneof"`
+}
+
+type SnapshotRecord_Allowance struct {
+	Allowance *Allowance `protobuf:"bytes,113,opt,name=allowance,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -3940,6 +4061,14 @@ func (*SnapshotRecord_Certificate) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_Revocation) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_Eviction) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Cursor) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Batch) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Call) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Allowance) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
@@ -4620,12 +4749,12 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xf4\x13\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xe1\x15\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -4681,7 +4810,12 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\venrol_agent\x18[ \x01(\v2\x14.rowel.v1.EnrolAgentH\x00R\n" +
 	"enrolAgent\x12O\n" +
 	"\x13revoke_certificates\x18\\ \x01(\v2\x1c.rowel.v1.RevokeCertificatesH\x00R\x12revokeCertificates\x12:\n" +
-	"\fremove_nodes\x18] \x01(\v2\x15.rowel.v1.RemoveNodesH\x00R\vremoveNodes\x12*\n" +
+	"\fremove_nodes\x18] \x01(\v2\x15.rowel.v1.RemoveNodesH\x00R\vremoveNodes\x12=\n" +
+	"\rapply_actions\x18n \x01(\v2\x16.rowel.v1.ApplyActionsH\x00R\fapplyActions\x12:\n" +
+	"\ffinish_calls\x18o \x01(\v2\x15.rowel.v1.FinishCallsH\x00R\vfinishCalls\x12:\n" +
+	"\freboot_nodes\x18p \x01(\v2\x15.rowel.v1.RebootNodesH\x00R\vrebootNodes\x124\n" +
+	"\n" +
+	"want_nodes\x18q \x01(\v2\x13.rowel.v1.WantNodesH\x00R\twantNodes\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05eventB\x06\n" +
 	"\x04kind\"4\n" +
 	"\vCreateToken\x12%\n" +
@@ -4899,7 +5033,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xf3\t\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xb4\v\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -4928,7 +5062,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"revocation\x18e \x01(\v2\x14.rowel.v1.RevocationH\x00R\n" +
 	"revocation\x126\n" +
-	"\beviction\x18f \x01(\v2\x18.rowel.v1.StoredEvictionH\x00R\beviction\x12)\n" +
+	"\beviction\x18f \x01(\v2\x18.rowel.v1.StoredEvictionH\x00R\beviction\x12/\n" +
+	"\x06cursor\x18n \x01(\v2\x15.rowel.v1.EventCursorH\x00R\x06cursor\x12,\n" +
+	"\x05batch\x18o \x01(\v2\x14.rowel.v1.EventBatchH\x00R\x05batch\x12+\n" +
+	"\x04call\x18p \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x123\n" +
+	"\tallowance\x18q \x01(\v2\x13.rowel.v1.AllowanceH\x00R\tallowance\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -4997,104 +5135,115 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 	return file_core_wire_log_proto_rawDescData
 }
 
-var file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
-var file_core_wire_log_proto_goTypes = []any{
-	(*Entry)(nil),                 // 0: rowel.v1.Entry
-	(*Command)(nil),               // 1: rowel.v1.Command
-	(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
-	(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
-	(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
-	(*RecordCertificate)(nil),     // 5: rowel.v1.RecordCertificate
-	(*EnrolAgent)(nil),            // 6: rowel.v1.EnrolAgent
-	(*RevokeCertificates)(nil),    // 7: rowel.v1.RevokeCertificates
-	(*RemoveNodes)(nil),           // 8: rowel.v1.RemoveNodes
-	(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
-	(*Submission)(nil),            // 10: rowel.v1.Submission
-	(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
-	(*CancelJobs)(nil),            // 12: rowel.v1.CancelJobs
-	(*HoldJobs)(nil),              // 13: rowel.v1.HoldJobs
-	(*ReleaseJobs)(nil),           // 14: rowel.v1.ReleaseJobs
-	(*RequeueJobs)(nil),           // 15: rowel.v1.RequeueJobs
-	(*SuspendJobs)(nil),           // 16: rowel.v1.SuspendJobs
-	(*ResumeJobs)(nil),            // 17: rowel.v1.ResumeJobs
-	(*UpdateJobs)(nil),            // 18: rowel.v1.UpdateJobs
-	(*JobSize)(nil),               // 19: rowel.v1.JobSize
-	(*ApplyPlan)(nil),             // 20: rowel.v1.ApplyPlan
-	(*Promise)(nil),               // 21: rowel.v1.Promise
-	(*Preempt)(nil),               // 22: rowel.v1.Preempt
-	(*Start)(nil),                 // 23: rowel.v1.Start
-	(*NodeShare)(nil),             // 24: rowel.v1.NodeShare
-	(*Wait)(nil),                  // 25: rowel.v1.Wait
-	(*ReportJobs)(nil),            // 26: rowel.v1.ReportJobs
-	(*JobReport)(nil),             // 27: rowel.v1.JobReport
-	(*RecordSteps)(nil),           // 28: rowel.v1.RecordSteps
-	(*ReportUsage)(nil),           // 29: rowel.v1.ReportUsage
-	(*NodeUsage)(nil),             // 30: rowel.v1.NodeUsage
-	(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
-	(*DrainNode)(nil),             // 32: rowel.v1.DrainNode
-	(*MarkNodes)(nil),             // 33: rowel.v1.MarkNodes
-	(*NodeMark)(nil),              // 34: rowel.v1.NodeMark
-	(*JudgeNodes)(nil),            // 35: rowel.v1.JudgeNodes
-	(*Judgement)(nil),             // 36: rowel.v1.Judgement
-	(*ClaimNodes)(nil),            // 37: rowel.v1.ClaimNodes
-	(*Forget)(nil),                // 38: rowel.v1.Forget
-	(*AnnounceMember)(nil),        // 39: rowel.v1.AnnounceMember
-	(*RestoreState)(nil),          // 40: rowel.v1.RestoreState
-	(*ReplaceSpec)(nil),           // 41: rowel.v1.ReplaceSpec
-	(*SnapshotLabel)(nil),         // 42: rowel.v1.SnapshotLabel
-	(*SnapshotRecord)(nil),        // 43: rowel.v1.SnapshotRecord
-	(*SnapshotHeader)(nil),        // 44: rowel.v1.SnapshotHeader
-	(*StoredSpec)(nil),            // 45: rowel.v1.StoredSpec
-	(*StoredCertificate)(nil),     // 46: rowel.v1.StoredCertificate
-	(*StoredEviction)(nil),        // 47: rowel.v1.StoredEviction
-	(*StoredSteps)(nil),           // 48: rowel.v1.StoredSteps
-	(*StoredBill)(nil),            // 49: rowel.v1.StoredBill
-	(*StoredPayload)(nil),         // 50: rowel.v1.StoredPayload
-	(*StoredText)(nil),            // 51: rowel.v1.StoredText
-	(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
-	(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
-	nil,                           // 54: rowel.v1.RegisterNode.LabelsEntry
-	(*BeginUpload)(nil),           // 55: rowel.v1.BeginUpload
-	(*UploadPiece)(nil),           // 56: rowel.v1.UploadPiece
-	(*InstallPlugin)(nil),         // 57: rowel.v1.InstallPlugin
-	(*RemovePlugin)(nil),          // 58: rowel.v1.RemovePlugin
-	(*ActivatePlugin)(nil),        // 59: rowel.v1.ActivatePlugin
-	(*DeactivatePlugin)(nil),      // 60: rowel.v1.DeactivatePlugin
-	(*RollbackPlugin)(nil),        // 61: rowel.v1.RollbackPlugin
-	(*ResetPlugin)(nil),           // 62: rowel.v1.ResetPlugin
-	(*SealSeeds)(nil),             // 63: rowel.v1.SealSeeds
-	(*PutFeed)(nil),               // 64: rowel.v1.PutFeed
-	(*RemoveFeed)(nil),            // 65: rowel.v1.RemoveFeed
-	(*ClearPluginState)(nil),      // 66: rowel.v1.ClearPluginState
-	(*AuditEvent)(nil),            // 67: rowel.v1.AuditEvent
-	(*Token)(nil),                 // 68: rowel.v1.Token
-	(*Certificate)(nil),           // 69: rowel.v1.Certificate
-	(*Revocation)(nil),            // 70: rowel.v1.Revocation
-	(*JobSpec)(nil),               // 71: rowel.v1.JobSpec
-	(*Payload)(nil),               // 72: rowel.v1.Payload
-	(*StateChange)(nil),           // 73: rowel.v1.StateChange
-	(*JobRef)(nil),                // 74: rowel.v1.JobRef
-	(*JobFilter)(nil),             // 75: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 76: rowel.v1.JobSelection
-	(*JobChanges)(nil),            // 77: rowel.v1.JobChanges
-	(*timestamppb.Timestamp)(nil), // 78: google.protobuf.Timestamp
-	(JobState)(0),                 // 79: rowel.v1.JobState
-	(*Usage)(nil),                 // 80: rowel.v1.Usage
-	(*StepRecord)(nil),            // 81: rowel.v1.StepRecord
-	(*Resources)(nil),             // 82: rowel.v1.Resources
-	(*Member)(nil),                // 83: rowel.v1.Member
-	(*Node)(nil),                  // 84: rowel.v1.Node
-	(*Job)(nil),                   // 85: rowel.v1.Job
-	(*Plugin)(nil),                // 86: rowel.v1.Plugin
-	(*PluginSlot)(nil),            // 87: rowel.v1.PluginSlot
-	(*PluginEvent)(nil),           // 88: rowel.v1.PluginEvent
-	(*StoredUpload)(nil),          // 89: rowel.v1.StoredUpload
-	(*StoredPiece)(nil),           // 90: rowel.v1.StoredPiece
-	(*StoredFeed)(nil),            // 91: rowel.v1.StoredFeed
-	(*PluginState)(nil),           // 92: rowel.v1.PluginState
-	(*StoredStateEntry)(nil),      // 93: rowel.v1.StoredStateEntry
-	(*StepBatch)(nil),             // 94: rowel.v1.StepBatch
-}
+var (
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+	file_core_wire_log_proto_goTypes  = []any{
+		(*Entry)(nil),                 // 0: rowel.v1.Entry
+		(*Command)(nil),               // 1: rowel.v1.Command
+		(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
+		(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
+		(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
+		(*RecordCertificate)(nil),     // 5: rowel.v1.RecordCertificate
+		(*EnrolAgent)(nil),            // 6: rowel.v1.EnrolAgent
+		(*RevokeCertificates)(nil),    // 7: rowel.v1.RevokeCertificates
+		(*RemoveNodes)(nil),           // 8: rowel.v1.RemoveNodes
+		(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
+		(*Submission)(nil),            // 10: rowel.v1.Submission
+		(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
+		(*CancelJobs)(nil),            // 12: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 13: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 14: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 15: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 16: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 17: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 18: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 19: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 20: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 21: rowel.v1.Promise
+		(*Preempt)(nil),               // 22: rowel.v1.Preempt
+		(*Start)(nil),                 // 23: rowel.v1.Start
+		(*NodeShare)(nil),             // 24: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 25: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 26: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 27: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 28: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 29: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 30: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 32: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 33: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 34: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 35: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 36: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 37: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 38: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 39: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 40: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 41: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 42: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 43: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 44: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 45: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 46: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 47: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 48: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 49: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 50: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 51: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
+		nil,                           // 54: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 55: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 56: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 57: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 58: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 59: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 60: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 61: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 62: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 63: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 64: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 65: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 66: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 67: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 68: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 69: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 70: rowel.v1.WantNodes
+		(*AuditEvent)(nil),            // 71: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 72: rowel.v1.Token
+		(*Certificate)(nil),           // 73: rowel.v1.Certificate
+		(*Revocation)(nil),            // 74: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 75: rowel.v1.JobSpec
+		(*Payload)(nil),               // 76: rowel.v1.Payload
+		(*StateChange)(nil),           // 77: rowel.v1.StateChange
+		(*JobRef)(nil),                // 78: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 79: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 80: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 81: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 82: google.protobuf.Timestamp
+		JobState(0),                   // 83: rowel.v1.JobState
+		(*Usage)(nil),                 // 84: rowel.v1.Usage
+		(*StepRecord)(nil),            // 85: rowel.v1.StepRecord
+		(*Resources)(nil),             // 86: rowel.v1.Resources
+		(*Member)(nil),                // 87: rowel.v1.Member
+		(*Node)(nil),                  // 88: rowel.v1.Node
+		(*Job)(nil),                   // 89: rowel.v1.Job
+		(*Plugin)(nil),                // 90: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 91: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 92: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 93: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 94: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 95: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 96: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 97: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 98: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 99: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 100: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 101: rowel.v1.Allowance
+		(*StepBatch)(nil),             // 102: rowel.v1.StepBatch
+	}
+)
+
 var file_core_wire_log_proto_depIdxs = []int32{
 	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	12,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
@@ -5137,85 +5286,93 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	67,  // 41: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	68,  // 42: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	69,  // 43: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	69,  // 44: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	69,  // 45: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	70,  // 46: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	67,  // 47: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	71,  // 48: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	72,  // 49: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	10,  // 50: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	73,  // 51: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	74,  // 52: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	75,  // 53: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	76,  // 54: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 55: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 56: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 57: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	76,  // 58: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	73,  // 59: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	76,  // 60: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	77,  // 61: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	19,  // 62: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	23,  // 63: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	25,  // 64: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	22,  // 65: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	21,  // 66: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	73,  // 67: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	78,  // 68: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	24,  // 69: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	23,  // 70: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	24,  // 71: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	27,  // 72: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	79,  // 73: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	78,  // 74: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	80,  // 75: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	81,  // 76: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	30,  // 77: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	80,  // 78: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	54,  // 79: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	82,  // 80: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	34,  // 81: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	78,  // 82: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	36,  // 83: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	78,  // 84: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	83,  // 85: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	44,  // 86: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	83,  // 87: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	45,  // 88: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	49,  // 89: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	84,  // 90: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	85,  // 91: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	85,  // 92: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	50,  // 93: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	52,  // 94: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	86,  // 95: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	87,  // 96: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	88,  // 97: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	89,  // 98: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	90,  // 99: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	68,  // 100: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	67,  // 101: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	21,  // 102: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	91,  // 103: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	92,  // 104: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	93,  // 105: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	48,  // 106: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	46,  // 107: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	70,  // 108: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	47,  // 109: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	53,  // 110: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	69,  // 111: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	94,  // 112: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	72,  // 113: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	51,  // 114: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	115, // [115:115] is the sub-list for method output_type
-	115, // [115:115] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	67,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	68,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	69,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	70,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	71,  // 45: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	72,  // 46: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	73,  // 47: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	73,  // 48: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	73,  // 49: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	74,  // 50: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	71,  // 51: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	75,  // 52: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	76,  // 53: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	10,  // 54: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	77,  // 55: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	78,  // 56: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	79,  // 57: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	80,  // 58: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 59: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 60: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 61: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 62: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	77,  // 63: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	80,  // 64: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	81,  // 65: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	19,  // 66: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	23,  // 67: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	25,  // 68: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	22,  // 69: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	21,  // 70: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	77,  // 71: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	82,  // 72: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	24,  // 73: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	23,  // 74: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	24,  // 75: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	27,  // 76: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	83,  // 77: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	82,  // 78: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	84,  // 79: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	85,  // 80: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	30,  // 81: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	84,  // 82: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	54,  // 83: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	86,  // 84: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	34,  // 85: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	82,  // 86: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	36,  // 87: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	82,  // 88: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	87,  // 89: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	44,  // 90: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	87,  // 91: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	45,  // 92: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	49,  // 93: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	88,  // 94: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	89,  // 95: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	89,  // 96: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	50,  // 97: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	52,  // 98: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	90,  // 99: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	91,  // 100: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	92,  // 101: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	93,  // 102: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	94,  // 103: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	72,  // 104: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	71,  // 105: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	21,  // 106: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	95,  // 107: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	96,  // 108: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	97,  // 109: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	48,  // 110: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	46,  // 111: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	74,  // 112: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	47,  // 113: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	98,  // 114: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	99,  // 115: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	100, // 116: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	101, // 117: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	53,  // 118: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	73,  // 119: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	102, // 120: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	76,  // 121: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	51,  // 122: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	123, // [123:123] is the sub-list for method output_type
+	123, // [123:123] is the sub-list for method input_type
+	123, // [123:123] is the sub-list for extension type_name
+	123, // [123:123] is the sub-list for extension extendee
+	0,   // [0:123] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5224,6 +5381,7 @@ func file_core_wire_log_proto_init() {
 		return
 	}
 	file_core_wire_access_proto_init()
+	file_core_wire_automation_proto_init()
 	file_core_wire_certificate_proto_init()
 	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
@@ -5271,6 +5429,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_EnrolAgent)(nil),
 		(*Command_RevokeCertificates)(nil),
 		(*Command_RemoveNodes)(nil),
+		(*Command_ApplyActions)(nil),
+		(*Command_FinishCalls)(nil),
+		(*Command_RebootNodes)(nil),
+		(*Command_WantNodes)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[12].OneofWrappers = []any{}
 	file_core_wire_log_proto_msgTypes[43].OneofWrappers = []any{
@@ -5298,6 +5460,10 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Certificate)(nil),
 		(*SnapshotRecord_Revocation)(nil),
 		(*SnapshotRecord_Eviction)(nil),
+		(*SnapshotRecord_Cursor)(nil),
+		(*SnapshotRecord_Batch)(nil),
+		(*SnapshotRecord_Call)(nil),
+		(*SnapshotRecord_Allowance)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}

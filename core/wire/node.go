@@ -35,6 +35,7 @@ func FromNode(n *core.Node) *Node {
 		ModifyIndex:  n.ModifyIndex,
 		Objections:   fromObjections(n.Objections),
 		Claim:        fromClaim(n.Claim),
+		Power:        fromPower(&n.Power),
 	}
 }
 
@@ -53,6 +54,10 @@ func ToNode(m *Node) (*core.Node, error) {
 		return nil, err
 	}
 	claim, err := toClaim(m.GetClaim())
+	if err != nil {
+		return nil, err
+	}
+	power, err := toPower(m.GetPower())
 	if err != nil {
 		return nil, err
 	}
@@ -77,6 +82,7 @@ func ToNode(m *Node) (*core.Node, error) {
 		ModifyIndex:  m.GetModifyIndex(),
 		Objections:   objections,
 		Claim:        claim,
+		Power:        power,
 	}, nil
 }
 

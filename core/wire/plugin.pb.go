@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -1617,41 +1618,44 @@ func file_core_wire_plugin_proto_rawDescGZIP() []byte {
 	return file_core_wire_plugin_proto_rawDescData
 }
 
-var file_core_wire_plugin_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
-var file_core_wire_plugin_proto_goTypes = []any{
-	(*InstallPluginRequest)(nil),     // 0: rowel.v1.InstallPluginRequest
-	(*InstallPluginHeader)(nil),      // 1: rowel.v1.InstallPluginHeader
-	(*InstallPluginResponse)(nil),    // 2: rowel.v1.InstallPluginResponse
-	(*ActivatePluginRequest)(nil),    // 3: rowel.v1.ActivatePluginRequest
-	(*ActivatePluginResponse)(nil),   // 4: rowel.v1.ActivatePluginResponse
-	(*DeactivatePluginRequest)(nil),  // 5: rowel.v1.DeactivatePluginRequest
-	(*DeactivatePluginResponse)(nil), // 6: rowel.v1.DeactivatePluginResponse
-	(*RollbackPluginRequest)(nil),    // 7: rowel.v1.RollbackPluginRequest
-	(*RollbackPluginResponse)(nil),   // 8: rowel.v1.RollbackPluginResponse
-	(*RemovePluginRequest)(nil),      // 9: rowel.v1.RemovePluginRequest
-	(*RemovePluginResponse)(nil),     // 10: rowel.v1.RemovePluginResponse
-	(*ResetPluginRequest)(nil),       // 11: rowel.v1.ResetPluginRequest
-	(*ResetPluginResponse)(nil),      // 12: rowel.v1.ResetPluginResponse
-	(*ListPluginsRequest)(nil),       // 13: rowel.v1.ListPluginsRequest
-	(*ListPluginsResponse)(nil),      // 14: rowel.v1.ListPluginsResponse
-	(*PluginStanding)(nil),           // 15: rowel.v1.PluginStanding
-	(*ShowPluginRequest)(nil),        // 16: rowel.v1.ShowPluginRequest
-	(*ShowPluginResponse)(nil),       // 17: rowel.v1.ShowPluginResponse
-	(*FetchPluginRequest)(nil),       // 18: rowel.v1.FetchPluginRequest
-	(*FetchPluginResponse)(nil),      // 19: rowel.v1.FetchPluginResponse
-	(*ReportShadowRequest)(nil),      // 20: rowel.v1.ReportShadowRequest
-	(*ReportShadowResponse)(nil),     // 21: rowel.v1.ReportShadowResponse
-	(*ShadowSide)(nil),               // 22: rowel.v1.ShadowSide
-	(*PluginHistoryRequest)(nil),     // 23: rowel.v1.PluginHistoryRequest
-	(*PluginHistoryResponse)(nil),    // 24: rowel.v1.PluginHistoryResponse
-	(*Plugin)(nil),                   // 25: rowel.v1.Plugin
-	(*PluginRef)(nil),                // 26: rowel.v1.PluginRef
-	(*Routine)(nil),                  // 27: rowel.v1.Routine
-	(*Activation)(nil),               // 28: rowel.v1.Activation
-	(*PluginSlot)(nil),               // 29: rowel.v1.PluginSlot
-	(*timestamppb.Timestamp)(nil),    // 30: google.protobuf.Timestamp
-	(*PluginEvent)(nil),              // 31: rowel.v1.PluginEvent
-}
+var (
+	file_core_wire_plugin_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+	file_core_wire_plugin_proto_goTypes  = []any{
+		(*InstallPluginRequest)(nil),     // 0: rowel.v1.InstallPluginRequest
+		(*InstallPluginHeader)(nil),      // 1: rowel.v1.InstallPluginHeader
+		(*InstallPluginResponse)(nil),    // 2: rowel.v1.InstallPluginResponse
+		(*ActivatePluginRequest)(nil),    // 3: rowel.v1.ActivatePluginRequest
+		(*ActivatePluginResponse)(nil),   // 4: rowel.v1.ActivatePluginResponse
+		(*DeactivatePluginRequest)(nil),  // 5: rowel.v1.DeactivatePluginRequest
+		(*DeactivatePluginResponse)(nil), // 6: rowel.v1.DeactivatePluginResponse
+		(*RollbackPluginRequest)(nil),    // 7: rowel.v1.RollbackPluginRequest
+		(*RollbackPluginResponse)(nil),   // 8: rowel.v1.RollbackPluginResponse
+		(*RemovePluginRequest)(nil),      // 9: rowel.v1.RemovePluginRequest
+		(*RemovePluginResponse)(nil),     // 10: rowel.v1.RemovePluginResponse
+		(*ResetPluginRequest)(nil),       // 11: rowel.v1.ResetPluginRequest
+		(*ResetPluginResponse)(nil),      // 12: rowel.v1.ResetPluginResponse
+		(*ListPluginsRequest)(nil),       // 13: rowel.v1.ListPluginsRequest
+		(*ListPluginsResponse)(nil),      // 14: rowel.v1.ListPluginsResponse
+		(*PluginStanding)(nil),           // 15: rowel.v1.PluginStanding
+		(*ShowPluginRequest)(nil),        // 16: rowel.v1.ShowPluginRequest
+		(*ShowPluginResponse)(nil),       // 17: rowel.v1.ShowPluginResponse
+		(*FetchPluginRequest)(nil),       // 18: rowel.v1.FetchPluginRequest
+		(*FetchPluginResponse)(nil),      // 19: rowel.v1.FetchPluginResponse
+		(*ReportShadowRequest)(nil),      // 20: rowel.v1.ReportShadowRequest
+		(*ReportShadowResponse)(nil),     // 21: rowel.v1.ReportShadowResponse
+		(*ShadowSide)(nil),               // 22: rowel.v1.ShadowSide
+		(*PluginHistoryRequest)(nil),     // 23: rowel.v1.PluginHistoryRequest
+		(*PluginHistoryResponse)(nil),    // 24: rowel.v1.PluginHistoryResponse
+		(*Plugin)(nil),                   // 25: rowel.v1.Plugin
+		(*PluginRef)(nil),                // 26: rowel.v1.PluginRef
+		(*Routine)(nil),                  // 27: rowel.v1.Routine
+		(*Activation)(nil),               // 28: rowel.v1.Activation
+		(*PluginSlot)(nil),               // 29: rowel.v1.PluginSlot
+		(*timestamppb.Timestamp)(nil),    // 30: google.protobuf.Timestamp
+		(*PluginEvent)(nil),              // 31: rowel.v1.PluginEvent
+	}
+)
+
 var file_core_wire_plugin_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.InstallPluginRequest.header:type_name -> rowel.v1.InstallPluginHeader
 	25, // 1: rowel.v1.InstallPluginResponse.plugin:type_name -> rowel.v1.Plugin

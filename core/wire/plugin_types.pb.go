@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -1447,27 +1448,30 @@ func file_core_wire_plugin_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_plugin_types_proto_rawDescData
 }
 
-var file_core_wire_plugin_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
-var file_core_wire_plugin_types_proto_goTypes = []any{
-	(*Plugin)(nil),                // 0: rowel.v1.Plugin
-	(*PluginRef)(nil),             // 1: rowel.v1.PluginRef
-	(*Activation)(nil),            // 2: rowel.v1.Activation
-	(*Routine)(nil),               // 3: rowel.v1.Routine
-	(*PluginSlot)(nil),            // 4: rowel.v1.PluginSlot
-	(*PluginEvent)(nil),           // 5: rowel.v1.PluginEvent
-	(*BeginUpload)(nil),           // 6: rowel.v1.BeginUpload
-	(*UploadPiece)(nil),           // 7: rowel.v1.UploadPiece
-	(*InstallPlugin)(nil),         // 8: rowel.v1.InstallPlugin
-	(*RemovePlugin)(nil),          // 9: rowel.v1.RemovePlugin
-	(*ActivatePlugin)(nil),        // 10: rowel.v1.ActivatePlugin
-	(*DeactivatePlugin)(nil),      // 11: rowel.v1.DeactivatePlugin
-	(*RollbackPlugin)(nil),        // 12: rowel.v1.RollbackPlugin
-	(*ResetPlugin)(nil),           // 13: rowel.v1.ResetPlugin
-	(*SealSeeds)(nil),             // 14: rowel.v1.SealSeeds
-	(*StoredUpload)(nil),          // 15: rowel.v1.StoredUpload
-	(*StoredPiece)(nil),           // 16: rowel.v1.StoredPiece
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_plugin_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+	file_core_wire_plugin_types_proto_goTypes  = []any{
+		(*Plugin)(nil),                // 0: rowel.v1.Plugin
+		(*PluginRef)(nil),             // 1: rowel.v1.PluginRef
+		(*Activation)(nil),            // 2: rowel.v1.Activation
+		(*Routine)(nil),               // 3: rowel.v1.Routine
+		(*PluginSlot)(nil),            // 4: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 5: rowel.v1.PluginEvent
+		(*BeginUpload)(nil),           // 6: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 7: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 8: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 9: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 10: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 11: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 12: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 13: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 14: rowel.v1.SealSeeds
+		(*StoredUpload)(nil),          // 15: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 16: rowel.v1.StoredPiece
+		(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_plugin_types_proto_depIdxs = []int32{
 	17, // 0: rowel.v1.Plugin.installed_at:type_name -> google.protobuf.Timestamp
 	1,  // 1: rowel.v1.Activation.plugin:type_name -> rowel.v1.PluginRef

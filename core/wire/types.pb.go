@@ -1358,6 +1358,7 @@ type Job struct {
 	Billing              uint64                 `protobuf:"varint,65,opt,name=billing,proto3" json:"billing,omitempty"`                                                       // the allocation's weighted size, if weighted
 	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
 	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
+	Recovery             *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1644,6 +1645,13 @@ func (x *Job) GetJobsPerCpu() uint32 {
 	return 0
 }
 
+func (x *Job) GetRecovery() *Recovery {
+	if x != nil {
+		return x.Recovery
+	}
+	return nil
+}
+
 // The usage of an attempt's processes on the node of its script.
 type Usage struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -1727,6 +1735,7 @@ type Node struct {
 	BootId        string                 `protobuf:"bytes,18,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	Objections    []*Objection           `protobuf:"bytes,30,rep,name=objections,proto3" json:"objections,omitempty"`
 	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"` // not set: no health check has exclusive use of the node
+	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"` // not set: it is on, and has never been powered down or rebooted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1901,6 +1910,212 @@ func (x *Node) GetClaim() *Claim {
 	return nil
 }
 
+func (x *Node) GetPower() *Power {
+	if x != nil {
+		return x.Power
+	}
+	return nil
+}
+
+// The power state of a node.
+type Power struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	State         string                 `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"` // powering_down, powered_down, powering_up or rebooting; empty: on
+	Since         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
+	Wanted        bool                   `protobuf:"varint,3,opt,name=wanted,proto3" json:"wanted,omitempty"` // a job waits until it is powered up
+	Reboot        *Reboot                `protobuf:"bytes,4,opt,name=reboot,proto3" json:"reboot,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Power) Reset() {
+	*x = Power{}
+	mi := &file_core_wire_types_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Power) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Power) ProtoMessage() {}
+
+func (x *Power) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Power.ProtoReflect.Descriptor instead.
+func (*Power) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Power) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *Power) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *Power) GetWanted() bool {
+	if x != nil {
+		return x.Wanted
+	}
+	return false
+}
+
+func (x *Power) GetReboot() *Reboot {
+	if x != nil {
+		return x.Reboot
+	}
+	return nil
+}
+
+// A request to reboot a node once it is idle.
+type Reboot struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	By            string                 `protobuf:"bytes,1,opt,name=by,proto3" json:"by,omitempty"` // empty: there is none
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Asap          bool                   `protobuf:"varint,3,opt,name=asap,proto3" json:"asap,omitempty"` // the node accepts no jobs until then
+	Next          string                 `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`  // resume or drain afterwards; empty: neither
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reboot) Reset() {
+	*x = Reboot{}
+	mi := &file_core_wire_types_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reboot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reboot) ProtoMessage() {}
+
+func (x *Reboot) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
+func (*Reboot) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Reboot) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Reboot) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Reboot) GetAsap() bool {
+	if x != nil {
+		return x.Asap
+	}
+	return false
+}
+
+func (x *Reboot) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
+// What a job that was requeued after a fault is owed until it starts again.
+type Recovery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         string                 `protobuf:"bytes,1,opt,name=nodes,proto3" json:"nodes,omitempty"`        // host list of its last attempt
+	Until         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`        // jobs behind it do not start on those nodes before
+	Priority      uint32                 `protobuf:"varint,3,opt,name=priority,proto3" json:"priority,omitempty"` // before it was moved ahead of the queue; 0: it was not
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recovery) Reset() {
+	*x = Recovery{}
+	mi := &file_core_wire_types_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recovery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recovery) ProtoMessage() {}
+
+func (x *Recovery) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
+func (*Recovery) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Recovery) GetNodes() string {
+	if x != nil {
+		return x.Nodes
+	}
+	return ""
+}
+
+func (x *Recovery) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
+func (x *Recovery) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
 // A failing health check of a node.
 type Objection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1913,7 +2128,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +2140,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2153,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Objection) GetCheck() string {
@@ -1973,7 +2188,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2200,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2213,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Claim) GetCheck() string {
@@ -2040,7 +2255,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2267,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2280,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -2143,7 +2358,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2370,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2383,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Member) GetServerId() string {
@@ -2210,7 +2425,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2437,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2450,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -2269,7 +2484,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2281,7 +2496,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2294,7 +2509,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -2365,7 +2580,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2592,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2605,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -2424,7 +2639,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2651,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2664,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -2491,7 +2706,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2503,7 +2718,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2516,7 +2731,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobChanges) GetName() string {
@@ -2772,7 +2987,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xc1\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xf1\n" +
 	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
@@ -2818,11 +3033,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\abilling\x18A \x01(\x04R\abilling\x12\x1a\n" +
 	"\bweighted\x18B \x01(\bR\bweighted\x12 \n" +
 	"\fjobs_per_cpu\x18C \x01(\rR\n" +
-	"jobsPerCpu\"|\n" +
+	"jobsPerCpu\x12.\n" +
+	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\"|\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
-	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\"\xfc\x05\n" +
+	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\"\xa3\x06\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -2849,10 +3065,25 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
 	"objections\x18\x1e \x03(\v2\x13.rowel.v1.ObjectionR\n" +
 	"objections\x12%\n" +
-	"\x05claim\x18\x1f \x01(\v2\x0f.rowel.v1.ClaimR\x05claim\x1a9\n" +
+	"\x05claim\x18\x1f \x01(\v2\x0f.rowel.v1.ClaimR\x05claim\x12%\n" +
+	"\x05power\x18  \x01(\v2\x0f.rowel.v1.PowerR\x05power\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"e\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x01\n" +
+	"\x05Power\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\tR\x05state\x120\n" +
+	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
+	"\x06wanted\x18\x03 \x01(\bR\x06wanted\x12(\n" +
+	"\x06reboot\x18\x04 \x01(\v2\x10.rowel.v1.RebootR\x06reboot\"X\n" +
+	"\x06Reboot\x12\x0e\n" +
+	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04asap\x18\x03 \x01(\bR\x04asap\x12\x12\n" +
+	"\x04next\x18\x04 \x01(\tR\x04next\"n\n" +
+	"\bRecovery\x12\x14\n" +
+	"\x05nodes\x18\x01 \x01(\tR\x05nodes\x120\n" +
+	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
+	"\bpriority\x18\x03 \x01(\rR\bpriority\"e\n" +
 	"\tObjection\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12*\n" +
@@ -2974,7 +3205,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 27)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -2991,18 +3222,21 @@ var (
 		(*Job)(nil),                   // 12: rowel.v1.Job
 		(*Usage)(nil),                 // 13: rowel.v1.Usage
 		(*Node)(nil),                  // 14: rowel.v1.Node
-		(*Objection)(nil),             // 15: rowel.v1.Objection
-		(*Claim)(nil),                 // 16: rowel.v1.Claim
-		(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
-		(*Member)(nil),                // 18: rowel.v1.Member
-		(*JobRef)(nil),                // 19: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
-		nil,                           // 24: rowel.v1.Node.LabelsEntry
-		(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
+		(*Power)(nil),                 // 15: rowel.v1.Power
+		(*Reboot)(nil),                // 16: rowel.v1.Reboot
+		(*Recovery)(nil),              // 17: rowel.v1.Recovery
+		(*Objection)(nil),             // 18: rowel.v1.Objection
+		(*Claim)(nil),                 // 19: rowel.v1.Claim
+		(*CheckReport)(nil),           // 20: rowel.v1.CheckReport
+		(*Member)(nil),                // 21: rowel.v1.Member
+		(*JobRef)(nil),                // 22: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 23: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 24: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 25: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 26: rowel.v1.JobChanges
+		nil,                           // 27: rowel.v1.Node.LabelsEntry
+		(*timestamppb.Timestamp)(nil), // 28: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 29: google.protobuf.Duration
 	}
 )
 
@@ -3010,49 +3244,54 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	25, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	25, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	28, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	28, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	7,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	6,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
-	19, // 7: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	22, // 7: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	9,  // 8: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	7,  // 9: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	25, // 10: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	28, // 10: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 11: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	13, // 12: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	4,  // 13: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 14: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 15: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	11, // 16: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	25, // 17: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	25, // 18: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	25, // 19: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	28, // 17: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	28, // 18: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	28, // 19: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	8,  // 20: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	13, // 21: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	25, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	28, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 23: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	25, // 24: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	24, // 25: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 26: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 27: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	25, // 28: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	25, // 29: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	15, // 30: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	16, // 31: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	25, // 32: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	25, // 33: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	26, // 34: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	26, // 35: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	0,  // 36: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	19, // 37: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	20, // 38: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	7,  // 39: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	22, // 40: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	28, // 24: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	17, // 25: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	27, // 26: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 27: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 28: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	28, // 29: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	28, // 30: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	18, // 31: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	19, // 32: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	15, // 33: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	28, // 34: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	16, // 35: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	28, // 36: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	28, // 37: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	28, // 38: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	29, // 39: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	29, // 40: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	0,  // 41: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	22, // 42: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	23, // 43: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	7,  // 44: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	25, // 45: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	46, // [46:46] is the sub-list for method output_type
+	46, // [46:46] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -3060,16 +3299,16 @@ func file_core_wire_types_proto_init() {
 	if File_core_wire_types_proto != nil {
 		return
 	}
-	file_core_wire_types_proto_msgTypes[18].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[20].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[22].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[21].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[23].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -144,3 +144,14 @@ func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (n
 	})
 	return notes, err
 }
+
+// RebootNodes requests a reboot of nodes once they are idle, or cancels that. The command's Reboot.By is ignored.
+func (c *Client) RebootNodes(ctx context.Context, command core.RebootNodes) error {
+	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+		_, err := e.NodePower().Reboot(ctx, connect.NewRequest(&wire.RebootNodesRequest{
+			Names: command.Names, Reason: command.Reboot.Reason, Asap: command.Reboot.ASAP, Next: command.Reboot.Next,
+			Cancel: command.Cancel,
+		}))
+		return err
+	})
+}

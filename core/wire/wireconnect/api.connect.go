@@ -7,12 +7,13 @@
 package wireconnect
 
 import (
-	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
-	wire "github.com/rowelhq/rowel/core/wire"
 	http "net/http"
 	strings "strings"
+
+	connect "connectrpc.com/connect"
+	wire "github.com/rowelhq/rowel/core/wire"
 )
 
 // This is a compile-time assertion to ensure that this generated file and the connect package are
@@ -29,6 +30,8 @@ const (
 	NodeServiceName = "rowel.v1.NodeService"
 	// NodeAdminServiceName is the fully-qualified name of the NodeAdminService service.
 	NodeAdminServiceName = "rowel.v1.NodeAdminService"
+	// NodePowerServiceName is the fully-qualified name of the NodePowerService service.
+	NodePowerServiceName = "rowel.v1.NodePowerService"
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "rowel.v1.ClusterService"
 )
@@ -95,6 +98,8 @@ const (
 	NodeServiceResumeProcedure = "/rowel.v1.NodeService/Resume"
 	// NodeAdminServiceRemoveProcedure is the fully-qualified name of the NodeAdminService's Remove RPC.
 	NodeAdminServiceRemoveProcedure = "/rowel.v1.NodeAdminService/Remove"
+	// NodePowerServiceRebootProcedure is the fully-qualified name of the NodePowerService's Reboot RPC.
+	NodePowerServiceRebootProcedure = "/rowel.v1.NodePowerService/Reboot"
 	// ClusterServiceStatusProcedure is the fully-qualified name of the ClusterService's Status RPC.
 	ClusterServiceStatusProcedure = "/rowel.v1.ClusterService/Status"
 	// ClusterServiceEventsProcedure is the fully-qualified name of the ClusterService's Events RPC.
@@ -959,6 +964,78 @@ type UnimplementedNodeAdminServiceHandler struct{}
 
 func (UnimplementedNodeAdminServiceHandler) Remove(context.Context, *connect.Request[wire.RemoveNodesRequest]) (*connect.Response[wire.RemoveNodesResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodeAdminService.Remove is not implemented"))
+}
+
+// NodePowerServiceClient is a client for the rowel.v1.NodePowerService service.
+type NodePowerServiceClient interface {
+	// Reboot requests a reboot of nodes once they are idle, or cancels that, for all or none.
+	Reboot(context.Context, *connect.Request[wire.RebootNodesRequest]) (*connect.Response[wire.RebootNodesResponse], error)
+}
+
+// NewNodePowerServiceClient constructs a client for the rowel.v1.NodePowerService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewNodePowerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) NodePowerServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	nodePowerServiceMethods := wire.File_core_wire_api_proto.Services().ByName("NodePowerService").Methods()
+	return &nodePowerServiceClient{
+		reboot: connect.NewClient[wire.RebootNodesRequest, wire.RebootNodesResponse](
+			httpClient,
+			baseURL+NodePowerServiceRebootProcedure,
+			connect.WithSchema(nodePowerServiceMethods.ByName("Reboot")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// nodePowerServiceClient implements NodePowerServiceClient.
+type nodePowerServiceClient struct {
+	reboot *connect.Client[wire.RebootNodesRequest, wire.RebootNodesResponse]
+}
+
+// Reboot calls rowel.v1.NodePowerService.Reboot.
+func (c *nodePowerServiceClient) Reboot(ctx context.Context, req *connect.Request[wire.RebootNodesRequest]) (*connect.Response[wire.RebootNodesResponse], error) {
+	return c.reboot.CallUnary(ctx, req)
+}
+
+// NodePowerServiceHandler is an implementation of the rowel.v1.NodePowerService service.
+type NodePowerServiceHandler interface {
+	// Reboot requests a reboot of nodes once they are idle, or cancels that, for all or none.
+	Reboot(context.Context, *connect.Request[wire.RebootNodesRequest]) (*connect.Response[wire.RebootNodesResponse], error)
+}
+
+// NewNodePowerServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewNodePowerServiceHandler(svc NodePowerServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	nodePowerServiceMethods := wire.File_core_wire_api_proto.Services().ByName("NodePowerService").Methods()
+	nodePowerServiceRebootHandler := connect.NewUnaryHandler(
+		NodePowerServiceRebootProcedure,
+		svc.Reboot,
+		connect.WithSchema(nodePowerServiceMethods.ByName("Reboot")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.NodePowerService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case NodePowerServiceRebootProcedure:
+			nodePowerServiceRebootHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedNodePowerServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedNodePowerServiceHandler struct{}
+
+func (UnimplementedNodePowerServiceHandler) Reboot(context.Context, *connect.Request[wire.RebootNodesRequest]) (*connect.Response[wire.RebootNodesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodePowerService.Reboot is not implemented"))
 }
 
 // ClusterServiceClient is a client for the rowel.v1.ClusterService service.

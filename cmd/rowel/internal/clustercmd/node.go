@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -33,7 +34,7 @@ func Node(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:     "node",
 		Category: command.CategoryCluster,
-		Usage:    "show, drain, resume and remove nodes",
+		Usage:    "show, drain, resume, reboot and remove nodes",
 		Subcommands: []*cli.Command{
 			{
 				Name:      "show",
@@ -45,7 +46,7 @@ NODES is required and each node is one JSON document.`,
 				Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
 				Action: func(c *cli.Context) error { return nodeShow(c, now()) },
 			},
-			nodeDrainCommand(), nodeResumeCommand(), nodeRemoveCommand(),
+			nodeDrainCommand(), nodeResumeCommand(), nodeRebootCommand(), nodeRemoveCommand(),
 		},
 	}
 }
@@ -112,6 +113,9 @@ func writeNode(w io.Writer, detail *api.NodeDetail) error {
 	if n.Labels[core.LabelSockets] != "" {
 		lines = append(lines,
 			fmt.Sprintf("Sockets=%d CoresPerSocket=%d ThreadsPerCore=%d", n.Sockets(), n.CoresPerSocket(), n.ThreadsPerCore()))
+	}
+	if power := n.Power; power.State != "" || power.Reboot.By != "" {
+		lines = append(lines, fmt.Sprintf("Power=%s RebootRequestedBy=%s", cmp.Or(power.State, "on"), cmp.Or(power.Reboot.By, "(null)")))
 	}
 	if n.Capacity.Gres != "" {
 		lines = append(lines, fmt.Sprintf("Gres=%s GresUsed=%s", n.Capacity.Gres, n.Allocated.Gres))

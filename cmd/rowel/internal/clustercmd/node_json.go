@@ -27,6 +27,8 @@ type nodeOutput struct {
 	DrainedBy    *string             `json:"drained_by"`           // user or component that drained it
 	Unfit        []failedCheckOutput `json:"unfit"`                // failing health checks
 	ClaimedBy    *string             `json:"claimed_by"`           // health check with exclusive use of the node
+	Power        *string             `json:"power"`                // powering_down, powered_down, powering_up or rebooting; null: on
+	RebootBy     *string             `json:"reboot_by"`            // user or automation whose reboot has not finished
 	RegisteredAt *time.Time          `json:"registered_at"`        // time of registration
 	ChangedAt    *time.Time          `json:"changed_at"`           // last change of down or drain
 	Certificate  *view.Certificate   `json:"certificate"`          // the agent's certificate; null if unknown or without TLS
@@ -41,6 +43,7 @@ func toNodeOutput(n *core.Node, cert core.CertificateStatus) nodeOutput {
 		Down: n.Down, DownReason: view.OrNull(n.DownReason),
 		Drain: n.Drain, DrainReason: view.OrNull(n.DrainReason), DrainedBy: view.OrNull(n.DrainedBy),
 		Unfit: toFailedChecks(n.Objections), ClaimedBy: view.OrNull(n.Claim.Check),
+		Power: view.OrNull(string(n.Power.State)), RebootBy: view.OrNull(n.Power.Reboot.By),
 		RegisteredAt: view.TimeOrNull(n.RegisteredAt), ChangedAt: view.TimeOrNull(n.ChangedAt),
 		Certificate: view.ToCertificate(cert),
 	}

@@ -96,3 +96,12 @@ func (q *Queue) withoutClaimed(set uint32, binding uint64) uint32 {
 	left.AddExcept(q.Match.Sets.Nodes(set), claimed)
 	return q.Match.Sets.AddRows(slices.Collect(left.All()))
 }
+
+// keepNodes claims the nodes of a job's last attempt, for as long as its recovery says.
+func (q *Queue) keepNodes(job *core.Job, rank Rank) {
+	recovery := job.Paused().Recovery
+	if nodes, err := core.ExpandHosts(recovery.Nodes); err == nil && recovery.Until.After(q.Now) {
+		q.Kept = append(q.Kept, Claim{core.ExpectedStart{Job: job.ID, At: q.Now, Nodes: nodes}, rank})
+		q.WakeAt(recovery.Until)
+	}
+}

@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"cmp"
 	"hash/maphash"
 	"maps"
 	"reflect"
@@ -16,7 +17,7 @@ type cohort struct {
 	update      uint64 // the last Queue.Updates that refreshed it
 	entry       Entry  // without Record and Priority
 	association uint32 // of the request as submitted, which decides its priority
-	eligible    bool   // request.Count is not 0
+	eligible    bool   // request.Count and affordable are not 0
 
 	generation uint64 // of the caches that its numbers refer to
 	version    uint32 // changes with the reason; never 0 once assessed
@@ -25,6 +26,9 @@ type cohort struct {
 	submitted *core.JobSpec
 	request   Request
 	refusal   cluster.Verdict
+
+	affordable uint32          // how many starts the allowances of its account leave room for
+	unfunded   cluster.Verdict // why that is none
 }
 
 // reason returns why the cohort's jobs cannot start.
@@ -32,7 +36,7 @@ func (c *cohort) reason() cluster.Verdict {
 	if c.request.reached != nil {
 		return c.request.reached.Verdict()
 	}
-	return c.refusal
+	return cmp.Or(c.refusal, c.unfunded)
 }
 
 // cohorts finds the cohort of a request.
@@ -106,8 +110,10 @@ func (q *Queue) refresh(c *cohort) {
 			q.reassess(c)
 		}
 	}
-	c.eligible = r.Count > 0
-	if r.reached != reached {
+	unfunded := c.unfunded
+	c.affordable, c.unfunded = q.affordable(r)
+	c.eligible = r.Count > 0 && c.affordable > 0
+	if r.reached != reached || c.unfunded != unfunded {
 		c.version++
 	}
 }

@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"math"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -33,12 +34,14 @@ type Queue struct {
 	Expired    []core.JobID // the jobs that can no longer meet their deadline
 	Next       time.Time    // when the next cycle is due at the latest; zero: never
 	Carried    []Claim      // the backfill reservations of jobs that now lack licenses
+	Kept       []Claim      // the nodes of jobs that were requeued after a fault
 	Updates    uint64       // counts calls of Update
 
 	records      records
 	cohorts      cohorts
 	associations associations
 	claims       claims
+	allowances   allowances // nil: there are none
 	licenses     []licenseClaim
 	generation   uint64 // counts resets of the caches
 	baseSize     int    // of the caches, after the first pass since their reset
@@ -62,9 +65,10 @@ func (q *Queue) Update(scope Scope) {
 	if q.Updates++; q.Updates == 1 {
 		q.allocate()
 	}
+	q.allowances = allowancesIn(scope.Source)
 	q.collect()
 	q.claimLicenses()
-	q.claims = newClaims(q.Carried, scope.Claims)
+	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
 	if q.baseSize == 0 {
 		q.baseSize = q.cacheSize()
 	}
@@ -85,7 +89,7 @@ func (q *Queue) allocate() {
 
 func (q *Queue) collect() {
 	q.Entries, q.Waits, q.Expired, q.Next = q.Entries[:0], q.Waits[:0], q.Expired[:0], time.Time{}
-	q.licenses = q.licenses[:0]
+	q.licenses, q.Kept = q.licenses[:0], q.Kept[:0]
 	arrays := arrayCounts{source: q.Source}
 	q.records.beginPass()
 	for job := range q.Source.Pending() {
@@ -111,6 +115,9 @@ func (q *Queue) collect() {
 			e.Record = uint32(len(q.records.list) - 1)
 			e.Priority = q.Priorities.At(r.weight, q.associations.all[c.association].priority)
 			q.Entries = append(q.Entries, e)
+			if r.recovering {
+				q.keepNodes(r.job, Rank{e.Tier, math.MaxUint32, r.id})
+			}
 		} else if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense {
 			priority := q.Priorities.At(r.weight, q.associations.all[c.association].priority)
 			q.noteWaiting(LicenseWait{Rank{c.request.Tier, priority, r.id}, c.request.Spec}, c.request.Takes, false)
@@ -139,6 +146,7 @@ func (q *Queue) renew(r *record, arrays *arrayCounts) {
 		r.cohort = q.cohorts.of(job.Spec)
 	}
 	r.submitted, r.weight = job.SubmittedAt.UnixMilli(), q.Priorities.Weigh(job)
+	r.recovering = job.Paused().Recovery.Nodes != ""
 	r.queued, r.unexplained = HasQueueReason(job), job.Reason == core.ReasonNone
 }
 
@@ -173,7 +181,7 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 		q.Backfill.honour(&q.Assessor, c, q.variantsOf(r.cohort.submitted))
 		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}
-	if c.Count = min(c.Count, r.starts); len(q.claims.list) > 0 {
+	if c.Count = min(c.Count, r.starts, r.cohort.affordable); len(q.claims.list) > 0 {
 		q.avoidClaims(c)
 	}
 }

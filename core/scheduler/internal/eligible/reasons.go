@@ -40,7 +40,7 @@ func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
 			return true
 		}
 		switch c := r.cohort; {
-		case c.request.Count == 0:
+		case !c.eligible:
 			if r.reported != c.version && !q.SetReason(r.job, c.reason()) {
 				r.reported = c.version
 			}

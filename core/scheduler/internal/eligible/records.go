@@ -21,6 +21,7 @@ type record struct {
 	valid       bool
 	queued      bool // see HasQueueReason
 	unexplained bool // the job has no reason
+	recovering  bool // the job may keep the nodes of its last attempt
 	eligible    bool // in this cycle; only set if starts is not 0
 }
 

@@ -5,6 +5,7 @@ package inventory
 import (
 	"iter"
 	"maps"
+	"math"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -29,7 +30,8 @@ type Table struct {
 	source   Source
 	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
 	hidden   map[claimKey]uint32 // the shared CPUs that a policy does not see
-	releases [][]release         // by row, in time order; nil until needed
+	asleep   map[string]sleeper
+	releases [][]release // by row, in time order; nil until needed
 }
 
 // Update reads the nodes, with the hidden ones as down. It rebuilds the table if the nodes can now hold other jobs than
@@ -40,7 +42,16 @@ func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, r
 	clear(t.claimed)
 	clear(t.hidden)
 	var running map[string][]*core.Job // nil until needed
+	wakes := canWake(source)
 	for node := range source.Nodes() {
+		if wakes && node.Power.Asleep() {
+			var changed bool
+			node, changed = t.asAwake(node)
+			rebuild = rebuild || changed
+		} else if len(t.asleep) > 0 && t.Asleep(node.Name) != nil {
+			delete(t.asleep, node.Name)
+			rebuild = true
+		}
 		if node.Allocated.CPUs > node.Capacity.CPUs || sharing.JobsPerCPU > 0 && node.Jobs > 0 {
 			if running == nil {
 				running = jobsByNode(source)
@@ -72,7 +83,8 @@ func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, r
 	}
 	for row, node := range t.List {
 		t.Rows[node.Name], t.Free[row] = uint32(row), t.free(node)
-		t.Weights = append(t.Weights, source.Rules().Weight(node.Name))
+		weight, extra := source.Rules().Weight(node.Name), extraWeight(t.Asleep(node.Name))
+		t.Weights = append(t.Weights, extra+min(weight, math.MaxUint32-extra))
 	}
 	t.Version++
 	return true

@@ -139,8 +139,13 @@ func (n node) states() []string {
 		name string
 		set  bool
 	}{
-		{"DRAIN", n.Drain || len(n.Objections) > 0 || n.Claim.Check != ""},
+		{"DRAIN", n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
 		{"MAINTENANCE", n.reservation.Maintenance},
+		{"POWERED_DOWN", n.Power.State == core.PoweredDown},
+		{"REBOOT_REQUESTED", n.Power.Reboot.By != "" && n.Power.State == ""},
+		{"REBOOT_ISSUED", n.Power.State == core.Rebooting},
+		{"POWERING_DOWN", n.Power.State == core.PoweringDown},
+		{"POWERING_UP", n.Power.State == core.PoweringUp},
 		{"RESERVED", n.reservation.Name != ""},
 		{"NOT_RESPONDING", n.Down},
 	} {

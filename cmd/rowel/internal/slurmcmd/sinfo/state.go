@@ -22,6 +22,11 @@ const (
 	completing
 	notResponding
 	maintenance
+	poweredDown
+	poweringDown
+	poweringUp
+	rebootRequested
+	rebootIssued
 )
 
 // completeNames has the names of StateComplete, in the order in which it prints them.
@@ -36,8 +41,13 @@ var completeNames = [...]struct {
 	{completing, "completing"},
 	{drain, "drain"},
 	{maintenance, "maintenance"},
+	{poweredDown, "powered_down"},
+	{rebootRequested, "reboot_requested"},
+	{rebootIssued, "reboot_issued"},
 	{reserved, "reserved"},
 	{notResponding, "not_responding"},
+	{poweringDown, "powering_down"},
+	{poweringUp, "powering_up"},
 }
 
 // stateOf returns the state that the node's own record gives. A node is down in Rowel only if it does not respond.
@@ -54,8 +64,20 @@ func stateOf(n *core.Node) state {
 		s = mixed
 	}
 	up := *n
-	if up.Down = false; !up.Schedulable() {
+	if up.Down, up.Power.State = false, ""; !up.Schedulable() {
 		s |= drain
+	}
+	switch power := n.Power; {
+	case power.State == core.PoweredDown:
+		s |= poweredDown
+	case power.State == core.PoweringDown:
+		s |= poweringDown
+	case power.State == core.PoweringUp:
+		s |= poweringUp
+	case power.State == core.Rebooting:
+		s |= rebootIssued
+	case power.Reboot.By != "":
+		s |= rebootRequested
 	}
 	return s
 }
@@ -68,10 +90,22 @@ func (s state) names() (compact, long string) {
 	switch {
 	case s.has(maintenance):
 		suffix = "$"
+	case s.has(rebootIssued):
+		suffix = "^"
+	case s.has(rebootRequested):
+		suffix = "@"
+	case s.has(poweringUp):
+		suffix = "#"
+	case s.has(poweringDown):
+		suffix = "%"
+	case s.has(poweredDown):
+		suffix = "~"
 	case s.has(notResponding):
 		suffix = "*"
 	}
 	switch {
+	case s.has(rebootIssued) && !s.has(drain|down):
+		return "boot^", "reboot^"
 	case s.has(drain) && s.has(allocated|mixed):
 		compact, long = "drng", "draining"
 	case s.has(drain):
@@ -128,13 +162,17 @@ var selectors = [...]selector{
 	{names: "maint maintenance", include: maintenance},
 	{names: "reserved resv", include: reserved},
 	{names: "no_respond not_responding", include: notResponding},
+	{names: "powered_down", include: poweredDown},
+	{names: "powering_down", include: poweringDown},
+	{names: "powering_up pow_up power_up", include: poweringUp},
+	{names: "reboot_requested reboot", include: rebootRequested},
+	{names: "reboot_issued reboot^", include: rebootIssued},
 	{names: "all", include: down | idle | allocated | mixed},
 }
 
 // unusedStates are Slurm's node states that no node has in Rowel.
 const unusedStates = `blocked cloud dynamic dynamic_future dynamic_norm external fail failg failing futr future inval
-	invalid invalid_reg npc perfctrs planned plnd pow_dn pow_up power_down power_up powered_down powering_down
-	powering_up reboot reboot^ reboot_issued reboot_requested unk unknown`
+	invalid invalid_reg npc perfctrs planned plnd pow_dn power_down unk unknown`
 
 func stateNames() []string {
 	var names []string

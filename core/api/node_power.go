@@ -1,0 +1,35 @@
+package api
+
+import (
+	"cmp"
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// nodePowerService answers rowel.v1.NodePowerService; see core/wire/api.proto for the contract.
+type nodePowerService struct{ *Server }
+
+// Reboot requests or cancels a reboot of nodes.
+func (s nodePowerService) Reboot(
+	ctx context.Context, request *connect.Request[wire.RebootNodesRequest],
+) (*connect.Response[wire.RebootNodesResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.NodePowerServiceClient.Reboot, s.reboot)
+}
+
+func (s nodePowerService) reboot(ctx context.Context, id identity, q *wire.RebootNodesRequest) (*wire.RebootNodesResponse, error) {
+	switch next := q.GetNext(); {
+	case len(q.GetNames()) == 0:
+		return nil, core.Errorf(core.Invalid, "no node specified")
+	case next != "" && next != core.RebootThenResume && next != core.RebootThenDrain:
+		return nil, core.Errorf(core.Invalid, "invalid state after the reboot %.40q: use resume or drain", next)
+	}
+	_, err := s.config.Replica.Propose(ctx, core.RebootNodes{Names: q.GetNames(), Cancel: q.GetCancel(), Reboot: core.Reboot{
+		By: cmp.Or(id.User, "unknown"), Reason: cmp.Or(q.GetReason(), "reboot requested"), ASAP: q.GetAsap(), Next: q.GetNext(),
+	}})
+	return &wire.RebootNodesResponse{}, err
+}

@@ -1,0 +1,202 @@
+package core
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// AutomationLevel is the feature level that automations, node power and reboots require.
+const AutomationLevel = 5
+
+// The bounds on what the state keeps for automations.
+const (
+	MaxAutomationEvents = 100_000  // that some automation has not consumed; older ones are dropped
+	MaxCommandCalls     = 20_000   // unfinished, of one automation
+	MaxCommandCallBytes = 16 << 20 // of their standard input
+
+	MaxCommandOutputBytes = 4 << 10 // of a command's standard output in its event
+)
+
+// PluginUserPrefix precedes an automation's name wherever the state names the user who did something.
+const PluginUserPrefix = "plugin:"
+
+// AutomationEvent is one change that automations are told of.
+type AutomationEvent struct {
+	Kind    string
+	Job     JobID
+	Attempt uint32
+	Node    string
+	Check   string
+	Reason  string
+
+	// Of a result or a refusal, which only one automation gets.
+	Slot     string
+	Tag      string
+	Nodes    string // host list
+	ExitCode int32
+	Output   string
+}
+
+// The kinds of AutomationEvent. Package sdk/abi repeats and describes those that plugins see.
+const (
+	EventSubmitted = "submitted"
+	EventStarted   = "started"
+	EventRequeued  = "requeued"
+	EventEnded     = "ended"
+	EventNodeUp    = "node_up"
+	EventNodeDown  = "node_down"
+	EventDrained   = "drained"
+	EventResumed   = "resumed"
+	EventPower     = "power"
+	EventWanted    = "wanted"
+	EventUnhealthy = "unhealthy"
+	EventHealthy   = "healthy"
+	EventResult    = "result"
+	EventRefused   = "refused"
+	EventLost      = "lost" // stands for those that a restore has discarded
+)
+
+// EventBatch holds consecutive events of one log entry.
+type EventBatch struct {
+	First  uint64 // the number of its first event
+	Index  uint64
+	At     time.Time
+	Events []AutomationEvent
+}
+
+// End returns the number of the event after the batch.
+func (b *EventBatch) End() uint64 { return b.First + uint64(len(b.Events)) }
+
+// EventCursor is an active automation's position in the events.
+type EventCursor struct {
+	Slot string
+	Next uint64 // the first event that has not taken effect
+}
+
+// The kinds of Action.
+const (
+	ActionCancel   = "cancel"
+	ActionRequeue  = "requeue"
+	ActionHold     = "hold"
+	ActionRelease  = "release"
+	ActionNotify   = "notify"
+	ActionAnnotate = "annotate"
+	ActionDrain    = "drain"
+	ActionResume   = "resume"
+	ActionPower    = "power"
+	ActionReboot   = "reboot"
+	ActionAllow    = "allow"
+	ActionRun      = "run"
+)
+
+// Action is one proposal of an automation. abi.Action describes the fields.
+type Action struct {
+	Kind, Reason, Tag string
+
+	Job         JobID
+	Attempt     uint32
+	Key, Value  string
+	Ahead       bool
+	KeepSeconds uint32
+
+	Nodes []string
+	Power PowerState
+
+	Command, Stdin string
+	OnNode, Retry  bool
+
+	Account, Resource string
+	Seconds           int64
+	Remove            bool
+}
+
+// Grants returns the grants that the action requires.
+func (a *Action) Grants() (grants []string) {
+	if a.Kind != ActionRun {
+		grants = append(grants, "action:"+a.Kind)
+	}
+	if a.OnNode {
+		grants = append(grants, "node-command:"+a.Command)
+	} else if a.Command != "" || a.Kind == ActionRun {
+		grants = append(grants, "command:"+a.Command)
+	}
+	return grants
+}
+
+// Describe names the action's target and gives its reason.
+func (a *Action) Describe() string {
+	var parts []string
+	add := func(set bool, format string, args ...any) {
+		if set {
+			parts = append(parts, fmt.Sprintf(format, args...))
+		}
+	}
+	add(a.Job != 0, "job %d", a.Job)
+	add(len(a.Nodes) > 0, "node %.100s", FoldHosts(a.Nodes))
+	add(a.Power != "", "%s", a.Power)
+	add(a.Command != "", "command %s", a.Command)
+	add(a.Account != "", "account %s, %s %+d s", a.Account, a.Resource, a.Seconds)
+	add(a.Reason != "", "%s", a.Reason)
+	return strings.Join(parts, ": ")
+}
+
+// ApplyActions commits one call of an automation: its actions, its state changes and its position, or none of them.
+// It is a Conflict unless the activation and the position are still those that the call saw. Result: nil.
+type ApplyActions struct {
+	Slot       string
+	Activation uint64 // its index
+	From, To   uint64 // EventCursor.Next before and after
+	State      []StateChange
+	Actions    []Action
+}
+
+// The commands that the core itself calls.
+const (
+	RebootCommand = "reboot"
+	MailCommand   = "~mail" // no configuration can have this name: it mails Stdin to the owner of Job
+)
+
+// CommandCall is a run of a named command that has not finished. Every leader starts those that it finds.
+type CommandCall struct {
+	ID      string // the idempotency key
+	Slot    string // of the automation; empty: a reboot
+	Command string
+	Tag     string
+	Stdin   string
+	Retry   bool
+	Nodes   string // host list
+	OnNode  bool   // the agent of the one node in Nodes runs it
+	Agent   string // of a reboot: the node's Agent when it was ordered
+	Job     JobID
+}
+
+// CommandOutcome is how a CommandCall ended.
+type CommandOutcome struct {
+	ID       string
+	ExitCode int32  // -1: it did not exit by itself
+	Error    string // empty if it succeeded
+	Output   string
+}
+
+// FinishCalls records the outcomes of calls. Unknown IDs are ignored. Result: nil.
+type FinishCalls struct{ Outcomes []CommandOutcome }
+
+// Allowance is the resource-seconds that the jobs of an account and its sub-accounts may still reserve. An automation
+// sets it, and each start takes the job's size times its time limit.
+type Allowance struct {
+	Account  string
+	Resource string // cpu, gpu or billing
+	Slot     string
+	Left     int64
+}
+
+// Recovery is what a job that was requeued after a fault is owed until it starts again.
+type Recovery struct {
+	Nodes    string    // host list of its last attempt
+	Until    time.Time // jobs behind it do not start on those nodes before
+	Priority uint32    // if it was moved ahead of the queue, the priority that it had; else 0
+}
+
+func (ApplyActions) command() {}
+func (FinishCalls) command()  {}

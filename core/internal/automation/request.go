@@ -1,0 +1,143 @@
+package automation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// maxJobBytes ends a request early if the texts of its jobs are so long. An answer can then repeat them all.
+const maxJobBytes = 96 << 10
+
+// inputOf returns the input that selects a kind of event.
+func inputOf(kind string) string {
+	switch kind {
+	case abi.EventSubmitted, abi.EventStarted:
+		return abi.InputJobStarts
+	case abi.EventEnded, abi.EventRequeued:
+		return abi.InputJobEnds
+	case abi.EventUnhealthy, abi.EventHealthy:
+		return abi.InputHealth
+	}
+	return abi.InputNodeEvents
+}
+
+func (r *Runner) reads(input string) bool { return slices.Contains(r.Inputs, input) }
+
+// request builds the input of the next call, and returns the position after its events.
+func (r *Runner) request(view *state.View, now time.Time) (request *abi.AutomationRequest, next uint64) {
+	request = &abi.AutomationRequest{Now: now.UnixMilli()}
+	next = r.addEvents(request, view, now)
+	if request.Timer = request.Behind || !r.timer.IsZero() && !now.Before(r.timer); !request.Timer && len(request.Events) == 0 {
+		return request, next
+	}
+	if request.Data = r.data.Read(view, r.Activation.Name, r.Inputs); r.shadowData != nil {
+		request.Data = abi.NewData(r.shadowData.State(), request.Data.Feeds()...)
+	}
+	if request.Timer && r.reads(abi.InputNodes) {
+		for node := range view.Nodes() {
+			request.Nodes = append(request.Nodes, *r.nodeInfo(view, node))
+		}
+	}
+	if request.Timer && r.reads(abi.InputMeasured) {
+		for job := range view.Allocated() {
+			request.Running = append(request.Running, *r.measuredInfo(view, job, now))
+		}
+	}
+	if r.reads(abi.InputAllowances) {
+		request.Allowances = allowancesOf(view, r.Activation.Name)
+	}
+	return request, next
+}
+
+func (r *Runner) addEvents(request *abi.AutomationRequest, view *state.View, now time.Time) (next uint64) {
+	next, size := r.next, 0
+	for batch := range view.EventsFrom(next) {
+		if batch.First > next {
+			request.Behind, next = true, batch.First
+		}
+		for ; next < batch.End(); next++ {
+			if len(request.Events) == abi.MaxEvents || size >= maxJobBytes {
+				request.More = true
+				return next
+			}
+			event, intact := r.eventOf(view, batch, &batch.Events[next-batch.First], now)
+			if request.Behind = request.Behind || !intact; event == nil {
+				continue
+			}
+			if request.Events = append(request.Events, *event); event.Job != nil {
+				size += textBytes(event.Job)
+			}
+		}
+	}
+	return next
+}
+
+func textBytes(job *abi.JobInfo) int {
+	size := len(job.Name) + len(job.Comment) + len(job.WorkDir) + len(job.Message)
+	for _, text := range slices.Concat(job.Hints, job.Nodes) {
+		size += len(text)
+	}
+	return size
+}
+
+// eventOf returns an event as the plugin sees it, or nil if it does not. intact is false if it should, but cannot.
+func (r *Runner) eventOf(
+	view *state.View, batch *core.EventBatch, e *core.AutomationEvent, now time.Time,
+) (event *abi.Event, intact bool) {
+	job, ends := view.Job(e.Job), inputOf(e.Kind) == abi.InputJobEnds
+	if ends {
+		job = view.EndedAttempt(batch.Index, e.Job, e.Attempt)
+	}
+	if ends && job != nil && (r.reads(abi.InputNodes) || r.reads(abi.InputNodeEvents)) {
+		r.idle.note(job, batch.At)
+	}
+	switch {
+	case e.Kind == core.EventLost:
+		return nil, false
+	case e.Slot != "" && e.Slot != r.Slot, e.Slot == "" && !r.reads(inputOf(e.Kind)):
+		return nil, true
+	case e.Slot == "" && e.Job != 0 && job == nil:
+		return nil, false
+	case e.Node != "" && view.Node(e.Node) == nil: // it was removed
+		return nil, true
+	}
+	event = &abi.Event{
+		Kind: e.Kind, At: batch.At.UnixMilli(), Check: e.Check, Reason: e.Reason, Tag: e.Tag, ExitCode: e.ExitCode, Output: e.Output,
+	}
+	if event.Nodes, _ = core.ExpandHosts(e.Nodes); job != nil { // a refused list may be invalid
+		event.Job = jobInfo(view.Rules(), job, now)
+	}
+	if e.Node != "" {
+		event.Node = r.nodeInfo(view, view.Node(e.Node))
+	}
+	return event, true
+}
+
+// allowancesOf lists an automation's allowances, with what running jobs have reserved of them.
+func allowancesOf(view *state.View, name string) (list []abi.Allowance) {
+	rows := map[string][]int{}
+	for a := range view.Allowances() {
+		if a.Slot == name {
+			rows[a.Account] = append(rows[a.Account], len(list))
+			list = append(list, abi.Allowance{Account: a.Account, Resource: a.Resource, Left: a.Left})
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	for job := range view.Allocated() {
+		for account := range view.Rules().AccountPath(job.Spec.Account) {
+			for _, row := range rows[account] {
+				if held := cluster.Held(job.Spec, job.Placements); job.Spec.TimeLimit != core.Unlimited {
+					list[row].Reserved += view.Rules().ResourceSeconds(job.Spec, &held, list[row].Resource)
+				}
+			}
+		}
+	}
+	return list
+}

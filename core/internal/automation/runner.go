@@ -1,0 +1,218 @@
+// Package automation runs the automations on the leader. A Runner gives one plugin its events and commits its actions,
+// a Supervisor keeps a runner for each active plugin, and an Executor runs the commands that actions have queued.
+// Package simulation drives a Runner in simulated time.
+package automation
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+const (
+	// minTimer is the least time between two timer calls, and between a failed call and the next.
+	minTimer = time.Second
+
+	// A position that only events without effect have advanced is committed after so many of them, or so long.
+	lazyEvents = 4096
+	lazyTime   = 10 * time.Second
+
+	// maxQueued is how many unfinished commands keep an automation from being called.
+	maxQueued = 256
+)
+
+// Proposer is the write path.
+type Proposer interface {
+	Propose(ctx context.Context, command core.Command) (core.Result, error)
+}
+
+// Measurements are the figures that agents send to the leader.
+type Measurements interface {
+	MeasureJob(job *core.Job) (at time.Time, cpu time.Duration, memoryBytes uint64, values map[string]float64)
+	NodeValues(node string) map[string]float64
+}
+
+// Runner calls one activation of an automation. Set the exported fields; only one goroutine may use it.
+type Runner struct {
+	Slot       string
+	Activation core.Activation
+	Inputs     []string // of its manifest
+	// React calls the plugin, as plugin.Plugin.React does.
+	React func(context.Context, *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error)
+
+	View         func() *state.View
+	Proposer     Proposer
+	Measurements Measurements // may be nil
+	PerMinute    int          // actions on jobs and nodes; 0: no limit
+
+	// Shadow, if set, is told of the actions instead of the cluster. The plugin's state is then kept in memory.
+	Shadow func(core.ShadowFinding)
+
+	// Lost counts how often events were lost. Actions counts the proposed ones by kind; it may be nil.
+	Lost    int
+	Actions func(kind string)
+
+	next      uint64    // the first event that the plugin has not seen
+	committed uint64    // the replicated position
+	known     bool      // those two are valid
+	saved     time.Time // when they were last equal
+	timer     time.Time // zero: none is asked for
+	lastTimer time.Time
+	notBefore time.Time // of the next call
+	paid      time.Time // when the rate limit has allowed all actions so far
+
+	idle       idleTimes
+	data       plugindata.Reader
+	shadowData *abi.Data
+}
+
+// Step makes at most one call. It returns when to step again if the view does not change; zero means never.
+// After an error nothing is lost, and Step may be called again.
+func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ error) {
+	view := r.View()
+	cursor, slot := view.EventCursor(r.Slot), view.PluginSlot(core.PluginAutomation, r.Slot)
+	if cursor == nil || slot.Active.Index != r.Activation.Index {
+		return time.Time{}, nil
+	}
+	if !r.known || cursor.Next != r.committed {
+		r.next, r.committed, r.known, r.saved, r.timer = cursor.Next, cursor.Next, true, now, now
+		r.idle.begin(now)
+	}
+	if now.Before(r.notBefore) {
+		return r.notBefore, nil
+	}
+	if queued(view, r.Slot) >= maxQueued {
+		return time.Time{}, nil
+	}
+	request, next := r.request(view, now)
+	var answer abi.AutomationAnswer
+	if request.Timer || len(request.Events) > 0 {
+		var fault, err error
+		if answer, fault, err = r.React(ctx, request); fault != nil || err != nil {
+			if r.notBefore = now.Add(minTimer); r.Shadow != nil && fault != nil {
+				r.Shadow(core.ShadowFinding{Outcome: "fault", Subject: "its call", Reason: fault.Error()})
+			}
+			return r.notBefore, err
+		}
+		if ctx.Err() != nil { // the call's writes may be missing
+			return time.Time{}, ctx.Err()
+		}
+	}
+	if err := r.commit(ctx, view, request, &answer, next, now); err != nil {
+		r.known, r.notBefore = false, now.Add(minTimer)
+		return r.notBefore, err
+	}
+	return r.schedule(request, &answer, now), nil
+}
+
+func queued(view *state.View, slot string) (count int) {
+	for call := range view.CommandCalls() {
+		if call.Slot == slot {
+			count++
+		}
+	}
+	return count
+}
+
+// commit proposes a call's effects together with the position after its events.
+func (r *Runner) commit(
+	ctx context.Context, view *state.View, request *abi.AutomationRequest, answer *abi.AutomationAnswer, next uint64, now time.Time,
+) error {
+	command := core.ApplyActions{Slot: r.Slot, Activation: r.Activation.Index, From: r.committed, To: next}
+	for i := range answer.Actions {
+		command.Actions = append(command.Actions, actionOf(&answer.Actions[i]))
+	}
+	if r.Shadow == nil {
+		command.State = plugindata.Changes(view, r.Activation.Name, request.Data.Changes())
+	} else {
+		r.tellShadow(command.Actions)
+		if command.Actions = nil; request.Data != nil {
+			r.shadowData = request.Data
+		}
+	}
+	if r.next == r.committed {
+		r.saved = now
+	}
+	overdue := next-r.committed >= lazyEvents || next > r.committed && now.Sub(r.saved) >= lazyTime
+	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind {
+		if _, err := r.Proposer.Propose(ctx, command); err != nil {
+			return err
+		}
+		r.committed = next
+	}
+	r.next = next
+	r.pay(command.Actions, now)
+	return nil
+}
+
+func (r *Runner) tellShadow(actions []core.Action) {
+	for _, a := range actions {
+		finding := core.ShadowFinding{Outcome: a.Kind, Reason: a.Reason}
+		a.Reason = ""
+		finding.Subject = a.Describe()
+		if slices.ContainsFunc(a.Grants(), func(grant string) bool { return !slices.Contains(r.Activation.Grants, grant) }) {
+			finding.Outcome += " (not granted)"
+		}
+		r.Shadow(finding)
+	}
+}
+
+// pay delays the next call until the rate limit has allowed the actions. Unused time counts for up to a minute.
+// Commands and allowances are free: the queue bounds the first, and the second follow the jobs that end.
+func (r *Runner) pay(actions []core.Action, now time.Time) {
+	if earliest := now.Add(-time.Minute); r.paid.Before(earliest) {
+		r.paid = earliest
+	}
+	for i := range actions {
+		kind := actions[i].Kind
+		if r.Actions != nil {
+			r.Actions(kind)
+		}
+		if r.PerMinute > 0 && kind != core.ActionRun && kind != core.ActionAllow {
+			r.paid = r.paid.Add(time.Minute / time.Duration(r.PerMinute))
+		}
+	}
+	r.notBefore = r.paid
+}
+
+// schedule sets the timer, and returns when the next step is due.
+func (r *Runner) schedule(request *abi.AutomationRequest, answer *abi.AutomationAnswer, now time.Time) time.Time {
+	if request.Behind {
+		r.Lost++
+	}
+	if request.Timer {
+		r.timer, r.lastTimer = time.Time{}, now
+	}
+	if answer.WakeAt != 0 {
+		r.timer = earlier(r.timer, time.UnixMilli(max(answer.WakeAt, r.lastTimer.Add(minTimer).UnixMilli())))
+	}
+	switch {
+	case request.More:
+		return now
+	case r.next > r.committed:
+		return earlier(r.timer, r.saved.Add(lazyTime))
+	}
+	return r.timer
+}
+
+// earlier returns the earlier of two times, of which the first may be zero for never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func actionOf(a *abi.Action) core.Action {
+	return core.Action{
+		Kind: a.Kind, Reason: a.Reason, Tag: a.Tag, Job: core.JobID(a.Job), Attempt: a.Attempt, Key: a.Key, Value: a.Value,
+		Ahead: a.Ahead, KeepSeconds: a.KeepSeconds, Nodes: a.Nodes, Power: core.PowerState(a.Power),
+		Command: a.Command, Stdin: a.Stdin, OnNode: a.OnNode, Retry: a.Retry,
+		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove,
+	}
+}

@@ -1,0 +1,197 @@
+package automation
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+const (
+	// pace is the least time between two steps of a runner. Events gather meanwhile, so that a busy cluster
+	// costs each automation at most ten log entries a second.
+	pace = 100 * time.Millisecond
+
+	proposeTimeout = 10 * time.Second
+	lostWarning    = time.Hour // for how long status tells of lost events
+)
+
+// Plugins supplies the loaded automations.
+type Plugins interface {
+	// Automation returns the plugin of a slot, or nil, and what to call after using it.
+	Automation(slot string) (*plugin.Plugin, core.Activation, func())
+	// Changed returns a channel that closes when a plugin is loaded or replaced.
+	Changed() <-chan struct{}
+	NoteShadow(core.PluginKind, *core.Activation, core.ShadowFinding)
+}
+
+// Supervisor keeps a Runner for each active automation. Set the exported fields before use.
+type Supervisor struct {
+	Plugins      Plugins
+	React        func(context.Context, *plugin.Plugin, *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error)
+	View         func() *state.View
+	Proposer     Proposer
+	Measurements Measurements
+	Clock        func() time.Time
+	PerMinute    int
+	Logger       hclog.Logger
+
+	mu      sync.Mutex
+	actions map[[2]string]uint64 // guarded by mu; by slot and kind
+	lost    map[string]time.Time // guarded by mu; by slot
+}
+
+// Run calls the automations until ctx is done, and then returns nil. It is a task of the leader.
+func (s *Supervisor) Run(ctx context.Context) error {
+	type running struct {
+		guest *plugin.Plugin
+		index uint64
+		stop  func()
+	}
+	all := map[string]running{}
+	defer func() {
+		for _, r := range all {
+			r.stop()
+		}
+	}()
+	for ctx.Err() == nil {
+		changed, view := s.Plugins.Changed(), s.View()
+		slots := slices.Collect(maps.Keys(all)) // a restore can remove one
+		for _, slot := range view.PluginSlots(core.PluginAutomation) {
+			slots = append(slots, slot.Name)
+		}
+		for _, slot := range slots {
+			guest, activation, release := s.Plugins.Automation(slot)
+			old, known := all[slot]
+			if known && (old.guest != guest || old.index != activation.Index) {
+				old.stop()
+				delete(all, slot)
+			} else if known {
+				guest = nil
+			}
+			if guest == nil {
+				release()
+				continue
+			}
+			all[slot] = running{guest, activation.Index, s.start(ctx, slot, activation, guest, release)}
+		}
+		select {
+		case <-changed:
+		case <-time.After(minTimer): // a plugin that is activated again stays loaded
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, guest *plugin.Plugin, release func()) (stop func()) {
+	r := &Runner{
+		Slot: slot, Activation: a, Inputs: guest.Manifest().Inputs, View: s.View, Proposer: s, Measurements: s.Measurements,
+		PerMinute: s.PerMinute, Actions: func(kind string) { s.count(slot, kind) },
+	}
+	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
+		if guest.Open() { // until an operator resets it; its events are kept
+			return answer, nil, errSuspended
+		}
+		if answer, fault, err = s.React(ctx, guest, request); fault != nil {
+			s.Logger.Warn("automation failed, retrying", "plugin", a.Name, "plugin_version", a.Version, "error", fault)
+		}
+		return answer, fault, err
+	}
+	if slot == core.ShadowSlot {
+		r.Shadow = func(finding core.ShadowFinding) { s.Plugins.NoteShadow(core.PluginAutomation, &a, finding) }
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer release()
+		s.drive(ctx, r)
+	}()
+	return func() { cancel(); <-done }
+}
+
+var errSuspended = core.Errorf(core.Conflict, "its circuit breaker is open")
+
+// drive steps a runner whenever the state changes or its time has come.
+func (s *Supervisor) drive(ctx context.Context, r *Runner) {
+	for {
+		changed, lost := s.View().Changed(), r.Lost
+		again, err := r.Step(ctx, s.Clock())
+		if err != nil && ctx.Err() == nil && core.KindOf(err) != core.Conflict {
+			s.Logger.Warn("actions not committed, retrying", "plugin", r.Activation.Name, "error", err)
+		}
+		if r.Lost > lost {
+			s.noteLost(r.Slot)
+		}
+		var due <-chan time.Time
+		if !again.IsZero() {
+			due = time.After(again.Sub(s.Clock()))
+		}
+		if !retry.Sleep(ctx, pace) {
+			return
+		}
+		select {
+		case <-changed:
+		case <-due:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Propose bounds the wait for a runner's command.
+func (s *Supervisor) Propose(ctx context.Context, command core.Command) (core.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
+	defer cancel()
+	return s.Proposer.Propose(ctx, command)
+}
+
+func (s *Supervisor) count(slot, kind string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.actions == nil {
+		s.actions = map[[2]string]uint64{}
+	}
+	s.actions[[2]string{slot, kind}]++
+}
+
+func (s *Supervisor) noteLost(slot string) {
+	s.Logger.Warn("automation has lost events", "plugin", slot)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.lost == nil {
+		s.lost = map[string]time.Time{}
+	}
+	s.lost[slot] = s.Clock()
+}
+
+// Actions returns how many actions this controller has committed, by automation and kind.
+func (s *Supervisor) Actions() map[[2]string]uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.actions)
+}
+
+// Warnings names the automations that have recently lost events.
+func (s *Supervisor) Warnings() (warnings []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, slot := range slices.Sorted(maps.Keys(s.lost)) {
+		if s.Clock().Sub(s.lost[slot]) < lostWarning {
+			warnings = append(warnings, fmt.Sprintf(
+				"automation %s lost events, through a restore or by falling more than %d behind", slot, core.MaxAutomationEvents))
+		}
+	}
+	return warnings
+}

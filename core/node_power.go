@@ -1,0 +1,95 @@
+package core
+
+import "time"
+
+// PowerState says why a node's agent is expected to be absent. It is empty for a node that is on.
+type PowerState string
+
+// The power states. A node in one of them accepts no jobs.
+const (
+	PoweringDown PowerState = "powering_down"
+	PoweredDown  PowerState = "powered_down"
+	PoweringUp   PowerState = "powering_up"
+	Rebooting    PowerState = "rebooting"
+)
+
+// ReasonPowerUp is the pending reason of a job whose chosen nodes are being powered up.
+const ReasonPowerUp Reason = "PowerUp"
+
+// Power is a node's power state and its pending reboot, from feature level 5.
+type Power struct {
+	State  PowerState
+	Since  time.Time // of the last change of State
+	Wanted bool      // a job waits until the node is powered up
+	Reboot Reboot
+}
+
+// Reboot is a request to reboot a node once it is idle. It lasts until the node is back.
+type Reboot struct {
+	By     string // empty: there is none
+	Reason string
+	ASAP   bool // the node accepts no jobs until then
+	Next   string
+}
+
+// The values of Reboot.Next. Without one, a drained node stays drained.
+const (
+	RebootThenResume = "resume"
+	RebootThenDrain  = "drain"
+)
+
+// Asleep reports whether the node is off or on its way to either side, so that a job can wait for it.
+func (p *Power) Asleep() bool { return p.State != "" && p.State != Rebooting }
+
+// why describes what keeps jobs away, or is empty.
+func (p *Power) why() string {
+	switch {
+	case p.State == Rebooting:
+		return "rebooting: " + p.Reboot.Reason
+	case p.State == PoweredDown:
+		return "powered down"
+	case p.State == PoweringDown:
+		return "powering down"
+	case p.State == PoweringUp:
+		return "powering up"
+	case p.Reboot.ASAP:
+		return "waiting to reboot: " + p.Reboot.Reason
+	}
+	return ""
+}
+
+// RebootNodes requests a reboot of nodes, or withdraws one that has not begun. It changes all or none. Result: nil.
+type RebootNodes struct {
+	Names  []string
+	Reboot Reboot
+	Cancel bool
+}
+
+// WantNodes records that a job waits for nodes that are powered down. It ignores other nodes. Result: nil.
+type WantNodes struct{ Names []string }
+
+// CloudNode is the size of nodes that exist, powered down, before their agent has ever registered.
+type CloudNode struct {
+	CPUs      uint32 `json:"cpus,omitempty"`
+	MemoryMiB uint64 `json:"memory_mib,omitempty"`
+	Gres      string `json:"gres,omitempty"`
+	Threads   uint32 `json:"threads_per_core,omitempty"`
+}
+
+func (c *specChecker) checkCloudNode(at string, n CloudNode) {
+	if n == (CloudNode{}) {
+		return
+	}
+	if n.CPUs == 0 || n.CPUs > MaxTasksPerJob || n.CPUs%max(n.Threads, 1) != 0 || n.Threads > MaxThreadsPerCore {
+		c.addf(at+".cpus", "must be between 1 and %d, and a multiple of threads_per_core", MaxTasksPerJob)
+	}
+	if n.MemoryMiB == 0 || n.MemoryMiB > MaxMemoryMiB {
+		c.addf(at+".memory_mib", "must be the memory that the node's agent will report")
+	}
+	if _, err := ParseGres(n.Gres); err != nil {
+		c.addf(at+".gres", "%v", err)
+	}
+}
+
+func (RebootNodes) command() {}
+func (WantNodes) command()   {}

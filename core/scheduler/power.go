@@ -1,0 +1,48 @@
+package scheduler
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+)
+
+// awaitPower takes the starts and preemptions that need powered-down nodes out of a plan, and asks for those nodes.
+func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *core.Plan) error {
+	asleep, wanted := map[core.JobID][]string{}, []string(nil)
+	waits := func(start core.Start) (found bool) {
+		for _, name := range start.Nodes {
+			node := q.Nodes.Asleep(name)
+			if node == nil {
+				continue
+			}
+			found, asleep[start.Job] = true, append(asleep[start.Job], name)
+			if !node.Power.Wanted && node.Power.State != core.PoweringUp {
+				wanted = append(wanted, name)
+			}
+		}
+		return found
+	}
+	if !q.Nodes.AnyAsleep() {
+		return nil
+	}
+	plan.Starts = slices.DeleteFunc(slices.Clone(plan.Starts), waits)
+	plan.Preempts = slices.DeleteFunc(slices.Clone(plan.Preempts), func(p core.Preempt) bool { return waits(p.Start) })
+	q.Waits = slices.DeleteFunc(q.Waits, func(w core.Wait) bool { return asleep[w.Job] != nil })
+	for _, id := range slices.Sorted(maps.Keys(asleep)) {
+		if job := s.view().Job(id); job != nil && !s.config.SkipReasons {
+			names := core.FoldHosts(slices.Compact(slices.Sorted(slices.Values(asleep[id]))))
+			q.SetReason(job, cluster.Because(core.ReasonPowerUp, "waiting until %.200s is powered up", names))
+		}
+	}
+	if len(wanted) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.committer.Timeout)
+	defer cancel()
+	_, err := s.committer.Proposer.Propose(ctx, core.WantNodes{Names: slices.Compact(slices.Sorted(slices.Values(wanted)))})
+	return err
+}

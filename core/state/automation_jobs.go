@@ -1,0 +1,136 @@
+package state
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+const (
+	aheadPriority = math.MaxUint32 - 1
+
+	// recoveryGrace is how long a job keeps its nodes after a node failure, for an automation to decide.
+	recoveryGrace = 2 * time.Second
+)
+
+func (e *entry) actOnJob(by *actor, a *core.Action) error {
+	job := e.job(a.Job)
+	switch {
+	case job == nil:
+		return core.Errorf(core.NotFound, "job %d does not exist", a.Job)
+	case a.Attempt != 0 && a.Attempt != job.Attempt:
+		return core.Errorf(core.Conflict, "job %s has started again", job.DisplayID())
+	case a.Kind == core.ActionNotify:
+		return e.notify(by, a, job)
+	case job.State.Terminal():
+		return core.Errorf(core.Conflict, "job %s has finished", job.DisplayID())
+	case a.Kind == core.ActionAnnotate:
+		return e.annotate(job, by.Name+"."+a.Key, a.Value)
+	}
+	selection := core.JobSelection{Refs: []core.JobRef{{ID: job.ID}}}
+	if job.ArrayID == job.ID && !job.ArrayMaster() { // the last element, not its whole array
+		selection.Refs[0].Index = new(job.ArrayIndex)
+	}
+	var done core.Controlled
+	var err error
+	switch heldBy := "held by " + by.user + ": "; {
+	case a.Kind == core.ActionCancel:
+		done, err = e.cancelJobs(core.CancelJobs{JobSelection: selection, By: by.user + ": " + a.Reason})
+	case a.Kind == core.ActionHold:
+		done, err = e.holdJobs(core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})
+	case a.Kind == core.ActionRelease && !strings.HasPrefix(job.Message, heldBy):
+		return core.Errorf(core.Conflict, "job %s is not held by this automation", job.DisplayID())
+	case a.Kind == core.ActionRelease:
+		done, err = e.releaseJobs(core.ReleaseJobs{JobSelection: selection, By: by.user})
+	case a.Kind == core.ActionRequeue:
+		return e.requeueAfterFault(by, a, job, selection)
+	default:
+		return core.Errorf(core.Invalid, "unknown action %.40q", a.Kind)
+	}
+	return cmp.Or(err, cmp.Or(done.Errors...))
+}
+
+// notify shows a message in a running job's record, and mails it to the owner.
+func (e *entry) notify(by *actor, a *core.Action, job *core.Job) error {
+	text := shorten(by.Name+": "+a.Reason, maxMessageBytes)
+	if err := by.hasRoom(a, 1); err != nil {
+		return err
+	}
+	if job.State == core.JobRunning {
+		e.editJob(job.ID).Message = text
+	}
+	by.calls++
+	e.addCall(core.CommandCall{Slot: by.Name, Command: core.MailCommand, Job: job.ID, Stdin: text})
+	return nil
+}
+
+func (e *entry) annotate(job *core.Job, key, value string) error {
+	spec, terms := *job.Spec, *job.Spec.On()
+	terms.Hints = slices.DeleteFunc(terms.Hints.With(key, value), func(hint string) bool { return hint == key+"=" })
+	if err := terms.Hints.Validate(); err != nil {
+		return err
+	}
+	if spec.Terms = &terms; len(terms.Hints) == 0 {
+		terms.Hints = nil
+	}
+	e.editJob(job.ID).Spec = &spec
+	return nil
+}
+
+// requeueAfterFault requeues a running job, and records what it is owed. For one that a node failure has requeued
+// already, it does only the latter.
+func (e *entry) requeueAfterFault(by *actor, a *core.Action, job *core.Job, selection core.JobSelection) error {
+	pause := job.Paused()
+	switch {
+	case job.Interactive || job.Result != 0:
+		return core.Errorf(core.Conflict, "job %s has exited, or is an allocation of salloc or srun", job.DisplayID())
+	case job.State != core.JobPending || job.Attempt == 0:
+		done, err := e.requeueJobs(core.RequeueJobs{JobSelection: selection, By: by.user})
+		if err = cmp.Or(err, cmp.Or(done.Errors...)); err != nil {
+			return err
+		}
+		pause = e.job(job.ID).Paused()
+		pause.Recovery.Nodes = hostsOf(job.Placements)
+	}
+	job = e.editJob(job.ID)
+	pause.Recovery.Until = e.at.Add(time.Duration(a.KeepSeconds) * time.Second)
+	if a.Ahead && pause.Recovery.Priority == 0 {
+		pause.Recovery.Priority, job.Priority = max(job.Priority, 1), aheadPriority
+	}
+	job.SetPause(pause)
+	return nil
+}
+
+// recoveryOf returns what a staged record is owed when it is requeued.
+func (e *entry) recoveryOf(job *core.Job, end core.JobState) core.Recovery {
+	recovery := job.Paused().Recovery
+	if end == core.JobNodeFail && recovery.Nodes == "" && granted(e.txn, core.ActionRequeue) {
+		recovery.Nodes, recovery.Until = hostsOf(job.Placements), e.at.Add(recoveryGrace)
+	}
+	return recovery
+}
+
+// endRecovery is called when a staged record starts or ends.
+func endRecovery(job *core.Job) {
+	pause := job.Paused()
+	if pause.Recovery == (core.Recovery{}) {
+		return
+	}
+	if job.Priority == aheadPriority {
+		job.Priority = cmp.Or(pause.Recovery.Priority, job.Priority)
+	}
+	pause.Recovery = core.Recovery{}
+	job.SetPause(pause)
+}
+
+func hostsOf(placements []core.Placement) string {
+	names := make([]string, len(placements))
+	for i := range placements {
+		names[i] = placements[i].Node
+	}
+	return core.FoldHosts(names)
+}

@@ -1,0 +1,172 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/hashicorp/go-memdb"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// applyAutomationCommand dispatches the commands of automations and about node power; false for any other.
+func (e *entry) applyAutomationCommand(command core.Command) (core.Result, bool) {
+	switch c := command.(type) {
+	case core.ApplyActions:
+		return nothing(e.applyActions(c)), true
+	case core.FinishCalls:
+		e.finishCalls(c)
+		return nil, true
+	case core.RebootNodes:
+		return nothing(e.rebootNodes(c)), true
+	case core.WantNodes:
+		e.wantNodes(c)
+		return nil, true
+	}
+	return nil, false
+}
+
+// followAutomation gives a slot a position in the events when it is filled, and drops all that it has left pending
+// when it is emptied. A new version or configuration continues where the last one stopped.
+func (e *entry) followAutomation(slot *core.PluginSlot) {
+	cursor := first[core.EventCursor](e.txn, tableCursors, indexID, []byte(slot.Name))
+	switch {
+	case slot.Active != nil && cursor == nil:
+		must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: slot.Name, Next: nextEvent(e.txn)}))
+	case slot.Active == nil && cursor != nil:
+		must(e.txn.Delete(tableCursors, cursor))
+		for _, call := range e.callsOf(slot.Name) {
+			must(e.txn.Delete(tableCalls, call))
+		}
+		for _, a := range collect[core.Allowance](e.txn, tableAllowances, indexID, nil) {
+			if a.Slot == slot.Name {
+				must(e.txn.Delete(tableAllowances, a))
+			}
+		}
+	}
+}
+
+// restartAutomations tells the automations of a restored state that events are lost. Its unfinished commands are of
+// the past, and do not run.
+func (e *entry) restartAutomations() {
+	_, err := e.txn.DeleteAll(tableCalls, indexID+"_prefix", []byte(nil))
+	must(err)
+	next := nextEvent(e.txn)
+	for _, cursor := range collect[core.EventCursor](e.txn, tableCursors, indexID, nil) {
+		must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: cursor.Slot, Next: next}))
+		e.events = []core.AutomationEvent{{Kind: core.EventLost}}
+	}
+}
+
+// Granted reports whether an active automation may take a kind of action.
+func (v *View) Granted(action string) bool { return granted(v.read(), action) }
+
+func granted(txn *memdb.Txn, action string) bool {
+	slots := collect[core.PluginSlot](txn, tableSlots, indexID, slotKey(core.PluginAutomation, ""))
+	return slices.ContainsFunc(slots, func(s *core.PluginSlot) bool {
+		return s.Name != core.ShadowSlot && s.Active != nil && slices.Contains(s.Active.Grants, "action:"+action)
+	})
+}
+
+// actor is the automation whose actions are being applied.
+type actor struct {
+	*core.Activation
+	user         string
+	calls, bytes int // of its unfinished commands
+}
+
+func (e *entry) applyActions(c core.ApplyActions) error {
+	slot := e.slot(core.PluginAutomation, c.Slot)
+	cursor := first[core.EventCursor](e.txn, tableCursors, indexID, []byte(c.Slot))
+	switch {
+	case slot == nil || slot.Active == nil || slot.Active.Index != c.Activation || cursor.Next != c.From:
+		return core.Errorf(core.Conflict, "automation %.80q or its position changed during its call", c.Slot)
+	case c.To < c.From || c.To > nextEvent(e.txn) || c.Slot == core.ShadowSlot && len(c.Actions)+len(c.State) > 0:
+		return core.Errorf(core.Invalid, "automation %s has an invalid position, or acts in shadow mode", c.Slot)
+	}
+	if err := e.checkStates(c.State); err != nil {
+		return err
+	}
+	e.writeStates(c.State)
+	must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: c.Slot, Next: c.To}))
+	by := actor{Activation: slot.Active, user: core.PluginUserPrefix + c.Slot}
+	for _, call := range e.callsOf(c.Slot) {
+		by.calls, by.bytes = by.calls+1, by.bytes+len(call.Stdin)
+	}
+	for i := range c.Actions {
+		e.audit(&by, &c.Actions[i], e.act(&by, &c.Actions[i]))
+	}
+	return nil
+}
+
+// act applies one action, or returns why all or part of it was refused.
+func (e *entry) act(by *actor, a *core.Action) error {
+	for _, grant := range a.Grants() {
+		if !slices.Contains(by.Grants, grant) {
+			return core.Errorf(core.Denied, "permission denied: activate the plugin with --grant %.80s", grant)
+		}
+	}
+	switch a.Kind {
+	case core.ActionRun:
+		return e.runCommand(by, a, a.Nodes)
+	case core.ActionAllow:
+		return e.allow(by, a)
+	case core.ActionDrain, core.ActionResume, core.ActionPower, core.ActionReboot:
+		return e.actOnNodes(by, a)
+	}
+	return e.actOnJob(by, a)
+}
+
+// audit records an action under the automation's name, and tells the automation of a refusal.
+func (e *entry) audit(by *actor, a *core.Action, refusal error) {
+	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}
+	if event.Automatic = true; refusal != nil {
+		event.Refused = e.storedError(refusal)
+		e.events = append(e.events, core.AutomationEvent{
+			Kind: core.EventRefused, Slot: by.Name, Tag: a.Tag, Job: a.Job, Attempt: a.Attempt, Nodes: core.FoldHosts(a.Nodes),
+			Reason: shorten(event.Refused, maxMessageBytes),
+		})
+	}
+	e.recordEvents([]core.AuditEvent{event})
+}
+
+// actOnNodes applies an action to those of its nodes that allow it, and returns the first refusal.
+func (e *entry) actOnNodes(by *actor, a *core.Action) (refusal error) {
+	if a.Command != "" {
+		if err := by.hasRoom(a, len(a.Nodes)); err != nil {
+			return err
+		}
+	}
+	var done []string
+	for _, name := range a.Nodes {
+		err := core.Errorf(core.NotFound, "node %.80q does not exist", name)
+		if node := e.node(name); node != nil {
+			err = e.actOnNode(by, a, node)
+		}
+		if refusal = cmp.Or(refusal, err); err == nil {
+			done = append(done, name)
+		}
+	}
+	if a.Command != "" && len(done) > 0 {
+		return cmp.Or(e.runCommand(by, a, done), refusal)
+	}
+	return refusal
+}
+
+func (e *entry) actOnNode(by *actor, a *core.Action, node *core.Node) error {
+	switch {
+	case a.Kind == core.ActionPower:
+		return e.powerNode(node, a.Power)
+	case a.Kind == core.ActionResume && node.DrainedBy != by.user:
+		return core.Errorf(core.Conflict, "node %s was not drained by this automation", node.Name)
+	case a.Kind == core.ActionResume:
+		return e.drainNode(core.DrainNode{Name: node.Name})
+	case a.Kind == core.ActionDrain && node.Drain && node.DrainedBy != by.user:
+		return core.Errorf(core.Conflict, "node %s is already drained by %s", node.Name, node.DrainedBy)
+	case !e.mayDrain(node):
+		return core.Errorf(core.Exhausted, "node %s stays in service: plugins have drained as many nodes as they may", node.Name)
+	case a.Kind == core.ActionDrain:
+		return e.drainNode(core.DrainNode{Name: node.Name, Drain: true, Reason: a.Reason, By: by.user})
+	}
+	return e.rebootNodes(core.RebootNodes{Names: []string{node.Name}, Reboot: core.Reboot{By: by.user, Reason: a.Reason, ASAP: true}})
+}

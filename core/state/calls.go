@@ -1,0 +1,76 @@
+package state
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// CommandCalls yields the unfinished runs of named commands, oldest first.
+func (v *View) CommandCalls() iter.Seq[*core.CommandCall] {
+	return all[core.CommandCall](v, tableCalls, indexID, nil)
+}
+
+func (e *entry) callsOf(slot string) []*core.CommandCall {
+	calls := collect[core.CommandCall](e.txn, tableCalls, indexID, nil)
+	return slices.DeleteFunc(calls, func(c *core.CommandCall) bool { return c.Slot != slot })
+}
+
+func (e *entry) addCall(call core.CommandCall) {
+	e.calls++
+	call.ID = fmt.Sprintf("%016x%06x", e.index, e.calls)
+	must(e.txn.Insert(tableCalls, &call))
+}
+
+// hasRoom returns why an action's command cannot be queued for so many nodes, or nil.
+func (by *actor) hasRoom(a *core.Action, nodes int) error {
+	if !a.OnNode {
+		nodes = 1
+	}
+	if by.calls+nodes > core.MaxCommandCalls || by.bytes+nodes*len(a.Stdin) > core.MaxCommandCallBytes {
+		return core.Errorf(core.Exhausted, "too many commands of this automation have not finished")
+	}
+	return nil
+}
+
+// runCommand queues an action's command. Only the names of existing nodes reach its arguments.
+func (e *entry) runCommand(by *actor, a *core.Action, nodes []string) error {
+	if at := slices.IndexFunc(nodes, func(name string) bool { return e.node(name) == nil }); at >= 0 {
+		return core.Errorf(core.NotFound, "node %.80q does not exist", nodes[at])
+	}
+	if err := by.hasRoom(a, len(nodes)); err != nil {
+		return err
+	}
+	lists := nodes
+	if !a.OnNode {
+		lists = []string{core.FoldHosts(nodes)}
+	}
+	for _, list := range lists {
+		by.calls, by.bytes = by.calls+1, by.bytes+len(a.Stdin)
+		e.addCall(core.CommandCall{
+			Slot: by.Name, Command: a.Command, Tag: a.Tag, Stdin: a.Stdin, Retry: a.Retry, Nodes: list, OnNode: a.OnNode,
+		})
+	}
+	return nil
+}
+
+func (e *entry) finishCalls(c core.FinishCalls) {
+	for _, outcome := range c.Outcomes {
+		call := first[core.CommandCall](e.txn, tableCalls, indexID, []byte(outcome.ID))
+		if call == nil {
+			continue
+		}
+		must(e.txn.Delete(tableCalls, call))
+		switch {
+		case call.Slot == "" && outcome.Error != "":
+			e.failReboot(call, outcome.Error)
+		case call.Tag != "":
+			e.events = append(e.events, core.AutomationEvent{
+				Kind: core.EventResult, Slot: call.Slot, Tag: call.Tag, Nodes: call.Nodes, ExitCode: outcome.ExitCode,
+				Reason: shorten(outcome.Error, maxMessageBytes), Output: shorten(outcome.Output, core.MaxCommandOutputBytes),
+			})
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package state
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/hashicorp/go-memdb"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Events are derived from the records that an entry writes. They are kept only while an automation is active, until
+// each has consumed them.
+
+const eventsPerBatch = 256
+
+// automated reports whether any automation is active.
+func (e *entry) automated() bool {
+	return e.level >= core.AutomationLevel && first[core.EventCursor](e.txn, tableCursors, indexID+"_prefix", nil) != nil
+}
+
+// noteJob adds the events that lead from one record of a job to the next. old is nil for a new record.
+func (e *entry) noteJob(old, job *core.Job) {
+	note := func(kind string, attempt uint32) {
+		e.events = append(e.events, core.AutomationEvent{Kind: kind, Job: job.ID, Attempt: attempt})
+	}
+	if old == nil {
+		if old = (&core.Job{State: core.JobPending}); job.ArrayID == 0 || job.ArrayID == job.ID {
+			note(core.EventSubmitted, 0)
+		}
+	}
+	if old.State.Allocated() && (job.State == core.JobPending || job.Attempt != old.Attempt) {
+		note(core.EventRequeued, old.Attempt)
+	}
+	if job.Attempt != old.Attempt {
+		note(core.EventStarted, job.Attempt)
+	}
+	if job.State.Terminal() && !old.State.Terminal() {
+		note(core.EventEnded, job.Attempt)
+	}
+}
+
+// noteNode is noteJob for a node.
+func (e *entry) noteNode(old, node *core.Node) {
+	note := func(happened bool, kind, check, reason string) {
+		if happened {
+			e.events = append(e.events, core.AutomationEvent{Kind: kind, Node: node.Name, Check: check, Reason: reason})
+		}
+	}
+	if old == nil {
+		old = &core.Node{}
+	}
+	note(node.Down && !old.Down, core.EventNodeDown, "", node.DownReason)
+	note(!node.Down && !node.Power.Asleep() && (old.Down || node.Agent != old.Agent), core.EventNodeUp, "", "")
+	note(node.Drain && !old.Drain, core.EventDrained, "", node.DrainReason)
+	note(!node.Drain && old.Drain, core.EventResumed, "", "")
+	note(node.Power.State != old.Power.State, core.EventPower, "", "")
+	note(node.Power.Wanted && !old.Power.Wanted, core.EventWanted, "", "")
+	for _, o := range node.Objections {
+		note(old.Objection(o.Check) == nil, core.EventUnhealthy, o.Check, o.Reason)
+	}
+	for _, o := range old.Objections {
+		note(node.Objection(o.Check) == nil, core.EventHealthy, o.Check, "")
+	}
+}
+
+// storeEvents writes the entry's events, and drops those that are consumed or too many.
+func (e *entry) storeEvents() {
+	if e.level < core.AutomationLevel {
+		return
+	}
+	next := nextEvent(e.txn)
+	for some := range slices.Chunk(e.events, eventsPerBatch) {
+		batch := &core.EventBatch{First: next, Index: e.index, At: e.at, Events: some}
+		must(e.txn.Insert(tableBatches, batch))
+		next = batch.End()
+	}
+	needed := next
+	for _, cursor := range collect[core.EventCursor](e.txn, tableCursors, indexID, nil) {
+		needed = min(needed, cursor.Next)
+	}
+	needed = max(needed, next-min(next, core.MaxAutomationEvents))
+	for oldest := oldestBatch(e.txn); oldest != nil && oldest.End() <= needed; oldest = oldestBatch(e.txn) {
+		must(e.txn.Delete(tableBatches, oldest))
+	}
+}
+
+func oldestBatch(txn *memdb.Txn) *core.EventBatch {
+	return first[core.EventBatch](txn, tableBatches, indexID+"_prefix", nil)
+}
+
+// nextEvent returns the number that the next event gets.
+func nextEvent(txn *memdb.Txn) (next uint64) {
+	last, err := txn.Last(tableBatches, indexID+"_prefix", []byte(nil))
+	if must(err); last != nil {
+		return last.(*core.EventBatch).End()
+	}
+	for _, cursor := range collect[core.EventCursor](txn, tableCursors, indexID, nil) {
+		next = max(next, cursor.Next)
+	}
+	return next
+}
+
+// EventCursor returns the position of the automation in a slot, or nil if none is active.
+func (v *View) EventCursor(slot string) *core.EventCursor {
+	return first[core.EventCursor](v.read(), tableCursors, indexID, []byte(slot))
+}
+
+// NextEvent returns the number that the next event gets.
+func (v *View) NextEvent() uint64 { return nextEvent(v.read()) }
+
+// EventsFrom yields the batches that have events with this number or a higher one.
+func (v *View) EventsFrom(number uint64) iter.Seq[*core.EventBatch] {
+	return func(yield func(*core.EventBatch) bool) {
+		batches, err := v.read().LowerBound(tableBatches, indexID, numberKey(number+1))
+		must(err)
+		for batch := batches.Next(); batch != nil && yield(batch.(*core.EventBatch)); {
+			batch = batches.Next()
+		}
+	}
+}
+
+// ConsumedIndex returns the log index up to which every automation has consumed the events.
+func (v *View) ConsumedIndex() uint64 {
+	if oldest := oldestBatch(v.read()); oldest != nil {
+		return oldest.Index - 1
+	}
+	return v.index
+}
+
+// EndedAttempt returns the record of an attempt that ended in the entry with this index, or nil if it is forgotten.
+func (v *View) EndedAttempt(index uint64, id core.JobID, number uint32) *core.Job {
+	if ended := v.tables.attempts.get(triple{index, uint64(id), uint64(number)}); ended != nil {
+		return &ended.Job
+	}
+	if job := v.Job(id); job != nil && job.State.Terminal() && job.Attempt == number {
+		return job
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func (e *entry) setPower(node *core.Node, state core.PowerState) {
+	node.Power.State, node.Power.Since = state, e.at
+	node.Power.Wanted = node.Power.Wanted && state == core.PoweredDown
+}
+
+// powerNode makes one step of powering a node down or up. The last step up is its agent's registration.
+func (e *entry) powerNode(node *core.Node, next core.PowerState) error {
+	now, allowed := node.Power.State, false
+	switch next {
+	case core.PoweringDown:
+		allowed = now == core.PoweringUp || now == "" && node.Jobs == 0 && node.Claim.Check == "" && node.Power.Reboot.By == ""
+	case core.PoweredDown:
+		allowed = now == core.PoweringDown || now == core.PoweringUp
+	case core.PoweringUp:
+		allowed = now == core.PoweredDown
+	}
+	if !allowed {
+		return core.Errorf(core.Conflict, "node %s cannot become %.20q: it is busy, or in another power state", node.Name, next)
+	}
+	node = e.editNode(node.Name)
+	e.setPower(node, next)
+	e.setDown(node, false, "")
+	return nil
+}
+
+func (e *entry) wantNodes(c core.WantNodes) {
+	for _, name := range c.Names {
+		if node := e.node(name); node != nil && node.Power.Asleep() && node.Power.State != core.PoweringUp {
+			e.editNode(name).Power.Wanted = true
+		}
+	}
+}
+
+// wake is called when the agent of a staged node registers, or is heard while the node is powering up.
+func (e *entry) wake(node *core.Node, agent string) {
+	switch power := node.Power; {
+	case power.State == core.PoweredDown || power.State == core.PoweringUp:
+		e.setPower(node, "")
+	case power.State == core.Rebooting && agent != node.Agent:
+		e.endReboot(node)
+		if power.Reboot.Next != "" {
+			drain := power.Reboot.Next == core.RebootThenDrain
+			must(e.drainNode(core.DrainNode{Name: node.Name, Drain: drain, Reason: power.Reboot.Reason, By: power.Reboot.By}))
+		}
+	}
+}
+
+func (e *entry) rebootNodes(c core.RebootNodes) error {
+	for _, name := range c.Names {
+		switch node := e.node(name); {
+		case node == nil:
+			return core.Errorf(core.NotFound, "node %.80q does not exist", name)
+		case node.Power.State != "":
+			return core.Errorf(core.Conflict, "node %s is %s", name, node.Power.State)
+		}
+	}
+	c.Reboot.By, c.Reboot.Reason = shorten(c.Reboot.By, core.MaxNameBytes), shorten(c.Reboot.Reason, maxMessageBytes)
+	if c.Cancel {
+		c.Reboot = core.Reboot{}
+	}
+	for _, name := range c.Names {
+		e.editNode(name).Power.Reboot = c.Reboot
+	}
+	return nil
+}
+
+// startDueReboot reboots a staged node that has asked for it and is idle.
+func (e *entry) startDueReboot(node *core.Node) {
+	if node.Power.Reboot.By != "" && node.Power.State == "" && node.Jobs == 0 {
+		e.setPower(node, core.Rebooting)
+		e.addCall(core.CommandCall{Command: core.RebootCommand, Nodes: node.Name, OnNode: true, Agent: node.Agent})
+	}
+}
+
+func (e *entry) endReboot(node *core.Node) {
+	e.setPower(node, "")
+	node.Power.Reboot = core.Reboot{}
+}
+
+// failReboot drains a node whose reboot command failed, unless it has come back since.
+func (e *entry) failReboot(call *core.CommandCall, why string) {
+	if node := e.node(call.Nodes); node != nil && node.Power.State == core.Rebooting && node.Agent == call.Agent {
+		by := node.Power.Reboot.By
+		e.endReboot(e.editNode(node.Name))
+		if !node.Drain || node.DrainedBy == by {
+			must(e.drainNode(core.DrainNode{Name: node.Name, Drain: true, Reason: "reboot failed: " + why, By: by}))
+		}
+	}
+}
+
+// declareCloudNodes makes the nodes that have never registered match the specification.
+func (e *entry) declareCloudNodes() {
+	declared := map[string]bool{}
+	for _, list := range e.rules.Spec().Nodes {
+		if list.Cloud == (core.CloudNode{}) {
+			continue
+		}
+		names, _ := core.ExpandHosts(list.Nodes) // the specification is valid
+		gres, _ := core.ParseGres(list.Cloud.Gres)
+		for _, name := range names {
+			known := e.node(name)
+			if declared[name] = true; known != nil && !known.RegisteredAt.IsZero() {
+				continue
+			}
+			node := e.editNode(name)
+			node.Capacity, node.Labels = core.Resources{CPUs: list.Cloud.CPUs, MemoryMiB: list.Cloud.MemoryMiB, Gres: gres}, nil
+			if list.Cloud.Threads > 1 {
+				node.Labels = map[string]string{core.LabelThreads: fmt.Sprint(list.Cloud.Threads)}
+			}
+			if known == nil {
+				e.setPower(node, core.PoweredDown)
+			}
+		}
+	}
+	gone := slices.DeleteFunc(e.allNodes(), func(n *core.Node) bool {
+		return declared[n.Name] || !n.Power.Asleep() || !n.RegisteredAt.IsZero()
+	})
+	for _, node := range gone {
+		e.tables.nodes.remove(node.Name)
+		e.wrote(node, nil)
+	}
+}

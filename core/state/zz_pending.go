@@ -1,0 +1,5 @@
+package state
+
+import "github.com/rowelhq/rowel/core"
+
+func (e *entry) mayDrain(*core.Node) bool { return true }
