@@ -66,6 +66,10 @@ func fill(v reflect.Value, next *uint64) {
 	case reflect.Float64:
 		v.SetFloat(float64(*next) + 0.25)
 	case reflect.Map:
+		if v.Type().Elem().Kind() == reflect.Float64 {
+			v.Set(reflect.ValueOf(map[string]float64{"key": float64(*next) + 0.25, "zero": 0}))
+			return
+		}
 		v.Set(reflect.ValueOf(map[string]string{"key": "value", "empty": ""}))
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		v.SetInt(-int64(*next))

@@ -1,5 +1,5 @@
 // Package plancheck validates a plan against the scheduling input that it answers, without the cluster's state.
-// Shadow policies, the plugin tools and package sdktest all use it.
+// Shadow policies, the plugin tools and package sdktest all use it. It also checks the actions of an automation.
 package plancheck
 
 import (

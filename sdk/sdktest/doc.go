@@ -9,4 +9,5 @@
 //
 // A plan that the controller would reject fails the test. [Propose] runs a whole policy with its configuration, [Judge]
 // a health check and [Admit] an admission rule. `rowel plugin test` runs the same tests against the compiled plugin.
+// [Automate] runs an automation over several calls.
 package sdktest

@@ -26,12 +26,16 @@ type RecordedCycle struct {
 // Recording yields the calls in a recording, in order. It fails the test if the file is unreadable or corrupt. A
 // truncated file yields its complete calls.
 func Recording(t testing.TB, path string) iter.Seq[*RecordedCycle] {
-	return func(yield func(*RecordedCycle) bool) {
+	return recordedCalls(t, path, readRecording)
+}
+
+func recordedCalls[Call any](t testing.TB, path string, read func([]byte, func(Call) bool) error) iter.Seq[Call] {
+	return func(yield func(Call) bool) {
 		t.Helper()
 		file, err := os.ReadFile(path)
 		calls := 0
 		if err == nil {
-			err = readRecording(file, func(c *RecordedCycle) bool { calls++; return yield(c) })
+			err = read(file, func(c Call) bool { calls++; return yield(c) })
 		}
 		if errors.Is(err, io.ErrUnexpectedEOF) && calls > 0 {
 			t.Logf("recording %s is truncated after %d calls", path, calls)
@@ -63,7 +67,14 @@ const (
 	policyName, entryKey, entryValue                 = 1, 1, 2
 )
 
+// The formats of a recording.
+const policyFormat, automationFormat = 1, 2
+
 func readRecording(file []byte, yield func(*RecordedCycle) bool) error {
+	return readCalls(file, policyFormat, (*recordingDecoder).cycle, yield)
+}
+
+func readCalls[Call any](file []byte, format uint64, decode func(*recordingDecoder, []byte) (Call, error), yield func(Call) bool) error {
 	stream, err := decompress(file)
 	if err != nil {
 		return err
@@ -73,8 +84,14 @@ func readRecording(file []byte, yield func(*RecordedCycle) bool) error {
 	if err != nil {
 		return fmt.Errorf("not a file of rowel plugin record: %w", err)
 	}
-	if format := d.parse(header).number(headerFormat); format != 1 {
-		return fmt.Errorf("unknown recording format %d: update the SDK", format)
+	switch found := d.parse(header).number(headerFormat); found {
+	case format:
+	case policyFormat:
+		return errors.New("it has the calls of policies: use sdktest.Recording")
+	case automationFormat:
+		return errors.New("it has the calls of an automation: use sdktest.AutomationRecording")
+	default:
+		return fmt.Errorf("unknown recording format %d: update the SDK", found)
 	}
 	for {
 		encoded, err := readDelimited(stream)
@@ -83,8 +100,8 @@ func readRecording(file []byte, yield func(*RecordedCycle) bool) error {
 		} else if err != nil {
 			return err
 		}
-		cycle, err := d.cycle(encoded)
-		if err != nil || !yield(cycle) {
+		call, err := decode(&d, encoded)
+		if err != nil || !yield(call) {
 			return err
 		}
 	}

@@ -1,8 +1,9 @@
 //! The module's exports. Only the macros use this directly.
 
-use crate::{truncate, Admission, Check, Cycle, Json, Picture, Plugin, Policy, Verdict};
+use crate::automation::Answer;
+use crate::{truncate, Admission, Automation, Check, Cycle, Json, Picture, Plugin, Policy, Verdict};
 
-const MAX_MESSAGE: usize = 1024;
+pub(crate) const MAX_MESSAGE: usize = 1024;
 
 /// Exports a [`Policy`](crate::Policy).
 #[macro_export]
@@ -25,6 +26,14 @@ macro_rules! check {
 macro_rules! admission {
     ($plugin:ty) => {
         $crate::exports!($plugin, rowel_admit, admit, describe_admission);
+    };
+}
+
+/// Exports an [`Automation`](crate::Automation).
+#[macro_export]
+macro_rules! automation {
+    ($plugin:ty) => {
+        $crate::exports!($plugin, rowel_react, react, describe_automation);
     };
 }
 
@@ -121,6 +130,10 @@ pub fn describe_admission<P: Admission>() -> Vec<u8> {
     manifest::<P>("admission", if P::DENY_ON_FAILURE { "deny" } else { "allow" }, &[])
 }
 
+pub fn describe_automation<P: Automation>() -> Vec<u8> {
+    manifest::<P>("automation", "", P::GRANTS)
+}
+
 fn manifest<P: Plugin>(kind: &str, on_failure: &str, grants: &[&str]) -> Vec<u8> {
     encode([
         ("abi", 1.into()),
@@ -157,6 +170,12 @@ pub fn admit<P: Admission>(plugin: &mut P, request: &[u8]) -> Vec<u8> {
         Verdict::Amend { set, message } => ("amend", message, set),
     };
     encode([("verdict", verdict.into()), ("message", truncate(&message, MAX_MESSAGE).into()), ("set", set)])
+}
+
+pub fn react<P: Automation>(plugin: &mut P, request: &[u8]) -> Vec<u8> {
+    let mut answer = Answer::default();
+    plugin.react(&Json::parse(request).expect("read the request"), &mut answer);
+    answer.encode()
 }
 
 fn encode<const N: usize>(fields: [(&str, Json); N]) -> Vec<u8> {

@@ -1,6 +1,9 @@
-//! The SDK for Rowel plugins. Implement [`Plugin`] and one of [`Policy`], [`Check`] and [`Admission`], and export the
-//! type with [`policy!`], [`check!`] or [`admission!`].
+//! The SDK for Rowel plugins. Implement [`Plugin`] and one of [`Policy`], [`Check`], [`Admission`] and
+//! [`Automation`], and export the type with [`policy!`], [`check!`], [`admission!`] or [`automation!`].
 
+pub mod automation;
+#[cfg(not(target_arch = "wasm32"))]
+mod automation_rules;
 mod columns;
 mod cycle;
 pub mod data;
@@ -65,6 +68,15 @@ pub trait Admission: Plugin {
 
     /// Decides on a job. docs/plugins/abi-admission.md describes the request.
     fn admit(&mut self, request: &Json) -> Verdict;
+}
+
+/// An automation, which reacts to events and to a timer with actions.
+pub trait Automation: Plugin {
+    /// The actions and commands that it requires, such as `"action:cancel"` or `"command:export"`.
+    const GRANTS: &'static [&'static str] = &[];
+
+    /// Adds its actions to the answer. docs/plugins/abi-automation.md describes the request.
+    fn react(&mut self, request: &Json, answer: &mut automation::Answer);
 }
 
 /// The decision of an admission rule. The user sees its message.

@@ -2,11 +2,12 @@
 //! the compiled module in the real host, which also enforces the schema and the declared inputs.
 //! Configurations and requests are JSON. Set up and inspect the state with [`crate::data`].
 
+use crate::automation::{Action, Answer};
 use crate::columns::MINOR;
 use crate::plan::put;
 use crate::{
-    data::Feed, export, host, remote, Admission, Check, Json, Picture, Plan, Plugin, Policy, Verdict, NO_LIMIT,
-    UNMEASURED,
+    automation_rules, data::Feed, export, host, remote, Admission, Automation, Check, Json, Picture, Plan, Plugin,
+    Policy, Verdict, NO_LIMIT, UNMEASURED,
 };
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
@@ -34,6 +35,24 @@ pub fn admit<P: Admission>(config: &str, request: &str) -> Verdict {
         _ if message.is_empty() => Verdict::Accept,
         _ => Verdict::Warn(message),
     }
+}
+
+/// Calls an automation with the parts of the request that it declares; `now` defaults to [`NOW`]. The state carries
+/// over to the test's next call. Panics if the answer is malformed, or an action lacks its grant.
+pub fn react<P: Automation>(config: &str, request: &str) -> Answer {
+    react_with_grants::<P>(config, request, &[])
+}
+
+/// Is [`react`] with grants that an operator adds to those of the manifest.
+pub fn react_with_grants<P: Automation>(config: &str, request: &str, extra_grants: &[&str]) -> Answer {
+    let request = automation_rules::declared(Json::parse(request).expect("read the request"), P::INPUTS, NOW);
+    let encoded = call::<P>(config, request.to_string().as_bytes(), export::react);
+    let answer = Json::parse(&encoded).unwrap();
+    let actions: Vec<_> = answer["actions"].items().iter().map(Action::from).collect();
+    if let Err(error) = automation_rules::check(encoded.len(), &actions, &[P::GRANTS, extra_grants].concat()) {
+        panic!("the controller would reject this answer: {error}");
+    }
+    Answer { actions, wake_at: answer["wake_at"].as_i64().filter(|&at| at != 0) }
 }
 
 /// Creates or replaces a feed for this test.
