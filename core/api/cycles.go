@@ -2,11 +2,13 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -19,23 +21,38 @@ type Cycles interface {
 	Follow(ctx context.Context, each func(*wire.RecordedCycle) error) error
 }
 
+// automationCalls is an optional extension of Cycles.
+type automationCalls interface {
+	FollowAutomation(ctx context.Context, name string, each func(*wire.RecordedCycle) error) error
+}
+
 // cycleService answers rowel.v1.CycleService; see core/wire/cycle.proto for the contract.
 type cycleService struct{ *Server }
 
-// Record sends the calls of the leader's policies.
+// Record sends the calls of the leader's policies, or of one automation.
 func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.RecordCyclesRequest], stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
 	if here, err := forwardStream(ctx, s.Server, request, wireconnect.CycleServiceClient.Record, stream); !here {
 		return err
 	}
 	ctx, release := s.whileLeading(ctx)
 	defer release()
-	s.log.Info("recording scheduling cycles", "user", callerOf(ctx).User)
-	return s.config.Cycles.Follow(ctx, func(cycle *wire.RecordedCycle) error {
+	send := func(cycle *wire.RecordedCycle) error {
 		if err := sendLargeData(stream, cycle); err != nil {
 			return err
 		}
 		return stream.Send(&wire.RecordCyclesResponse{Cycle: cycle})
-	})
+	}
+	name := request.Msg.GetAutomation()
+	if name == "" {
+		s.log.Info("recording scheduling cycles", "user", callerOf(ctx).User)
+		return s.config.Cycles.Follow(ctx, send)
+	}
+	calls, ok := s.config.Cycles.(automationCalls)
+	if !ok {
+		return core.Errorf(core.Conflict, "this controller cannot record automations")
+	}
+	s.log.Info("recording an automation", "plugin", fmt.Sprintf("%.63s", name), "user", callerOf(ctx).User)
+	return calls.FollowAutomation(ctx, name, send)
 }
 
 // sendLargeData moves a cycle's state and feeds into messages of their own if they are large: they may exceed the size

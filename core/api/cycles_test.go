@@ -26,6 +26,32 @@ func (f fakeCycles) Follow(ctx context.Context, each func(*wire.RecordedCycle) e
 	return context.Cause(ctx)
 }
 
+// FollowAutomation has one call, whose request needs several messages. For the name "old", it acts as an older leader.
+func (f fakeCycles) FollowAutomation(ctx context.Context, name string, each func(*wire.RecordedCycle) error) error {
+	if name == "old" {
+		return f.Follow(ctx, each)
+	}
+	data := &wire.RecordedData{Request: make([]byte, 3<<20)}
+	return errors.Join(each(nil), each(&wire.RecordedCycle{Policy: &wire.PluginRef{Name: name}, Data: data}))
+}
+
+func TestRecordingOfAnAutomationHasOnlyItsCalls(t *testing.T) {
+	client, enough := alone(t, false).local(), errors.New("enough")
+	started := func() error { return nil }
+	each := func(call *wire.RecordedCycle) error {
+		if name, size := call.GetPolicy().GetName(), len(call.GetData().GetRequest()); name != "heal" || size != 3<<20 {
+			t.Errorf("got a call of %s with a request of %d bytes", name, size)
+		}
+		return enough
+	}
+	if err := client.RecordAutomation(t.Context(), "heal", started, each); !errors.Is(err, enough) {
+		t.Errorf("it ends with %v", err)
+	}
+	if err := client.RecordAutomation(t.Context(), "old", started, each); core.KindOf(err) != core.Conflict {
+		t.Errorf("with an older leader it ends with %v", err)
+	}
+}
+
 func TestRecordingGoesOnWithTheNextLeader(t *testing.T) {
 	store, apply := state.New(), &sync.Mutex{}
 	first, second := newReplica(t, "ctl-1", store, apply, true), newReplica(t, "ctl-2", store, apply, true)

@@ -19,10 +19,13 @@ import (
 // RecordedCycles. Neighbouring pictures are much alike, so the compressor has to see the one
 // before: the window is larger than all but the largest picture.
 const (
-	format   = 1
+	format   = 1 // of a recording of policies
 	window   = 8 << 20
 	maxBytes = 256 << 20 // of one message, when a file is read
 )
+
+// automationFormat marks a recording of an automation, so that older readers refuse it.
+const automationFormat = 2
 
 // Writer writes a recording.
 type Writer struct {
@@ -30,8 +33,13 @@ type Writer struct {
 	encoder *zstd.Encoder
 }
 
-// NewWriter begins a recording.
-func NewWriter(to io.Writer) (*Writer, error) {
+// NewWriter begins a recording of policies.
+func NewWriter(to io.Writer) (*Writer, error) { return newWriter(to, format) }
+
+// NewAutomationWriter begins a recording of an automation.
+func NewAutomationWriter(to io.Writer) (*Writer, error) { return newWriter(to, automationFormat) }
+
+func newWriter(to io.Writer, format uint32) (*Writer, error) {
 	w := &Writer{to: &counter{to: to}}
 	var err error
 	w.encoder, err = zstd.NewWriter(w.to, zstd.WithWindowSize(window), zstd.WithEncoderConcurrency(1))
@@ -99,9 +107,10 @@ func NewReader(from io.Reader) (*Reader, error) {
 	case err != nil:
 		r.Close()
 		return nil, core.Errorf(core.Invalid, "not a recording from rowel plugin record: %w", err)
-	case header.GetFormat() != format:
+	case header.GetFormat() != format && header.GetFormat() != automationFormat:
 		r.Close()
-		return nil, core.Errorf(core.Invalid, "the recording has format %d, this version of Rowel reads %d", header.GetFormat(), format)
+		return nil, core.Errorf(core.Invalid, "the recording has format %d, this version of Rowel reads up to %d",
+			header.GetFormat(), automationFormat)
 	}
 	return r, nil
 }

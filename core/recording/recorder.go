@@ -38,7 +38,7 @@ func (r *Recorder) Cycle(ctx context.Context, p *plugin.Plugin, picture *abi.Pic
 	if r.listening.Load() == 0 {
 		return p.Cycle(ctx, picture)
 	}
-	takers, renew := r.takers(p)
+	takers, renew := r.takers(p, "")
 	if renew {
 		p.Renew()
 	}
@@ -63,11 +63,14 @@ func (r *Recorder) Cycle(ctx context.Context, p *plugin.Plugin, picture *abi.Pic
 }
 
 // takers returns the listeners that have room for the next call of a policy, and whether one of
-// them has not followed its instance from the start.
-func (r *Recorder) takers(p *plugin.Plugin) (takers []*Listener, renew bool) {
+// them has not followed its instance from the start. automation is the name of p if it is an automation.
+func (r *Recorder) takers(p *plugin.Plugin, automation string) (takers []*Listener, renew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, l := range r.listeners {
+		if l.automation != automation {
+			continue
+		}
 		if !l.hasRoom() {
 			l.missed++
 			continue
@@ -92,6 +95,7 @@ func (r *Recorder) deliver(takers []*Listener, call *wire.RecordedCycle, data *a
 		}
 		if data != nil {
 			own.Data = l.recorded.encode(call.GetPolicy().GetName(), data, changes)
+			own.Data.Request, own.Data.Answer = call.GetData().GetRequest(), call.GetData().GetAnswer()
 		}
 		l.waiting = append(l.waiting, own)
 		l.bytes += len(call.GetPicture()) + len(call.GetPlan()) + proto.Size(own.GetData())
@@ -104,18 +108,26 @@ func (r *Recorder) deliver(takers []*Listener, call *wire.RecordedCycle, data *a
 
 // describe makes the record of a call that has just ended.
 func describe(ctx context.Context, p *plugin.Plugin, picture *abi.Picture, plan *abi.Plan, err error) *wire.RecordedCycle {
+	call := describeCall(ctx, p, err)
+	call.Picture = make([]byte, picture.Size())
+	picture.Encode(call.Picture)
+	if err == nil {
+		call.Plan = EncodePlan(plan)
+	}
+	return call
+}
+
+// describeCall returns the fields that the calls of policies and automations share.
+func describeCall(ctx context.Context, p *plugin.Plugin, err error) *wire.RecordedCycle {
 	manifest, limits := p.Manifest(), p.Limits()
 	call := &wire.RecordedCycle{
 		Policy: &wire.PluginRef{Name: manifest.Name, Version: manifest.Version}, Sha256: p.SHA256(),
 		FuelLimit: limits.Fuel, MemoryLimit: limits.Memory, Fuel: p.Stats().LastFuel, Meter: meter.Version,
 	}
 	if settings, err := p.Settings(ctx); err == nil { // a closed plugin has none
-		call.Config = string(settings.Config)
+		call.Config, call.Grants = string(settings.Config), settings.Grants
 	}
-	call.Picture = make([]byte, picture.Size())
-	picture.Encode(call.Picture)
 	if err == nil {
-		call.Plan = EncodePlan(plan)
 		return call
 	}
 	call.Cause = err.Error()
@@ -135,10 +147,12 @@ func EncodePlan(plan *abi.Plan) []byte {
 	return encoded
 }
 
-// Listener gets the calls of policies. One goroutine uses it.
+// Listener gets the calls of policies, or of one automation. One goroutine uses it.
 type Listener struct {
 	recorder *Recorder
 	wake     chan struct{} // has a token when something may have come
+
+	automation string // its name; empty: it gets the calls of policies
 
 	// Guarded by the recorder's mu.
 	waiting []*wire.RecordedCycle
@@ -153,13 +167,15 @@ type Listener struct {
 // Listen begins to listen: the next call of each policy starts a fresh instance, so that all calls
 // can be repeated with equal fuel. The caller closes the listener. The error is Exhausted
 // when too many listen already.
-func (r *Recorder) Listen() (*Listener, error) {
+func (r *Recorder) Listen() (*Listener, error) { return r.listen("") }
+
+func (r *Recorder) listen(automation string) (*Listener, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.listeners) == maxListeners {
 		return nil, core.Errorf(core.Exhausted, "too many recordings in progress (%d): stop one of them", maxListeners)
 	}
-	l := &Listener{recorder: r, wake: make(chan struct{}, 1), recorded: newRecorded()}
+	l := &Listener{recorder: r, wake: make(chan struct{}, 1), recorded: newRecorded(), automation: automation}
 	r.listeners = append(r.listeners, l)
 	r.listening.Add(1)
 	return l, nil
@@ -178,7 +194,11 @@ func (l *Listener) hasRoom() bool {
 // followed. It returns the error of each, or why ctx ended, or an Exhausted error when too
 // many follow already.
 func (r *Recorder) Follow(ctx context.Context, each func(*wire.RecordedCycle) error) error {
-	l, err := r.Listen()
+	return r.follow(ctx, "", each)
+}
+
+func (r *Recorder) follow(ctx context.Context, automation string, each func(*wire.RecordedCycle) error) error {
+	l, err := r.listen(automation)
 	if err != nil {
 		return err
 	}

@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -25,6 +26,7 @@ const (
 
 type RecordCyclesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Automation    string                 `protobuf:"bytes,90,opt,name=automation,proto3" json:"automation,omitempty"` // stream the calls of this automation instead of those of policies
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -57,6 +59,13 @@ func (x *RecordCyclesRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use RecordCyclesRequest.ProtoReflect.Descriptor instead.
 func (*RecordCyclesRequest) Descriptor() ([]byte, []int) {
 	return file_core_wire_cycle_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *RecordCyclesRequest) GetAutomation() string {
+	if x != nil {
+		return x.Automation
+	}
+	return ""
 }
 
 type RecordCyclesResponse struct {
@@ -114,7 +123,7 @@ func (x *RecordCyclesResponse) GetData() []byte {
 // The first record of a recording file.
 type RecordingHeader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Format        uint32                 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
+	Format        uint32                 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"` // 1: calls of policies; 2: calls of an automation
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -156,7 +165,7 @@ func (x *RecordingHeader) GetFormat() uint32 {
 	return 0
 }
 
-// One call of a policy: its input, its plan and its cost.
+// One call of a policy: its input, its plan and its cost. That of an automation has its request and answer in data.
 type RecordedCycle struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Missed          uint64                 `protobuf:"varint,1,opt,name=missed,proto3" json:"missed,omitempty"` // calls dropped between the previous recorded call and this one
@@ -173,7 +182,8 @@ type RecordedCycle struct {
 	Fuel            int64                  `protobuf:"varint,12,opt,name=fuel,proto3" json:"fuel,omitempty"`
 	Meter           uint32                 `protobuf:"varint,13,opt,name=meter,proto3" json:"meter,omitempty"` // version of the fuel meter
 	TookNanoseconds int64                  `protobuf:"varint,14,opt,name=took_nanoseconds,json=tookNanoseconds,proto3" json:"took_nanoseconds,omitempty"`
-	Data            *RecordedData          `protobuf:"bytes,15,opt,name=data,proto3" json:"data,omitempty"` // absent: the policy reads no state and no feeds
+	Data            *RecordedData          `protobuf:"bytes,15,opt,name=data,proto3" json:"data,omitempty"`     // absent: the policy reads no state and no feeds
+	Grants          []string               `protobuf:"bytes,90,rep,name=grants,proto3" json:"grants,omitempty"` // of an automation
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -313,13 +323,22 @@ func (x *RecordedCycle) GetData() *RecordedData {
 	return nil
 }
 
+func (x *RecordedCycle) GetGrants() []string {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
 // The state and feeds of a call, without what earlier calls of the recording already hold.
 type RecordedData struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StateIsDelta  bool                   `protobuf:"varint,1,opt,name=state_is_delta,json=stateIsDelta,proto3" json:"state_is_delta,omitempty"` // state lists the differences from the input of the last call of a policy with this name
 	State         []*StateEntry          `protobuf:"bytes,2,rep,name=state,proto3" json:"state,omitempty"`
 	Feeds         []*RecordedFeed        `protobuf:"bytes,3,rep,name=feeds,proto3" json:"feeds,omitempty"`
-	Changes       []*StateEntry          `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"` // the call's writes
+	Changes       []*StateEntry          `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"`  // the call's writes
+	Request       []byte                 `protobuf:"bytes,90,opt,name=request,proto3" json:"request,omitempty"` // of an automation, JSON
+	Answer        []byte                 `protobuf:"bytes,91,opt,name=answer,proto3" json:"answer,omitempty"`   // of an automation, JSON; empty: the call failed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -378,6 +397,20 @@ func (x *RecordedData) GetFeeds() []*RecordedFeed {
 func (x *RecordedData) GetChanges() []*StateEntry {
 	if x != nil {
 		return x.Changes
+	}
+	return nil
+}
+
+func (x *RecordedData) GetRequest() []byte {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *RecordedData) GetAnswer() []byte {
+	if x != nil {
+		return x.Answer
 	}
 	return nil
 }
@@ -454,13 +487,16 @@ var File_core_wire_cycle_proto protoreflect.FileDescriptor
 
 const file_core_wire_cycle_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/cycle.proto\x12\browel.v1\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\"\x15\n" +
-	"\x13RecordCyclesRequest\"Y\n" +
+	"\x15core/wire/cycle.proto\x12\browel.v1\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\"5\n" +
+	"\x13RecordCyclesRequest\x12\x1e\n" +
+	"\n" +
+	"automation\x18Z \x01(\tR\n" +
+	"automation\"Y\n" +
 	"\x14RecordCyclesResponse\x12-\n" +
 	"\x05cycle\x18\x01 \x01(\v2\x17.rowel.v1.RecordedCycleR\x05cycle\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\")\n" +
 	"\x0fRecordingHeader\x12\x16\n" +
-	"\x06format\x18\x01 \x01(\rR\x06format\"\xb7\x03\n" +
+	"\x06format\x18\x01 \x01(\rR\x06format\"\xcf\x03\n" +
 	"\rRecordedCycle\x12\x16\n" +
 	"\x06missed\x18\x01 \x01(\x04R\x06missed\x12+\n" +
 	"\x06policy\x18\x02 \x01(\v2\x13.rowel.v1.PluginRefR\x06policy\x12\x16\n" +
@@ -478,12 +514,15 @@ const file_core_wire_cycle_proto_rawDesc = "" +
 	"\x04fuel\x18\f \x01(\x03R\x04fuel\x12\x14\n" +
 	"\x05meter\x18\r \x01(\rR\x05meter\x12)\n" +
 	"\x10took_nanoseconds\x18\x0e \x01(\x03R\x0ftookNanoseconds\x12*\n" +
-	"\x04data\x18\x0f \x01(\v2\x16.rowel.v1.RecordedDataR\x04data\"\xbe\x01\n" +
+	"\x04data\x18\x0f \x01(\v2\x16.rowel.v1.RecordedDataR\x04data\x12\x16\n" +
+	"\x06grants\x18Z \x03(\tR\x06grants\"\xf0\x01\n" +
 	"\fRecordedData\x12$\n" +
 	"\x0estate_is_delta\x18\x01 \x01(\bR\fstateIsDelta\x12*\n" +
 	"\x05state\x18\x02 \x03(\v2\x14.rowel.v1.StateEntryR\x05state\x12,\n" +
 	"\x05feeds\x18\x03 \x03(\v2\x16.rowel.v1.RecordedFeedR\x05feeds\x12.\n" +
-	"\achanges\x18\x04 \x03(\v2\x14.rowel.v1.StateEntryR\achanges\"\x88\x01\n" +
+	"\achanges\x18\x04 \x03(\v2\x14.rowel.v1.StateEntryR\achanges\x12\x18\n" +
+	"\arequest\x18Z \x01(\fR\arequest\x12\x16\n" +
+	"\x06answer\x18[ \x01(\fR\x06answer\"\x88\x01\n" +
 	"\fRecordedFeed\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x12updated_unix_milli\x18\x02 \x01(\x03R\x10updatedUnixMilli\x12\x18\n" +
@@ -504,17 +543,20 @@ func file_core_wire_cycle_proto_rawDescGZIP() []byte {
 	return file_core_wire_cycle_proto_rawDescData
 }
 
-var file_core_wire_cycle_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
-var file_core_wire_cycle_proto_goTypes = []any{
-	(*RecordCyclesRequest)(nil),  // 0: rowel.v1.RecordCyclesRequest
-	(*RecordCyclesResponse)(nil), // 1: rowel.v1.RecordCyclesResponse
-	(*RecordingHeader)(nil),      // 2: rowel.v1.RecordingHeader
-	(*RecordedCycle)(nil),        // 3: rowel.v1.RecordedCycle
-	(*RecordedData)(nil),         // 4: rowel.v1.RecordedData
-	(*RecordedFeed)(nil),         // 5: rowel.v1.RecordedFeed
-	(*PluginRef)(nil),            // 6: rowel.v1.PluginRef
-	(*StateEntry)(nil),           // 7: rowel.v1.StateEntry
-}
+var (
+	file_core_wire_cycle_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+	file_core_wire_cycle_proto_goTypes  = []any{
+		(*RecordCyclesRequest)(nil),  // 0: rowel.v1.RecordCyclesRequest
+		(*RecordCyclesResponse)(nil), // 1: rowel.v1.RecordCyclesResponse
+		(*RecordingHeader)(nil),      // 2: rowel.v1.RecordingHeader
+		(*RecordedCycle)(nil),        // 3: rowel.v1.RecordedCycle
+		(*RecordedData)(nil),         // 4: rowel.v1.RecordedData
+		(*RecordedFeed)(nil),         // 5: rowel.v1.RecordedFeed
+		(*PluginRef)(nil),            // 6: rowel.v1.PluginRef
+		(*StateEntry)(nil),           // 7: rowel.v1.StateEntry
+	}
+)
+
 var file_core_wire_cycle_proto_depIdxs = []int32{
 	3, // 0: rowel.v1.RecordCyclesResponse.cycle:type_name -> rowel.v1.RecordedCycle
 	6, // 1: rowel.v1.RecordedCycle.policy:type_name -> rowel.v1.PluginRef

@@ -124,11 +124,28 @@ func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, e
 // ctx is done. It calls started whenever a leader begins to record. An error from either function ends the call and
 // is returned.
 func (c *Client) RecordCycles(ctx context.Context, started func() error, each func(*wire.RecordedCycle) error) error {
+	return c.record(ctx, "", started, each)
+}
+
+// RecordAutomation is RecordCycles for the calls of the automation with this name, which need not be active yet.
+func (c *Client) RecordAutomation(ctx context.Context, name string, started func() error, each func(*wire.RecordedCycle) error) error {
+	if name == "" {
+		return core.Errorf(core.Invalid, "the name of an automation is required")
+	}
+	return c.record(ctx, name, started, func(call *wire.RecordedCycle) error {
+		if len(call.GetData().GetRequest()) == 0 { // an older leader ignores the name
+			return core.Errorf(core.Conflict, "the leader cannot record automations: upgrade the controllers")
+		}
+		return each(call)
+	})
+}
+
+func (c *Client) record(ctx context.Context, automation string, started func() error, each func(*wire.RecordedCycle) error) error {
 	var callbackErr error // never retried
 	for {
 		received := false
 		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Cycles().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{}))
+			stream, err := e.Cycles().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{Automation: automation}))
 			if err != nil {
 				return err
 			}
