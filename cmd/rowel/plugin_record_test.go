@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -29,9 +30,18 @@ type fakeCycles struct {
 	*fakeAPI
 }
 
-func (f fakeCycles) Record(ctx context.Context, _ *connect.Request[wire.RecordCyclesRequest], stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
+func (f fakeCycles) Record(ctx context.Context, request *connect.Request[wire.RecordCyclesRequest], stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
 	if f.refuse != nil {
 		return f.refuse
+	}
+	if name := request.Msg.GetAutomation(); name != "" {
+		call := &wire.RecordedCycle{Policy: &wire.PluginRef{Name: name, Version: "1.0.0"}, Sha256: "ab", Data: &wire.RecordedData{
+			Request: []byte(`{"now":1,"events":[{"kind":"ended","job":{"id":7}}]}`),
+			Answer:  []byte(`{"actions":[{"kind":"hold","job":7,"reason":"why not"}]}`),
+		}}
+		err := errors.Join(stream.Send(&wire.RecordCyclesResponse{}), stream.Send(&wire.RecordCyclesResponse{Cycle: call}))
+		<-ctx.Done()
+		return err
 	}
 	picture := sdktest.New().Nodes(2, 8, 1000).Queue(sdktest.Job{ID: 7, CPUs: 8, Limit: time.Hour}, sdktest.Job{ID: 8, CPUs: 8}).Picture()
 	encoded := make([]byte, picture.Size())
@@ -73,6 +83,23 @@ func TestWhatIsRecordedCanBeReplayed(t *testing.T) {
 	}
 	if replayed.code != core.ExitFailure || replayed.stderr != "" {
 		t.Errorf("it exits with %d and says %q", replayed.code, replayed.stderr)
+	}
+}
+
+func TestReplayListsTheActionsThatDiffer(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	file := filepath.Join(t.TempDir(), "calls.bin")
+	if got := newFakeAPI(t).run(t, "plugin", "record", file, "--automation", "other", "--size", "1B"); got.code != 0 {
+		t.Fatalf("recording: %+v", got)
+	}
+	got := rowel(t, "plugin", "replay", testguest.File(t, "core/trial/testdata/counter"), file)
+	for _, want := range []string{
+		"answers   0 equal, 1 differ\n", " 7 hold job=7: why not no decision\n", ` run tag="1" command="log"`,
+	} {
+		if got.code != core.ExitFailure || !strings.Contains(got.stdout, want) {
+			t.Errorf("the replay does not say %q: %+v", want, got)
+		}
 	}
 }
 

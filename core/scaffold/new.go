@@ -46,7 +46,7 @@ var pluginName = sync.OnceValue(func() *regexp.Regexp {
 // builds with its language's toolchain alone, and its test passes.
 func New(dir string, m Module) error {
 	if !m.Kind.Known() {
-		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use policy, check or admission", m.Kind)
+		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use policy, check, admission or automation", m.Kind)
 	}
 	if !pluginName().MatchString(m.Name) {
 		return core.Errorf(core.Invalid, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", m.Name)

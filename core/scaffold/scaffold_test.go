@@ -16,7 +16,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-var kinds = []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission}
+var kinds = []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission, core.PluginAutomation}
 
 // offline runs Go so that it can fetch nothing. With -trimpath the build cache applies in a new directory.
 func offline(t *testing.T, dir string, args ...string) {
@@ -84,7 +84,7 @@ func TestNewRefusesWhatWouldNotBeAPlugin(t *testing.T) {
 		kind   core.Kind
 		says   string
 	}{
-		{"x", Module{Kind: "plugin", Name: "mine"}, core.Invalid, "use policy, check or admission"},
+		{"x", Module{Kind: "plugin", Name: "mine"}, core.Invalid, "use policy, check, admission or automation"},
 		{"x", Module{Kind: core.PluginPolicy, Name: "Mine"}, core.Invalid, "lower-case letters"},
 		{"x", Module{Kind: core.PluginPolicy, Name: "mine", SDK: full}, core.Invalid, "not a Rowel checkout"},
 		{full, Module{Kind: core.PluginPolicy, Name: "mine"}, core.Conflict, "is not empty"},

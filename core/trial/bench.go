@@ -45,9 +45,10 @@ func Bench(ctx context.Context, name string, module []byte, config Config) ([]Co
 	}
 	defer mine.close(ctx)
 	if m := mine.report.Manifest; m.Kind != abi.KindPolicy {
-		return nil, core.Errorf(core.Invalid, "%s %s is of kind %s: only policies can be compared with the embedded policy", m.Name, m.Version, m.Kind)
+		return nil, core.Errorf(core.Invalid, "%s %s is of kind %s: only policies can be compared with the embedded policy; "+
+			"rowel plugin check prints the time and fuel of every kind", m.Name, m.Version, m.Kind)
 	}
-	config.Config, config.Feeds, config.Grant = nil, nil, false
+	config.Config, config.Feeds, config.Grant, config.ExtraGrants = nil, nil, false, nil
 	baseline, err := plugin.Shipped{}.Module(ctx, plugin.DefaultPolicy) // native code would be no fair comparison
 	if err != nil {
 		return nil, err

@@ -16,8 +16,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Replay is a policy's answers beside those in a recording.
+// Replay is the answers of a policy or an automation beside those in a recording.
 type Replay struct {
+	Kind     string     // of the recorded plugins: abi.KindPolicy or abi.KindAutomation
 	Recorded []Recorded // by policy, in the order in which they were called
 	Missed   uint64     // calls in between that are not recorded
 	CutShort error      // nil: the recording is whole
@@ -61,6 +62,8 @@ type Difference struct {
 	FaultThen string // empty: there was a plan
 	FaultNow  string
 	StateKeys []string // that the two calls write differently
+
+	Actions []ActionDifference // of an automation, whose Cycle is the position of the call in the recording, from 1
 }
 
 // Replayed repeats the calls in a recording with a policy, and compares. What the recording
@@ -87,7 +90,7 @@ func (r *replayer) run(ctx context.Context, from io.ReadSeeker) (*Replay, error)
 		return nil, err
 	}
 	if len(r.report.Recorded) == 0 {
-		return nil, core.Errorf(core.Invalid, "the recording has no policy calls")
+		return nil, core.Errorf(core.Invalid, "the recording has no calls")
 	}
 	defer r.close(ctx)
 	if err := r.identify(ctx); err != nil {
@@ -96,7 +99,11 @@ func (r *replayer) run(ctx context.Context, from io.ReadSeeker) (*Replay, error)
 	if _, err := from.Seek(0, io.SeekStart); err != nil {
 		return nil, core.Errorf(core.Invalid, "read the recording again: %w", err)
 	}
-	err = each(from, func(call *wire.RecordedCycle, data *abi.Data) error { return r.repeat(ctx, call, data) })
+	repeat := r.repeat
+	if r.report.Kind == abi.KindAutomation {
+		repeat, r.position = r.repeatAutomation, 0
+	}
+	err = each(from, func(call *wire.RecordedCycle, data *abi.Data) error { return repeat(ctx, call, data) })
 	if damage := (*damaged)(nil); err != nil && !errors.As(err, &damage) {
 		return nil, err
 	}
@@ -147,29 +154,48 @@ type replayer struct {
 	failedCycle   uint64        // the last cycle that was repeated from a failed call; 0: none
 	slowestAnswer time.Duration // in the recording
 	runaways      int
+	position      uint64 // of the current call of an automation in the recording
 }
 
 // survey notes whose calls the recording has.
 func (r *replayer) survey(call *wire.RecordedCycle) error {
-	picture, err := abi.OpenPicture(call.GetPicture())
+	cycle, now, err := r.locate(call)
 	if err != nil {
-		return core.Errorf(core.Invalid, "the recording has a scheduling input that this version cannot read: %w", err)
+		return err
 	}
 	all := &r.report.Recorded
 	at := slices.IndexFunc(*all, func(known Recorded) bool { return known.SHA256 == call.GetSha256() })
 	if at < 0 {
 		at = len(*all)
-		*all = append(*all, Recorded{Policy: wire.ToPluginRef(call.GetPolicy()), SHA256: call.GetSha256(), First: time.UnixMilli(picture.Now)})
+		*all = append(*all, Recorded{Policy: wire.ToPluginRef(call.GetPolicy()), SHA256: call.GetSha256(), First: now})
 	}
 	(*all)[at].Calls++
-	(*all)[at].Last = time.UnixMilli(picture.Now)
+	(*all)[at].Last = now
 	r.report.Missed += call.GetMissed()
-	if len(call.GetPlan()) == 0 {
-		r.noteRecordedFault(picture.Cycle, call)
+	if len(call.GetPlan())+len(call.GetData().GetAnswer()) == 0 {
+		r.noteRecordedFault(cycle, call)
 	} else {
 		r.slowestAnswer = max(r.slowestAnswer, time.Duration(call.GetTookNanoseconds()))
 	}
 	return nil
+}
+
+// locate returns the cycle and the time of the next call. The first call decides the kind of the recording.
+func (r *replayer) locate(call *wire.RecordedCycle) (cycle uint64, now time.Time, err error) {
+	if r.report.Kind == abi.KindAutomation || r.report.Kind == "" && recording.IsAutomation(call) {
+		r.report.Kind, r.position = abi.KindAutomation, r.position+1
+		request, _, err := recording.DecodeAutomation(call)
+		if err != nil {
+			return 0, now, core.Errorf(core.Invalid, "the recording has a request that this version cannot read: %w", err)
+		}
+		return r.position, time.UnixMilli(request.Now), nil
+	}
+	r.report.Kind = abi.KindPolicy
+	picture, err := abi.OpenPicture(call.GetPicture())
+	if err != nil {
+		return 0, now, core.Errorf(core.Invalid, "the recording has a scheduling input that this version cannot read: %w", err)
+	}
+	return picture.Cycle, time.UnixMilli(picture.Now), nil
 }
 
 // identify loads the policy for the first time.
@@ -179,8 +205,9 @@ func (r *replayer) identify(ctx context.Context) error {
 	}
 	manifest := r.plugin.Manifest()
 	r.report.Policy, r.report.SHA256 = core.PluginRef{Name: manifest.Name, Version: manifest.Version}, r.plugin.SHA256()
-	if manifest.Kind != abi.KindPolicy {
-		return core.Errorf(core.Invalid, "%s is of kind %s: only policies can replay a recording", r.report.Policy, manifest.Kind)
+	if manifest.Kind != r.report.Kind {
+		return core.Errorf(core.Invalid, "%s is of kind %s, but the recording has calls of kind %s",
+			r.report.Policy, manifest.Kind, r.report.Kind)
 	}
 	r.report.Same = slices.ContainsFunc(r.report.Recorded, func(known Recorded) bool { return known.SHA256 == r.report.SHA256 })
 	r.report.Exact = r.report.Same && len(r.config) == 0
@@ -218,7 +245,7 @@ func (r *replayer) prepare(ctx context.Context, call *wire.RecordedCycle) error 
 	if r.settings != nil && bytes.Equal(config, r.settings) {
 		return nil
 	}
-	if err := r.plugin.Configure(ctx, plugin.Settings{Config: config}); err != nil {
+	if err := r.plugin.Configure(ctx, plugin.Settings{Config: config, Grants: r.plugin.Manifest().Grants}); err != nil {
 		return core.Errorf(core.Invalid, "%w: give it another configuration with --config", err)
 	}
 	r.settings = append(json.RawMessage{}, config...)
@@ -298,11 +325,16 @@ func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan 
 	if fault == nil && d.FaultThen == "" && r.hasSameName(call) {
 		d.StateKeys = recording.DifferentKeys(call, plan.State)
 	}
+	r.count(d, samePlan(answer, call.GetPlan()), func() []JobDifference { return differences(picture, call.GetPlan(), answer) })
+}
+
+// count adds a replayed call to the report. jobs, unless nil, is called if the results differ.
+func (r *replayer) count(d Difference, sameAnswer bool, jobs func() []JobDifference) {
 	// The fuel that an endless call uses before its deadline depends on the machine.
 	endless := d.FaultThen == string(plugin.FaultDeadline) && isRunaway(d.FaultNow)
-	equal := endless || d.FaultThen == d.FaultNow && samePlan(answer, call.GetPlan()) && len(d.StateKeys) == 0
-	if !equal {
-		d.Jobs = differences(picture, call.GetPlan(), answer)
+	equal := endless || d.FaultThen == d.FaultNow && sameAnswer && len(d.StateKeys) == 0
+	if !equal && jobs != nil {
+		d.Jobs = jobs()
 	}
 	r.report.Calls++
 	r.report.Then.Fuel += d.FuelThen
@@ -310,7 +342,7 @@ func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan 
 	if equal {
 		r.report.EqualPlans++
 	}
-	if equal && fault != nil {
+	if equal && d.FaultNow != "" {
 		r.report.EqualFaults++
 	}
 	sameFuel := endless || d.FuelThen == d.FuelNow

@@ -33,11 +33,12 @@ func TestRustPluginsInTheHost(t *testing.T) {
 	if _, err := scaffold.UpdateSDK(crate); err != nil {
 		t.Fatal(err)
 	}
-	for _, kind := range []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission} {
+	for _, kind := range []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission, core.PluginAutomation} {
 		from := newCrate(t, kind)
 		copyFile(t, from+"/schema.json", crate+"/schema.json")
 		testCrate(t, crate, buildCrate(t, crate, from+"/src/lib.rs"))
 	}
+	mirrorsEveryField(t, buildCrate(t, crate, "testdata/mirror.rs"))
 	keepsOrder(t, buildCrate(t, crate, "../../sdk/rust/examples/strict.rs"))
 
 	tickets := buildCrate(t, crate, "../../sdk/rust/examples/tickets.rs")

@@ -65,6 +65,8 @@ func (s *Subject) answer(ctx context.Context, q testRequest, data *abi.Data) ([]
 		}
 	}
 	switch s.trial.report.Manifest.Kind {
+	case abi.KindAutomation:
+		return s.react(ctx, q.Request, data)
 	case abi.KindCheck:
 		return s.judge(ctx, q.Request, data)
 	case abi.KindAdmission:

@@ -23,6 +23,8 @@ type Config struct {
 	Nodes  int             // of the made-up cluster
 	Jobs   int             // that wait there
 
+	ExtraGrants []string // that an operator adds to those of the manifest
+
 	// These replace the synthetic inputs of Check.
 	Submission *abi.AdmissionRequest // for an admission rule
 	Node       *abi.CheckRequest     // for a health check
@@ -39,6 +41,7 @@ type Report struct {
 	Calls       []Call
 	Problems    []Problem
 	Warnings    []Problem // suspicious, but allowed
+	Actions     []Action  // of an automation, in order
 }
 
 // Call is one question, asked several times.
@@ -95,11 +98,7 @@ func open(ctx context.Context, name string, module []byte, config Config) (*tria
 
 // renew makes the next call find a fresh instance that has its configuration.
 func (t *trial) renew(ctx context.Context) error {
-	settings := plugin.Settings{Config: t.config.Config}
-	if t.config.Grant {
-		settings.Grants = t.report.Manifest.Grants
-	}
-	return t.plugin.Configure(ctx, settings)
+	return t.plugin.Configure(ctx, plugin.Settings{Config: t.config.Config, Grants: t.grants()})
 }
 
 func (t *trial) close(ctx context.Context) {
@@ -193,6 +192,8 @@ func (t *trial) questions() []question {
 		return []question{t.healthCheck("your facts", request)}
 	}
 	switch t.report.Manifest.Kind {
+	case abi.KindAutomation:
+		return t.reactions()
 	case abi.KindCheck:
 		return t.nodes()
 	case abi.KindAdmission:

@@ -21,7 +21,7 @@ import (
 type pluginCheckOutput struct {
 	Name         string                `json:"name"`          // plugin name
 	Version      string                `json:"version"`       // plugin version
-	Kind         string                `json:"kind"`          // policy, admission or check
+	Kind         string                `json:"kind"`          // policy, admission, check or automation
 	Description  string                `json:"description"`   // from the manifest
 	ConfigSchema *string               `json:"config_schema"` // JSON Schema of the configuration; null: it takes none
 	Grants       []string              `json:"grants"`        // requested grants
@@ -35,6 +35,7 @@ type pluginCheckOutput struct {
 	Problems     []pluginProblemOutput `json:"problems"`      // rule violations, which fail the check
 	Warnings     []pluginProblemOutput `json:"warnings"`      // suspicious but valid behaviour
 	Inputs       []string              `json:"inputs"`        // optional inputs that the plugin declares
+	Actions      []pluginActionOutput  `json:"actions"`       // actions that an automation proposed
 }
 
 type pluginCallOutput struct {
@@ -61,12 +62,13 @@ func pluginCheckCommand() *cli.Command {
 		ArgsUsage: "FILE.wasm|NAME",
 		Description: command.Manual(`Loads the plugin with a controller's limits, prints its manifest and costs, and calls it on synthetic input or on your
 own. It reports invalid or nondeterministic answers, faults with their stack trace, and policies that leave runnable jobs
-beside idle nodes without a reason. It needs no cluster.
+beside idle nodes without a reason. It needs no cluster. An automation gets a stream of events; its actions
+are printed, and one without a grant fails the check.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin check patience.wasm
 			rowel plugin check patience.wasm --nodes 5000 --jobs 10000 --config patience.json`,
 			"0 no problems found", command.ExitUsage, exitViolation, exitNoModule),
-		Flags:  append(append(ownInputFlags(), trialFlags()...), command.JSONFlag()),
+		Flags:  append(append(ownInputFlags(), trialFlags()...), extraGrantFlag(), command.JSONFlag()),
 		Action: pluginCheck,
 	}
 }
@@ -150,6 +152,7 @@ func pluginCheck(c *cli.Context) error {
 	if err := readOwnInput(c, &setup); err != nil {
 		return err
 	}
+	setup.ExtraGrants = c.StringSlice("extra-grant")
 	report, err := trial.Check(c.Context, c.Args().First(), module, setup)
 	if err != nil {
 		return err
@@ -220,6 +223,9 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 	if err := calls.Write(w, true); err != nil {
 		return err
 	}
+	if err := writeActions(w, r.Actions); err != nil {
+		return err
+	}
 	shown := map[string]bool{}
 	for _, p := range r.Problems {
 		if p.Trace == "" || shown[p.Text] {
@@ -260,6 +266,7 @@ func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
 		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(),
 		MemoryBytes: r.MemoryBytes, Inputs: append([]string{}, m.Inputs...),
 		Calls: []pluginCallOutput{}, Problems: []pluginProblemOutput{}, Warnings: []pluginProblemOutput{},
+		Actions: toActionOutputs(r.Actions),
 	}
 	for _, call := range r.Calls {
 		out.Calls = append(out.Calls, pluginCallOutput{

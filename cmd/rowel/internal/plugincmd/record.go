@@ -32,12 +32,13 @@ type pluginRecordOutput struct {
 func pluginRecordCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "record",
-		Usage:     "record policy calls for replay",
+		Usage:     "record the calls of policies or of an automation for replay",
 		ArgsUsage: "FILE",
 		Description: command.Manual(`Writes the input, plan, fuel and time of every policy call to FILE, for rowel
 plugin replay. Recording never delays scheduling, continues across failovers, and stops at Ctrl-C, --duration or
---size. FILE contains user names and job requests.`,
-			`rowel plugin record cycles.bin --duration 10m`,
+--size. FILE contains user names and job requests. With --automation, it holds the calls of that automation instead.`,
+			`rowel plugin record cycles.bin --duration 10m
+			rowel plugin record heal.bin --automation heal`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
 			&cli.DurationFlag{
@@ -47,6 +48,10 @@ plugin replay. Recording never delays scheduling, continues across failovers, an
 			&cli.StringFlag{
 				Name: "size", Value: "256MiB",
 				Usage: "`SIZE` stop when the file reaches this size (default: 256MiB)",
+			},
+			&cli.StringFlag{
+				Name:  "automation",
+				Usage: "`NAME` record the calls of this automation (default: those of policies)",
 			},
 			command.JSONFlag(),
 		),
@@ -72,10 +77,20 @@ func pluginRecord(c *cli.Context) error {
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		r := &recorder{path: c.Args().First(), maxBytes: int64(maximum), stderr: c.App.ErrWriter}
-		err = client.RecordCycles(ctx, r.begin, r.add)
+		name := c.String("automation")
+		if c.IsSet("automation") {
+			r.newWriter = recording.NewAutomationWriter
+			err = client.RecordAutomation(ctx, name, r.begin, r.add)
+		} else {
+			r.newWriter = recording.NewWriter
+			err = client.RecordCycles(ctx, r.begin, r.add)
+		}
 		out, err := r.end(ctx, err)
 		if err != nil {
 			return err
+		}
+		if name != "" && out.Calls == 0 {
+			command.Warn(c.App.ErrWriter, "automation "+name+" was not called: check in rowel plugin list that it is active")
 		}
 		missed := ""
 		if out.Missed > 0 {
@@ -85,11 +100,12 @@ func pluginRecord(c *cli.Context) error {
 	})
 }
 
-// recorder writes recorded policy calls to a file.
+// recorder writes recorded calls to a file.
 type recorder struct {
-	path     string
-	maxBytes int64
-	stderr   io.Writer
+	path      string
+	maxBytes  int64
+	stderr    io.Writer
+	newWriter func(io.Writer) (*recording.Writer, error)
 
 	file         *os.File // nil until a leader starts streaming
 	writer       *recording.Writer
@@ -109,7 +125,7 @@ func (r *recorder) begin() error {
 	if r.file, r.err = os.OpenFile(r.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); r.err != nil {
 		return r.err
 	}
-	if r.writer, r.err = recording.NewWriter(r.file); r.err != nil {
+	if r.writer, r.err = r.newWriter(r.file); r.err != nil {
 		return r.err
 	}
 	fmt.Fprintf(r.stderr, "Recording to %s; press Ctrl-C to stop\n", r.path)

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/trial"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // pluginReplayOutput is the JSON output of plugin replay.
@@ -50,7 +51,7 @@ type timingOutput struct {
 }
 
 type cycleDifferenceOutput struct {
-	Cycle     uint64                `json:"cycle"`      // number of the scheduling cycle
+	Cycle     uint64                `json:"cycle"`      // number of the scheduling cycle, or of an automation's call
 	At        *time.Time            `json:"at"`         // time of the recorded call
 	FuelThen  int64                 `json:"fuel_then"`  // recorded fuel
 	FuelNow   int64                 `json:"fuel_now"`   // replayed fuel
@@ -58,6 +59,14 @@ type cycleDifferenceOutput struct {
 	FaultNow  *string               `json:"fault_now"`  // replayed fault; null: the call succeeded
 	Jobs      []jobDifferenceOutput `json:"jobs"`       // jobs whose decision differs
 	StateKeys []string              `json:"state_keys"` // state keys that were written differently
+
+	Actions []actionDifferenceOutput `json:"actions"` // actions and timers of an automation that differ
+}
+
+type actionDifferenceOutput struct {
+	Job  uint64 `json:"job"`  // job ID; 0: the action is not about a job
+	Then string `json:"then"` // recorded action; empty: none
+	Now  string `json:"now"`  // replayed action; empty: none
 }
 
 type jobDifferenceOutput struct {
@@ -69,12 +78,12 @@ type jobDifferenceOutput struct {
 func pluginReplayCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "replay",
-		Usage:     "replay recorded calls against a policy",
+		Usage:     "replay recorded calls against a policy or an automation",
 		ArgsUsage: "FILE.wasm|NAME RECORDING",
 		Description: command.Manual(`Calls a policy with the inputs of a recording, and compares its plans with the
 recorded ones. If the recording has calls of the same module, only those are replayed, and plans and fuel must
 be identical. For any other module, the command lists the decisions that differ. Faults are shown with stack
-traces. It needs no cluster.
+traces. It needs no cluster. For an automation, it compares the actions, the timer and the state changes.
 NAME is a shipped plugin: see rowel plugin install --help.`,
 			`rowel plugin replay strict.wasm cycles.bin
 			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
@@ -83,7 +92,7 @@ NAME is a shipped plugin: see rowel plugin install --help.`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{
 				Name:  "config",
-				Usage: "`FILE.json` configuration of the policy (default: the recorded one)",
+				Usage: "`FILE.json` configuration of the plugin (default: the recorded one)",
 			},
 			command.JSONFlag(),
 		},
@@ -157,10 +166,14 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 	} else if r.Same {
 		policy += ", the recorded module"
 	}
+	results := "plans"
+	if r.Kind == abi.KindAutomation {
+		results = "answers"
+	}
 	lines := [][2]string{
 		{"recorded", strings.Join(recorded, "; ")},
 		{"replayed", fmt.Sprintf("%d calls with %s", r.Calls, policy)},
-		{"plans", plansText(r)},
+		{results, plansText(r)},
 		{
 			"fuel",
 			fmt.Sprintf("%s; %s million units recorded, %s replayed", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel)),
@@ -202,13 +215,20 @@ func writeDifferences(w io.Writer, differences []trial.Difference) error {
 			add(d, "", faultText(d.FaultThen), faultText(d.FaultNow))
 		case len(d.StateKeys) > 0:
 			add(d, "", "", fmt.Sprintf("writes %d state keys differently, first %q", len(d.StateKeys), d.StateKeys[0]))
-		case len(d.Jobs) == 0:
+		case len(d.Jobs)+len(d.Actions) == 0:
 			add(d, "", fmt.Sprintf("%d units of fuel", d.FuelThen), fmt.Sprintf("%d units", d.FuelNow))
 		}
 		for _, job := range d.Jobs {
 			if d.FaultThen == d.FaultNow {
 				add(d, fmt.Sprint(job.Job), orNothing(job.Then), orNothing(job.Now))
 			}
+		}
+		for _, action := range d.Actions {
+			job := ""
+			if action.Job != 0 {
+				job = fmt.Sprint(action.Job)
+			}
+			add(d, job, shortAction(orNothing(action.Then)), shortAction(orNothing(action.Now)))
 		}
 	}
 	if len(rows.Rows) == 0 {
@@ -256,7 +276,10 @@ func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
 		item := cycleDifferenceOutput{
 			Cycle: d.Cycle, At: view.TimeOrNull(d.At), FuelThen: d.FuelThen, FuelNow: d.FuelNow,
 			FaultThen: view.OrNull(d.FaultThen), FaultNow: view.OrNull(d.FaultNow), Jobs: []jobDifferenceOutput{},
-			StateKeys: append([]string{}, d.StateKeys...),
+			StateKeys: append([]string{}, d.StateKeys...), Actions: []actionDifferenceOutput{},
+		}
+		for _, action := range d.Actions {
+			item.Actions = append(item.Actions, actionDifferenceOutput(action))
 		}
 		for _, job := range d.Jobs {
 			item.Jobs = append(item.Jobs, jobDifferenceOutput(job))

@@ -13,7 +13,7 @@ import (
 
 // pluginNewOutput is the JSON output of plugin new.
 type pluginNewOutput struct {
-	Kind      core.PluginKind `json:"kind"`      // policy, admission or check
+	Kind      core.PluginKind `json:"kind"`      // policy, admission, check or automation
 	Name      string          `json:"name"`      // plugin name
 	Directory string          `json:"directory"` // created directory
 }
@@ -22,7 +22,7 @@ func pluginNewCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "new",
 		Usage:     "create the source code of a new plugin",
-		ArgsUsage: "policy|check|admission NAME",
+		ArgsUsage: "policy|check|admission|automation NAME",
 		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
 test. The SDK is copied into rowel-sdk, so the plugin builds offline.`,
 			`rowel plugin new policy patience
