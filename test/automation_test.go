@@ -39,7 +39,7 @@ func TestAutomationsSurviveAFailover(t *testing.T) {
 	c := newCluster(t, 3, logCommand(logs, "export")+logCommand(logs, "suspend")+logCommand(logs, "resume"))
 	waitUntil := func(what string, holds func() bool) { t.Helper(); eventually(t, hangTimeout, what, holds) }
 	job := func(id core.JobID) *core.Job {
-		jobs, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
+		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
 		if err != nil {
 			return &core.Job{}
 		}
