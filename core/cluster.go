@@ -24,6 +24,7 @@ type ClusterSpec struct {
 	Jobs         JobRules      `json:"jobs,omitzero"`
 	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // cluster-wide plugins, in call order
 	Slurm        SlurmSettings `json:"slurm,omitzero"`
+	DrainLimit   DrainLimit    `json:"drain_limit,omitzero"`
 }
 
 // Partition is a named set of nodes with its own rules.
@@ -223,6 +224,16 @@ type PluginUse struct {
 	Config  json.RawMessage `json:"config,omitempty"` // nil: none
 	Grants  []string        `json:"grants,omitempty"`
 	Routine Routine         `json:"routine,omitzero"` // the schedule of a health check
+
+	OnFailure string `json:"on_failure,omitempty"` // empty: the manifest's; requires feature level 5
+}
+
+// Command returns the command that activates the plugin. The partition is that of a policy.
+func (u *PluginUse) Command(partition string) ActivatePlugin {
+	return ActivatePlugin{
+		Plugin: PluginRef{Name: u.Name, Version: u.Version}, Partition: partition, Config: string(u.Config),
+		Grants: u.Grants, Routine: u.Routine, OnFailure: u.OnFailure,
+	}
 }
 
 // Normalize sorts lists, fills in implied values and drops meaningless ones, so that equivalent

@@ -67,6 +67,7 @@ func (s *ClusterSpec) checkAt(level uint32) []SpecProblem {
 	c.duration("priority.max_age", s.Priority.MaxAge)
 	c.duration("priority.half_life", s.Priority.HalfLife)
 	c.checkPlugins("plugin", s.Plugins)
+	c.checkDrainLimit(s.DrainLimit)
 	c.checkSlurm(s.Slurm)
 	c.checkJobRules("jobs", &s.Jobs)
 	return c.problems

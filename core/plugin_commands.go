@@ -1,6 +1,9 @@
 package core
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // BeginUpload starts a chunked upload of a plugin module, a snapshot or a data feed. An upload that is idle
 // for UploadLife is dropped, and so is a snapshot upload when the next one begins. Result: nil.
@@ -44,6 +47,15 @@ type ActivatePlugin struct {
 	Position  uint32   // of admission rules and health checks, from 1; 0: unchanged, or last
 	Routine   Routine  // the schedule of a health check
 	By        string
+	OnFailure string // one of the kind's FailureModes; empty: the manifest's
+}
+
+// Command returns the command that repeats the activation. partition is as in ActivatePlugin.
+func (a *Activation) Command(partition string) ActivatePlugin {
+	return ActivatePlugin{
+		Plugin: a.PluginRef, Partition: partition, Config: a.Config, Grants: a.Grants, Routine: a.Routine,
+		OnFailure: a.OnFailure,
+	}
 }
 
 // Validate makes the checks that need no cluster state.
@@ -56,12 +68,19 @@ func (c *ActivatePlugin) Validate() error {
 
 // Fits returns an error if the command cannot activate the plugin.
 func (c *ActivatePlugin) Fits(p *Plugin) error {
+	shadow, modes := c.Partition == ShadowSlot, p.Kind.FailureModes()
 	switch {
-	case p.Kind != PluginPolicy && c.Partition == ShadowSlot:
-		return Errorf(Invalid, "plugin %s is of kind %s: only a policy can run in shadow mode", p.Ref(), p.Kind)
-	case p.Kind == PluginCheck && c.Partition != "":
+	case c.OnFailure != "" && modes == nil:
+		return Errorf(Invalid, "plugin %s is of kind %s, whose failed calls have no effect: omit on_failure", p.Ref(), p.Kind)
+	case c.OnFailure != "" && !slices.Contains(modes, c.OnFailure):
+		return Errorf(Invalid, "invalid on_failure %.40q for plugin %s: use %s", c.OnFailure, p.Ref(), strings.Join(modes, " or "))
+	case p.Kind != PluginPolicy && shadow && c.Position != 0:
+		return Errorf(Invalid, "plugin %s has no position in shadow mode: omit it", p.Ref())
+	case p.Kind == PluginCheck && shadow && c.Routine.When == CheckIdle:
+		return Errorf(Invalid, "plugin %s cannot reserve idle nodes in shadow mode: activate it on a few nodes instead", p.Ref())
+	case p.Kind == PluginCheck && c.Partition != "" && !shadow:
 		return Errorf(Invalid, "plugin %s is a health check: declare it outside the partition, with routine { partitions = %q }", p.Ref(), c.Partition)
-	case p.Kind != PluginPolicy && c.Partition != "":
+	case p.Kind != PluginPolicy && c.Partition != "" && !shadow:
 		return Errorf(Invalid, "plugin %s is of kind %s: a partition applies only to policies", p.Ref(), p.Kind)
 	case p.Kind == PluginPolicy && c.Position != 0:
 		return Errorf(Invalid, "plugin %s is a policy: a position applies only to admission rules and health checks", p.Ref())
@@ -82,7 +101,7 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 
 // Slot returns the kind and name of the slot that the command changes.
 func (c *ActivatePlugin) Slot(p *Plugin) (PluginKind, string) {
-	if p.Kind == PluginPolicy {
+	if p.Kind == PluginPolicy || c.Partition == ShadowSlot {
 		return p.Kind, c.Partition
 	}
 	return p.Kind, p.Name

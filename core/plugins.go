@@ -112,6 +112,10 @@ type Activation struct {
 	By      string
 	At      time.Time
 	Index   uint64 // log index of the activation, which identifies it
+
+	// From feature level 5.
+	OnFailure string // one of the kind's FailureModes; empty: the manifest's
+	Position  uint32 // only in PluginSlot.Before: the position that a rollback restores; 0: unknown
 }
 
 // PluginSlot holds one active plugin at a time: the policy of a partition or of the cluster, or one admission
@@ -127,13 +131,15 @@ type PluginSlot struct {
 	ModifyIndex uint64
 }
 
-// ShadowSlot is the slot of the shadow policy, whose plans are compared but never applied. It is used in
-// place of a partition name, and is not a valid one.
+// ShadowSlot names the slot of each kind whose plugin is called and reported on, but has no effect. It is used in
+// place of a partition name, and is not a valid one. Kinds other than the policy have it from feature level 5.
 const ShadowSlot = "~shadow"
 
 // Title returns a description of the slot for messages.
 func (s *PluginSlot) Title() string {
 	switch {
+	case s.Kind != PluginPolicy && s.Name == ShadowSlot:
+		return "shadow " + string(s.Kind)
 	case s.Kind != PluginPolicy:
 		return string(s.Kind) + " " + s.Name
 	case s.Name == "":

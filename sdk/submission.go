@@ -143,6 +143,8 @@ func readSubmission(d *json.Decoder, job *abi.Submission) {
 			job.PartitionList = d.Text()
 		case "all_memory":
 			job.AllMemory = d.Bool()
+		case "effective_time_seconds":
+			job.EffectiveTimeSeconds = d.Uint()
 		case "effective_gres":
 			job.EffectiveGres = d.Text()
 		case "given":

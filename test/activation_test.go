@@ -140,7 +140,7 @@ func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 	if out, _, _ := cli(t, c, "", "plugin", "list"); !strings.Contains(out, " active ") {
 		t.Errorf("list does not show the closed circuit:\n%s", out)
 	}
-	if _, stderr, code := cli(t, c, "", "plugin", "activate", policy.String()); code != 0 {
+	if _, stderr, code := cli(t, c, "", "plugin", "activate", policy.String(), "--clear", "config"); code != 0 {
 		t.Fatalf("activate exits %d: %s", code, stderr)
 	}
 	if job := c.finish(c.submit(c.script("after", ""))[0], hangTimeout); job.PlacedBy().Policy != policy.String() {

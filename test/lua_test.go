@@ -52,6 +52,7 @@ func TestLuaScriptJudgesSubmissionsAndUpdates(t *testing.T) {
 		{"job show 1", true, "TresPerNode=gpu:2"},
 		{"scontrol update JobId=1 JobName=x", false, "amends wckey"},
 		{"run -N1 --input=none printenv SITE", true, "north"},
+		{"alloc -N1 printenv SITE", true, "north"},
 	} {
 		stdout, stderr, code := cli(t, c, "", strings.Fields(step.line)...)
 		if (code == 0) != step.ok || !strings.Contains(stdout+stderr, step.says) {

@@ -19,6 +19,7 @@ type rule struct {
 	activation core.Activation // of the guest
 	guest      *guest
 	done       func()
+	shadow     bool // its rulings are not counted
 }
 
 func (r rule) readsGiven() bool {
@@ -30,15 +31,15 @@ func (r rule) readsGiven() bool {
 // who submits. An error that is Denied is a rule's refusal, and names the rule. The error is
 // Unavailable while a rule is not loaded. user is who asks, as the controller knows them.
 func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
+	c := &candidate{user: user, job: job}
 	notes, err = r.admit(ctx, job, func(brief bool) *candidate {
-		c := &candidate{user: user, job: job}
 		if !brief {
 			c.given = plugin.GivenFields(job)
 		}
 		return c
 	})
-	if err != nil {
-		return nil, err
+	if err != nil || c.readsHints {
+		return notes, err
 	}
 	return append(notes, r.hintWarnings(&job.Spec)...), nil
 }
@@ -61,15 +62,20 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(br
 			asked.done()
 		}
 	}()
-	if len(rules) == 0 {
+	shadow := r.shadowRule()
+	if len(rules) == 0 && (shadow == nil || job.Spec.Validate() != nil) {
 		return nil, nil
 	}
 	if err := job.Spec.Validate(); err != nil { // an invalid request has no effective size
 		return nil, err
 	}
-	c := describe(!slices.ContainsFunc(rules, rule.readsGiven))
+	c := describe(shadow == nil && !slices.ContainsFunc(rules, rule.readsGiven))
 	for _, asked := range rules {
 		view.Rules().Assign(&job.Spec)
+		if shadow != nil && shadow.Name == asked.activation.Name { // it would take this rule's place
+			r.offerToShadow(shadow, c)
+			shadow = nil
+		}
 		note, err := r.ask(ctx, asked, view, c)
 		if err != nil {
 			return nil, err
@@ -77,6 +83,9 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(br
 		if note != "" {
 			notes = append(notes, asked.activation.Name+": "+note)
 		}
+	}
+	if shadow != nil {
+		r.offerToShadow(shadow, c)
 	}
 	return notes, nil
 }
@@ -92,9 +101,6 @@ func (r *Room) takeRules() ([]rule, *state.View, error) {
 	}
 	var seats []*seat
 	for _, slot := range r.ruleSlots {
-		if slot.Active == nil {
-			continue
-		}
 		s := r.seats[place{slot.Kind, slot.Name}]
 		if s == nil {
 			return nil, nil, core.Errorf(core.Unavailable, "this controller is stopping")
@@ -120,7 +126,7 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	if err != nil {
 		return "", err
 	}
-	var writes []abi.Entry    // of the last call that accepted the job; each call starts from data
+	var writes []abi.Entry    // of the call for the allocation that the job is expected to get; each starts from data
 	var outcome plugin.Ruling // counted once, however many calls the review takes
 	reviewed := review{view: view, rule: asked.activation.Name, inputs: inputs, given: c.given}
 	reviewed.call = func(job abi.Submission) (plugin.Ruling, error) {
@@ -129,8 +135,11 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 		}
 		request.Job, request.Data = job, data.Clone()
 		ruling, err := r.call(ctx, asked, request)
-		if ruling.Admitted {
+		if ruling.Admitted && reviewed.expected {
 			writes = request.Data.Changes()
+		}
+		if reviewed.expected && err == nil && !c.readsHints && !asked.shadow {
+			c.readsHints = r.dependsOnHints(ctx, asked, &c.job.Spec, *request, data, ruling)
 		}
 		if ruling.Fault != nil || outcome.Set == nil {
 			outcome = ruling
@@ -141,7 +150,8 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	if err == nil && c.update != nil {
 		err = c.amendUpdate(reviewed.rule, &amended, slices.Contains(inputs, abi.InputSubmitted))
 	}
-	if outcome.Admitted = err == nil; err == nil || core.KindOf(err) == core.Denied {
+	c.fault = outcome.Fault
+	if outcome.Admitted = err == nil; !asked.shadow && (err == nil || core.KindOf(err) == core.Denied) {
 		r.count(asked.activation.PluginRef, outcome)
 	}
 	if err != nil {

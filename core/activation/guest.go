@@ -35,7 +35,7 @@ type guest struct {
 
 // keyOf tells guests apart that are not interchangeable.
 func keyOf(a *core.Activation) string {
-	return strings.Join(append([]string{a.SHA256, a.Config}, a.Grants...), "\x00")
+	return strings.Join(append([]string{a.SHA256, a.Config, a.OnFailure}, a.Grants...), "\x00")
 }
 
 // ready sees to a rehearsed spare for an activation. It blocks while another is made.
@@ -101,7 +101,7 @@ func (r *Room) load(ctx context.Context, view *state.View, a *core.Activation) (
 }
 
 func settingsOf(a *core.Activation) plugin.Settings {
-	return plugin.Settings{Config: json.RawMessage(a.Config), Grants: a.Grants}
+	return plugin.Settings{Config: json.RawMessage(a.Config), Grants: a.Grants, OnFailure: a.OnFailure}
 }
 
 // open makes a plugin of the bytes in the state.

@@ -2,11 +2,14 @@ package activation
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -20,10 +23,24 @@ func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 		partition = cmp.Or(partition, r.config.View().Rules().Default().Name)
 		policy, done := r.Take(partition)
 		if m := policy.Manifest(); !slices.Contains(m.Inputs, abi.InputJobs) {
-			warnings = append(warnings, fmt.Sprintf("policy hints have no effect in partition %s: its policy %s does not read them (%s)",
+			warnings = append(warnings, fmt.Sprintf(
+				"policy hints have no effect in partition %s unless a hook reads them: its policy %s does not (%s)",
 				partition, m.Name, strings.Join(hints, ", ")))
 		}
 		done()
 	}
 	return warnings
+}
+
+// dependsOnHints reports whether a rule would answer differently without the job's hints. It repeats the call only if
+// the submitter would otherwise be warned.
+func (r *Room) dependsOnHints(
+	ctx context.Context, asked rule, job *core.JobSpec, request abi.AdmissionRequest, data *abi.Data, with plugin.Ruling,
+) bool {
+	if !with.Admitted || with.Fault != nil || r.hintWarnings(job) == nil {
+		return false
+	}
+	request.Job.Hints, request.Data = nil, data.Clone()
+	without, err := r.call(ctx, asked, &request)
+	return err == nil && !reflect.DeepEqual(with, without)
 }

@@ -36,7 +36,7 @@ func (r *Room) Expect(name string, kinds ...core.PluginKind) (done func()) {
 	}
 }
 
-// Loading names an active plugin of this kind that has neither loaded nor failed to, or returns "". A shadow policy
+// Loading names an active plugin of this kind that has neither loaded nor failed to, or returns "". A shadow plugin
 // does not count.
 func (r *Room) Loading(kind core.PluginKind) string {
 	r.seat()
@@ -85,9 +85,11 @@ func (r *Room) Settle(ctx context.Context) {
 // urgency ranks the slots to load, lowest first. Clients wait for admission rules, and pending jobs for policies.
 func urgency(slot *core.PluginSlot) int {
 	switch {
+	case slot.Name == core.ShadowSlot:
+		return 3
 	case slot.Kind == core.PluginAdmission:
 		return 0
-	case slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot:
+	case slot.Kind == core.PluginPolicy:
 		return 1
 	}
 	return 2

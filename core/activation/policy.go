@@ -30,6 +30,23 @@ func (r *Room) decides(partition string) *guest {
 	return nil
 }
 
+// Stalled returns the policy that should decide about a partition, if it failed to load and its on_failure lets no other
+// decide in its place.
+func (r *Room) Stalled(partition string) (policy core.PluginRef, stalled bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, name := range []string{partition, ""} {
+		switch s := r.seats[place{core.PluginPolicy, name}]; {
+		case s == nil:
+		case s.failed != nil && s.failed.active.OnFailure == core.OnFailureWait:
+			return s.failed.active.PluginRef, true
+		case s.guest != nil:
+			return policy, false
+		}
+	}
+	return policy, false
+}
+
 // Shadow returns the policy that is to be asked beside the one that decides, by which activation it is, and
 // what to call when it has been asked. The policy is nil where there is none.
 func (r *Room) Shadow() (*plugin.Plugin, core.Activation, func()) {

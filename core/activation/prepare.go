@@ -2,6 +2,8 @@ package activation
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -21,12 +23,21 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	if err := c.Fits(p); err != nil {
 		return err
 	}
+	if c.Partition == core.ShadowSlot && p.Kind != core.PluginPolicy && view.Level() < core.PluginSafetyLevel {
+		return core.Errorf(core.Conflict, "shadow mode for kind %s requires feature level %d: upgrade all controllers first",
+			p.Kind, core.PluginSafetyLevel)
+	}
+	if err := requireGrants(p, c.Grants); err != nil {
+		return err
+	}
 	if c.Partition != "" && c.Partition != core.ShadowSlot {
 		if _, err := view.Rules().Partition(c.Partition); err != nil {
 			return err
 		}
 	}
-	a := &core.Activation{PluginRef: c.Plugin, SHA256: p.SHA256, Config: c.Config, Grants: c.Grants, Routine: c.Routine}
+	a := &core.Activation{
+		PluginRef: c.Plugin, SHA256: p.SHA256, Config: c.Config, Grants: c.Grants, Routine: c.Routine, OnFailure: c.OnFailure,
+	}
 	if !seated(p.Kind, a) {
 		return r.tryForAgents(ctx, view, a)
 	}
@@ -35,6 +46,16 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 		return nil
 	}
 	return r.ready(ctx, view, a)
+}
+
+// requireGrants names all grants that a plugin requests and is not given.
+func requireGrants(p *core.Plugin, given []string) error {
+	missing := slices.DeleteFunc(slices.Clone(p.Grants), func(grant string) bool { return slices.Contains(given, grant) })
+	if len(missing) == 0 {
+		return nil
+	}
+	return core.Errorf(core.Invalid, "missing grants for plugin %s: add --grant %s (in a specification, to its grants)",
+		p.Ref(), strings.Join(missing, " --grant "))
 }
 
 // sits reports whether a seat has such a guest.

@@ -20,6 +20,9 @@ type candidate struct {
 	job    *core.Submission
 	given  []string    // see abi.Submission.Given
 	update *abi.Update // nil for a new job
+
+	readsHints bool  // a rule's answer depended on the job's hints
+	fault      error // of the last rule that was called
 }
 
 // admissionRequest builds the parts of a request that all calls of one review share.

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -25,11 +26,15 @@ type review struct {
 	approved []core.JobSpec // effective requests as the rule amended them, by essence
 	amended  bool
 	notes    []string
+
+	// expected is true during a call for the allocation that the scheduler prefers: the fewest nodes in the first
+	// partition. The other calls only ask what the rule would accept.
+	expected bool
 }
 
 // run returns a valid job as the rule amends it, or a Denied error.
 func (r *review) run(job core.Submission) (core.Submission, error) {
-	r.payload = job.Payload
+	r.payload, r.expected = job.Payload, true
 	amend, asSubmitted := r.amend, slices.Contains(r.inputs, abi.InputSubmitted)
 	if asSubmitted {
 		amend = r.amendSubmitted
@@ -52,12 +57,14 @@ func (r *review) run(job core.Submission) (core.Submission, error) {
 
 // confirmAll confirms the amended job in each partition, and narrows its node range to what the rule accepts.
 func (r *review) confirmAll(amended *core.JobSpec) error {
-	for _, t := range targetsOf(r.view, amended) {
+	for i, t := range targetsOf(r.view, amended) {
 		fewest := t.fewestNodes()
 		if r.amended {
+			r.expected = i == 0
 			if err := r.confirm(&t, fewest); err != nil {
 				return err
 			}
+			r.expected = false
 		}
 		widest, err := r.widest(&t, fewest)
 		if err != nil {
@@ -133,10 +140,12 @@ func (r *review) amend(spec core.JobSpec) (*abi.Amendment, error) {
 func (r *review) ask(e *effective) (plugin.Ruling, error) {
 	shown := plugin.Submission(&core.Submission{Spec: e.spec, Payload: r.payload})
 	shown.Given, shown.EffectiveGres = r.given, string(e.gres)
+	shown.EffectiveTimeSeconds = uint64(r.view.Rules().TimeLimitOf(&e.spec) / time.Second)
 	if slices.Contains(r.inputs, abi.InputEnvironment) {
 		shown.Environment = r.payload.Environment
 	}
 	ruling, err := r.call(shown)
+	r.expected = false
 	if !slices.Contains(r.inputs, abi.InputSubmitted) {
 		if err == nil && e.overridesGPUs(ruling.Set) {
 			err = r.refusal(e, "its amendment conflicts with the job's other options, which give it "+string(e.gres)+" per node")

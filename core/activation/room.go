@@ -62,6 +62,8 @@ type Room struct {
 
 	findings map[core.PluginKind]*core.ShadowFindings // guarded by mu
 
+	shadowed chan *candidate // jobs that wait for the shadow admission rule
+
 	transaction chan struct{} // full while a Transaction uses the state of admission rules
 }
 
@@ -73,12 +75,16 @@ func New(config Config) *Room {
 		seats: map[place]*seat{}, changed: make(chan struct{}), rulings: map[Verdict]uint64{},
 		findings: map[core.PluginKind]*core.ShadowFindings{},
 	}
+	r.shadowed = make(chan *candidate, maxShadowed)
 	r.turn <- struct{}{}
 	return r
 }
 
 // Run seats what the state wants, and follows it, until ctx is done. Then it returns nil.
 func (r *Room) Run(ctx context.Context) error {
+	var shadow sync.WaitGroup
+	defer shadow.Wait()
+	shadow.Go(func() { r.runShadowRule(ctx) })
 	retry := time.NewTicker(firstRetry)
 	defer retry.Stop()
 	for ctx.Err() == nil {

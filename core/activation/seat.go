@@ -30,6 +30,7 @@ type failure struct {
 	at           time.Time
 	delay        time.Duration // until the next attempt
 	err          error
+	active       *core.Activation
 }
 
 // holds reports whether the failure is still the answer to a slot.
@@ -65,7 +66,7 @@ func (r *Room) seat() (view *state.View, missing []*core.PluginSlot) {
 		r.mu.Unlock()
 		return view, nil
 	}
-	r.edition, r.settled, r.ruleSlots = view.PluginSlotsEdition(), true, view.PluginSlots(core.PluginAdmission)
+	r.edition, r.settled, r.ruleSlots = view.PluginSlotsEdition(), true, view.ActiveSlots(core.PluginAdmission)
 	r.loading = nil
 	var idle []*guest
 	moved := false
@@ -169,7 +170,7 @@ func (r *Room) fail(slot *core.PluginSlot, err error) (news bool) {
 	if s.failed.holds(slot) {
 		delay = min(2*s.failed.delay, lastRetry)
 	}
-	s.failed = &failure{index: slot.Active.Index, reset: slot.ResetIndex, at: time.Now(), delay: delay, err: err}
+	s.failed = &failure{index: slot.Active.Index, reset: slot.ResetIndex, at: time.Now(), delay: delay, err: err, active: slot.Active}
 	r.tell()
 	return news
 }

@@ -26,10 +26,11 @@ var updatableFields = strings.Fields(`job_name comment partition account qos tim
 
 // AdmitUpdate is Admit for a job with an update applied. It refuses amendments that an update cannot carry.
 func (r *Room) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) (notes []string, err error) {
+	c := &candidate{}
 	notes, err = r.admit(ctx, job, func(bool) *candidate {
 		old := *u.Old.Spec
 		old.Array = describedArray(old.Array)
-		return &candidate{
+		c = &candidate{
 			user: job.Spec.User, job: job, given: plugin.ChangedFields(&core.Submission{}, job),
 			update: &abi.Update{
 				JobID: uint64(u.Old.ID), State: u.Old.State.String(), Held: u.Old.Held != core.NotHeld,
@@ -38,8 +39,9 @@ func (r *Room) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) 
 				User: u.User, UID: u.UID, Operator: u.Role >= core.RoleOperator,
 			},
 		}
+		return c
 	})
-	if err == nil && u.Changes.Partition != nil {
+	if err == nil && !c.readsHints && u.Changes.Partition != nil {
 		notes = append(notes, r.hintWarnings(&job.Spec)...)
 	}
 	return notes, err

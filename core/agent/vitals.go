@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -81,7 +82,10 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 // nothing is.
 func (a *Agent) useChecks(checks *wire.Checks) {
 	var orders []checkup.Order
-	for _, m := range checks.GetList() {
+	for _, m := range append(slices.Clip(checks.GetList()), checks.GetShadow()) {
+		if m == nil {
+			continue
+		}
 		activation, err := wire.ToActivation(m.GetActivation())
 		if err != nil || activation == nil {
 			a.logger.Error("invalid health check ignored", "plugin", m.GetActivation().GetPlugin().GetName(), "error", err)
@@ -90,6 +94,9 @@ func (a *Agent) useChecks(checks *wire.Checks) {
 		orders = append(orders, checkup.Order{
 			Activation: *activation, Signature: m.GetSignature(), ResetIndex: m.GetResetIndex(), Claim: m.GetClaim(),
 		})
+		if m == checks.GetShadow() {
+			orders[len(orders)-1].Shadow()
+		}
 	}
 	a.vitals.checkup.Use(orders)
 	select {

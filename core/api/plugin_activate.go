@@ -23,6 +23,7 @@ func (s pluginService) activate(ctx context.Context, id identity, q *wire.Activa
 	command := core.ActivatePlugin{
 		Plugin: wire.ToPluginRef(q.GetPlugin()), Partition: q.GetPartition(), Config: q.GetConfig(),
 		Grants: q.GetGrants(), Position: q.GetPosition(), Routine: wire.ToRoutine(q.GetRoutine()), By: id.User,
+		OnFailure: q.GetOnFailure(),
 	}
 	activated, err := s.ActivatePlugin(ctx, command)
 	if err != nil {
@@ -73,10 +74,7 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 	slot := s.config.View().PluginSlotOf(q.GetName(), q.GetPartition())
 	if slot != nil && len(slot.Before) > 0 {
 		earlier := slot.Before[0]
-		command := core.ActivatePlugin{
-			Plugin: earlier.PluginRef, Partition: q.GetPartition(), Config: earlier.Config, Grants: earlier.Grants, Routine: earlier.Routine,
-		}
-		if err := s.config.Plugins.Prepare(ctx, command); err != nil {
+		if err := s.config.Plugins.Prepare(ctx, earlier.Command(q.GetPartition())); err != nil {
 			return nil, core.Errorf(core.KindOf(err), "cannot roll back to %s: %w", earlier.PluginRef, err)
 		}
 	}

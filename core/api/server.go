@@ -101,6 +101,8 @@ type Config struct {
 	TokenClock, SigningClock *wallclock.Clock
 	// Shadow says how the policy does that is tried beside the one that decides.
 	Shadow func() shadow.Report
+	// ShadowFindings says what the shadow plugins of the other kinds would have done; it may be nil.
+	ShadowFindings func() []core.ShadowFindings
 	// History has the jobs that the state has forgotten, Archive those of a database
 	// outside; nil: there is none.
 	History Past

@@ -5,15 +5,26 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// ReportShadow says how the policy does that is tried.
+// ReportShadow reports on the shadow plugins.
 func (s pluginService) ReportShadow(ctx context.Context, request *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error) {
 	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.ReportShadow,
-		func(context.Context, *wire.ReportShadowRequest) (*wire.ReportShadowResponse, error) {
-			return rpc.FromShadowReport(s.config.Shadow()), nil
+		func(ctx context.Context, _ *wire.ReportShadowRequest) (*wire.ReportShadowResponse, error) {
+			answer := rpc.FromShadowReport(s.config.Shadow())
+			if s.config.ShadowFindings == nil {
+				return answer, nil
+			}
+			for _, findings := range s.config.ShadowFindings() {
+				if callerOf(ctx).Role < core.RoleOperator { // the examples describe other users' jobs
+					findings.Last = nil
+				}
+				answer.Findings = append(answer.Findings, rpc.FromShadowFindings(findings))
+			}
+			return answer, nil
 		})
 }

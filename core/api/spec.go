@@ -85,10 +85,7 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 			partition = "" // there will be one: what is tried is the same
 		}
 		for _, use := range uses {
-			command := core.ActivatePlugin{
-				Plugin: core.PluginRef{Name: use.Name, Version: use.Version}, Partition: partition, Config: string(use.Config), Grants: use.Grants, Routine: use.Routine,
-			}
-			if err := s.config.Plugins.Prepare(ctx, command); err != nil {
+			if err := s.config.Plugins.Prepare(ctx, use.Command(partition)); err != nil {
 				return err
 			}
 		}

@@ -70,3 +70,27 @@ func (c *Class) Keep(job *core.JobSpec) error {
 	}
 	return c.Partition.excessMemory(job)
 }
+
+// TimeLimitOf returns the time limit that an assigned job gets when it is queued: its own, or the default of the first
+// of its partitions that accepts it.
+func (r *Rules) TimeLimitOf(job *core.JobSpec) time.Duration {
+	if job.TimeLimit != core.Unlimited {
+		return job.TimeLimit
+	}
+	limit := job.TimeLimit
+	for i, name := range job.Partitions() {
+		as := *job
+		as.Partition = name
+		if err := r.Class(KeyOf(&as)).Keep(&as); err == nil && r.partitions[name].accepts() {
+			return as.TimeLimit
+		}
+		if i == 0 { // a rule may yet amend what the partition refuses
+			limit = as.TimeLimit
+		}
+	}
+	return limit
+}
+
+func (p *Partition) accepts() bool {
+	return p.State != core.PartitionDrain && p.State != core.PartitionInactive
+}

@@ -216,6 +216,7 @@ func (c *Controller) openRooms(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{
 		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
+		NoteShadow:      c.room.NoteShadow,
 		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
 	}, view, c.door(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
@@ -248,6 +249,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Snapshots:      snapshots{c},
 		Cycles:         &c.audience.recorder,
 		Shadow:         c.audience.shadow.Report,
+		ShadowFindings: c.room.ShadowFindings,
 		Forecast:       c.scheduler,
 		History:        past{c.history},
 		Archive:        c.archived(),

@@ -159,6 +159,8 @@ func newMetrics(c *Controller) *metrics {
 	counter("scheduler_seconds", "Time spent in scheduling cycles, by phase.", "phase", cyclePhases)
 	counter("policy_strikes", "Policy faults by kind.", "policy,kind", policyStrikes)
 	gauge("policy_stranded_jobs", "Runnable jobs that the policy leaves pending beside idle nodes without a reason.", "policy", strandedJobs)
+	gauge("scheduler_idle_wait_seconds", "Longest time that a job has been pending beside idle nodes that fit it.", "", idleWaitSeconds)
+	gauge("plugin_drains", "Nodes that plugins keep out of service, their limit, and unhealthy nodes that it keeps in service.", "of", pluginDrains)
 	gauge("policy_fuel_used", "Units of fuel that the policy's last cycle used.", "policy", ofPolicy(func(p policy) float64 { return float64(p.Stats().LastFuel) }))
 	gauge("policy_circuit_open", "1 while the policy's circuit breaker is open.", "policy", ofPolicy(func(p policy) float64 { return flag(p.Open())[""] }))
 	gauge("plugins", "Active plugins by their status on this controller.", "state", pluginStates)

@@ -30,6 +30,21 @@ func (p policy) Inputs() []string { return p.Manifest().Inputs }
 // Strike counts an illegal proposal.
 func (p policy) Strike(kind string, cause error) { p.Plugin.Strike(plugin.FaultKind(kind), cause) }
 
+// WaitsOnFailure reports whether the site has refused the fallback.
+func (p policy) WaitsOnFailure() bool { return p.OnFailure() == core.OnFailureWait }
+
+// stalled stands for a policy that failed to load and whose on_failure is wait.
+type stalled struct{ ref core.PluginRef }
+
+func (s stalled) Name() string       { return s.ref.String() }
+func (stalled) Open() bool           { return true }
+func (stalled) WaitsOnFailure() bool { return true }
+func (stalled) Strike(string, error) {}
+
+func (s stalled) Cycle(context.Context, *abi.Picture) (*abi.Plan, error) {
+	return nil, core.Errorf(core.Unavailable, "policy %s is not loaded", s.ref)
+}
+
 // strikes returns how many faults have been counted.
 func (p policy) strikes() (total uint64) {
 	for _, n := range p.Stats().Strikes {
@@ -79,6 +94,9 @@ var _ scheduler.Policies = policies{}
 // Take implements scheduler.Policies.
 func (p policies) Take(partition string) (scheduler.Policy, func()) {
 	decides, done := p.room.Take(partition)
+	if ref, is := p.room.Stalled(partition); is {
+		return stalled{ref}, done
+	}
 	return followed{policy{decides}, p.audience}, done
 }
 

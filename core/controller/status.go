@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,17 +96,24 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 	if name := c.room.Loading(core.PluginPolicy); name != "" && leading {
 		warnings = append(warnings, name+" is still loading: pending jobs wait for it")
 	}
+	if leading {
+		warnings = slices.Concat(warnings, c.drainWarnings(), outdatedWarnings(c.store.View()))
+	}
 	decides := policy{c.room.Deciding()}.Name()
 	for _, s := range c.room.Standings() {
 		rule := s.Kind == core.PluginAdmission
 		switch {
+		case s.State == activation.StandingFailed && s.Slot == core.ShadowSlot:
+			warnings = append(warnings, fmt.Sprintf("shadow %s %s failed to start: %s; see rowel plugin shadow --help", s.Kind, s.PluginRef, s.Fault))
+		case stopsScheduling(c.store.View(), s, leading):
+			warnings = append(warnings, fmt.Sprintf("policy %s has failed and its on_failure is wait, so its jobs do not start: %s; fix it, then run rowel plugin reset %s", s.PluginRef, s.Fault, s.Name))
 		case s.State == activation.StandingFailed && rule:
 			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so submissions are refused unless its previous version is loaded: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:
 			warnings = append(warnings, fmt.Sprintf("plugin %s failed to start, so %s decides instead: %s; roll it back or activate another version", s.PluginRef, decides, s.Fault))
 		case s.State != activation.StandingOpen || !leading:
 		case s.Slot == core.ShadowSlot:
-			warnings = append(warnings, fmt.Sprintf("shadow policy %s has failed too often and its circuit breaker is open: see rowel plugin shadow report", s.PluginRef))
+			warnings = append(warnings, fmt.Sprintf("shadow %s %s has failed too often and its circuit breaker is open: see rowel plugin shadow report", s.Kind, s.PluginRef))
 		case s.Index == 0 && s.SHA256 == c.fallback.current.Load().SHA256():
 			warnings = append(warnings, "the embedded policy has failed too often: report this with the log of this controller")
 		case rule:
@@ -131,6 +139,8 @@ func (c *Controller) policyStatus() *wire.PolicyStatus {
 		CircuitOpen:      decides.Open(),
 		LastCycleSeconds: stats.Last.Durations.Sum().Seconds(),
 	}
+	job, wait := c.scheduler.LongestIdleWait()
+	status.IdleWaitJob, status.IdleWaitSeconds = uint64(job), wait.Seconds()
 	if fault := stats.LastFault; fault != nil {
 		status.LastFault = fault.Time.UTC().Format(time.RFC3339) + " " + fault.Policy + ": " + fault.Text
 	}

@@ -35,9 +35,13 @@ func checksFor(view *state.View, node string) *wire.Checks {
 		if known != nil && known.Claim.Check == slot.Name {
 			check.Claim = known.Claim.Index
 		}
+		if slot.Name == core.ShadowSlot {
+			checks.Shadow = check
+			continue
+		}
 		checks.List = append(checks.List, check)
 	}
-	if len(checks.List) == 0 && checks.FactsSeconds == 0 {
+	if len(checks.List) == 0 && checks.Shadow == nil && checks.FactsSeconds == 0 {
 		return nil
 	}
 	return &checks

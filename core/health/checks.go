@@ -23,10 +23,10 @@ const (
 func (m *Monitor) notice(view *state.View, node *core.Node, reports []core.CheckReport) {
 	for _, r := range reports {
 		slot := view.PluginSlot(core.PluginCheck, r.Check)
-		if slot == nil || slot.Active == nil || slot.Active.Index != r.Index {
+		if slot == nil || slot.Active == nil || slot.Active.Index != r.Index || r.Check == core.ShadowSlot {
 			continue
 		}
-		if _, changes := judgeWord(node, slot.Active.Routine.WithDefaults(), r); changes {
+		if j, changes := judgeWord(node, slot.Active.Routine.WithDefaults(), r); changes && !m.waitsForLimit(node, j) {
 			select {
 			case m.news <- struct{}{}:
 			default:
@@ -58,12 +58,16 @@ func judgeWord(node *core.Node, routine core.Routine, r core.CheckReport) (core.
 // followChecks proposes what follows from the words of checks, and nodes for those that want
 // idle ones.
 func (m *Monitor) followChecks(ctx context.Context) {
-	if judgements := m.judgeChecks(m.view()); len(judgements) > 0 && m.propose(ctx, core.JudgeNodes{Judgements: judgements}) {
+	view := m.view()
+	judgements := m.applyLimit(view, m.judgeChecks(view))
+	if len(judgements) > 0 && m.propose(ctx, core.JudgeNodes{Judgements: judgements}) {
 		m.tellJudgements(judgements)
 	}
-	view := m.view()
-	for _, slot := range view.PluginSlots(core.PluginCheck) {
-		if slot.Active == nil || slot.Active.Routine.When != core.CheckIdle {
+	view = m.view()
+	m.logLimit(view)
+	m.followShadow(view)
+	for _, slot := range view.ActiveSlots(core.PluginCheck) {
+		if slot.Active.Routine.When != core.CheckIdle {
 			continue
 		}
 		if nodes := m.wanted(view, slot.Active); len(nodes) > 0 {
@@ -89,10 +93,7 @@ func (m *Monitor) judgeChecks(view *state.View) []core.Judgement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var judgements []core.Judgement
-	for _, slot := range view.PluginSlots(core.PluginCheck) {
-		if slot.Active == nil {
-			continue
-		}
+	for _, slot := range view.ActiveSlots(core.PluginCheck) {
 		routine := slot.Active.Routine.WithDefaults()
 		for node := range view.NodesInScope(slot.Active.Routine) {
 			if report, known := m.word(node, slot.Active); known {
@@ -128,8 +129,8 @@ func (m *Monitor) word(node *core.Node, active *core.Activation) (core.CheckRepo
 // holds mu.
 func (m *Monitor) words(view *state.View, name string) (reports []core.CheckReport) {
 	node := view.Node(name)
-	for _, slot := range view.PluginSlots(core.PluginCheck) {
-		if slot.Active == nil || node == nil || !view.Rules().Scope(slot.Active.Routine)(node) {
+	for _, slot := range view.ActiveSlots(core.PluginCheck) {
+		if node == nil || !view.Rules().Scope(slot.Active.Routine)(node) {
 			continue
 		}
 		if report, known := m.word(node, slot.Active); known {
@@ -145,10 +146,7 @@ func (m *Monitor) Verdicts() map[string]map[core.Verdict]int {
 	counts := map[string]map[core.Verdict]int{}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, slot := range view.PluginSlots(core.PluginCheck) {
-		if slot.Active == nil {
-			continue
-		}
+	for _, slot := range view.ActiveSlots(core.PluginCheck) {
 		counts[slot.Name] = map[core.Verdict]int{core.VerdictFit: 0, core.VerdictUnfit: 0, "": 0}
 		for node := range view.NodesInScope(slot.Active.Routine) {
 			if report, known := m.word(node, slot.Active); known {

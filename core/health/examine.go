@@ -25,8 +25,9 @@ func (m *Monitor) RunChecks(ctx context.Context) error {
 		view := m.view()
 		for _, slot := range view.PluginSlots(core.PluginCheck) {
 			if slot.Active != nil && slot.Active.Routine.On == core.CheckOnLeader {
+				check := namedAfter(slot)
 				for node := range view.NodesInScope(slot.Active.Routine) {
-					m.examine(ctx, slot.Active, node)
+					m.examine(ctx, check, node)
 				}
 			}
 		}

@@ -3,6 +3,7 @@ package health
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -37,6 +38,9 @@ type Config struct {
 	// Examine asks a check that is active on the leader about the facts that a node's agent
 	// sent; false: it cannot be asked now. Nil: there are none.
 	Examine func(ctx context.Context, active *core.Activation, node string, facts []byte) (core.CheckReport, bool)
+
+	// NoteShadow records what the shadow check would have done. Nil: it is ignored.
+	NoteShadow func(kind core.PluginKind, a *core.Activation, finding core.ShadowFinding)
 
 	// PreviousTermEnd returns when the previous leader was last at work, or zero. The jobs of a node that this
 	// leader never hears end as of then. Nil: when the node is marked down.
@@ -85,6 +89,10 @@ type Monitor struct {
 
 	outage  time.Time // see Config.PreviousTermEnd; only Run
 	waiting bool      // nodes have been given more time; only Run
+
+	shadow   shadowCheck  // only Run
+	limited  bool         // the drain limit was reached at the last look; only Run
+	withheld atomic.Int64 // see Withheld
 
 	mu    sync.Mutex
 	beats map[string]*beat // by node; guarded by mu, the beats too

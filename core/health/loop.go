@@ -23,6 +23,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 		m.outage = m.config.PreviousTermEnd()
 	}
 	m.forgive()
+	m.limited = false
+	defer m.withheld.Store(0)
 	ticker := time.NewTicker(m.config.HeartbeatEvery)
 	defer ticker.Stop()
 	rested := m.clock()

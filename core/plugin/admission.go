@@ -18,7 +18,7 @@ type Ruling struct {
 }
 
 // Admit asks an admission rule about a submission. A rule that fails, or whose circuit is
-// open, gives what its manifest's on_failure says, with the fault. An error means that nobody was
+// open, gives what its on_failure says, with the fault. An error means that nobody was
 // asked: ctx was done, the plugin is closed or is no admission rule.
 func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
 	if slices.Contains(p.manifest.Inputs, abi.InputBrief) {
@@ -31,7 +31,7 @@ func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruli
 		return Ruling{}, err
 	case fault == nil:
 		return Ruling{Admitted: answer.Verdict != abi.VerdictReject, Message: answer.Message, Set: answer.Set}, nil
-	case p.manifest.OnFailure == abi.OnFailureDeny:
+	case p.OnFailure() == abi.OnFailureDeny:
 		return Ruling{Message: "the rule itself failed: " + faultText(fault), Fault: fault}, nil
 	}
 	return Ruling{Admitted: true, Fault: fault}, nil

@@ -46,7 +46,7 @@ func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 }
 
 // Check asks a check about its node. A check that fails, or whose circuit is open, gives
-// what its manifest's on_failure says, with the fault. An error means that nobody was asked: ctx
+// what its on_failure says, with the fault. An error means that nobody was asked: ctx
 // was done, the plugin is closed or is no check.
 func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding, error) {
 	p.denied.Store(new(string))
@@ -59,7 +59,7 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 		return Finding{Standing: StandingFit}, nil
 	case fault == nil:
 		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Denied: *p.denied.Load()}, nil
-	case p.manifest.OnFailure == abi.OnFailureDrain:
+	case p.OnFailure() == abi.OnFailureDrain:
 		return Finding{Standing: StandingUnfit, Reason: "the check itself failed: " + faultText(fault), Fault: fault}, nil
 	}
 	return Finding{Standing: StandingKept, Fault: fault}, nil

@@ -38,7 +38,8 @@ type Plugin struct {
 	tank    tank
 	imports dataImports
 
-	settings Settings
+	settings  Settings
+	onFailure atomic.Pointer[string] // that of settings, to read without the turn
 
 	minor  int32                  // of the ABI that it is built for
 	denied atomic.Pointer[string] // why a check was last refused a file

@@ -16,6 +16,16 @@ const maxSaid = 4 << 10
 type Settings struct {
 	Config json.RawMessage // by the manifest's schema; empty: {}
 	Grants []string        // by name; default none
+
+	OnFailure string // replaces the manifest's; empty: it does not
+}
+
+// OnFailure returns what follows a failed call: the setting, or else the manifest's choice.
+func (p *Plugin) OnFailure() string {
+	if chosen := p.onFailure.Load(); chosen != nil && *chosen != "" {
+		return *chosen
+	}
+	return p.manifest.OnFailure
 }
 
 // Configure puts the plugin to work with these settings, which every later instance gets as
@@ -48,7 +58,7 @@ func (p *Plugin) judge(settings Settings) (Settings, error) {
 	if err := p.validateExtraGrants(settings.Grants); err != nil {
 		return Settings{}, err
 	}
-	settings = Settings{Config: config, Grants: slices.Clone(settings.Grants)}
+	settings = Settings{Config: config, Grants: slices.Clone(settings.Grants), OnFailure: settings.OnFailure}
 	return settings, missing(p.manifest, settings)
 }
 
@@ -68,6 +78,7 @@ func (p *Plugin) configure(ctx context.Context, settings Settings) error {
 		p.settings = before
 		return err
 	}
+	p.onFailure.Store(&settings.OnFailure)
 	return nil
 }
 

@@ -22,7 +22,8 @@ type Proposer interface {
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// Policy answers pictures with plans. Its calls never overlap.
+// Policy answers pictures with plans. Its calls never overlap. If it has a method WaitsOnFailure() bool that returns
+// true, no job starts in place of a failed call.
 type Policy interface {
 	// Name says what placed a job, such as "backfill@1.0.0".
 	Name() string
@@ -166,6 +167,7 @@ type Scheduler struct {
 	stats      Stats                // guarded by mu
 	expected   []core.ExpectedStart // guarded by mu, and replaced whole
 	strandings []Stranding          // guarded by mu
+	idleWait   idleWait             // guarded by mu
 }
 
 // New returns a scheduler. view gives the newest state; clock gives the time that goes

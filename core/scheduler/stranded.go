@@ -55,13 +55,16 @@ func (s *strandedJobs) update(input *abi.Picture, plan *abi.Plan, policy string,
 	}
 }
 
-// publishStrandings updates the result of Strandings from the policies in use.
+// publishStrandings updates the results of Strandings and LongestIdleWait from the policies in use.
 func (s *Scheduler) publishStrandings() {
 	var all []Stranding
+	var longest idleWait
 	for _, p := range s.pipelines {
 		if len(p.window.Jobs) == 0 {
 			p.stranded = strandedJobs{checked: p.stranded.checked}
+			p.idle = idleWaits{checked: p.idle.checked}
 		}
+		longest.keepLonger(p.idle.longest)
 		if p.stranded.Jobs > 0 {
 			all = append(all, p.stranded.Stranding)
 		}
@@ -69,5 +72,5 @@ func (s *Scheduler) publishStrandings() {
 	slices.SortFunc(all, func(a, b Stranding) int { return strings.Compare(a.Policy, b.Policy) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.strandings = all
+	s.strandings, s.idleWait = all, longest
 }

@@ -25,6 +25,9 @@ func (v *View) NodesInScope(routine core.Routine) iter.Seq[*core.Node] {
 
 // validateActivation checks an activation against its plugin, the feature level and the partitions.
 func (e *entry) validateActivation(c *core.ActivatePlugin, plugin *core.Plugin, rules *cluster.Rules) error {
+	if e.level < core.PluginSafetyLevel && plugin.Kind != core.PluginPolicy && c.Partition == core.ShadowSlot {
+		return core.Errorf(core.Invalid, "plugin %s is of kind %s: only a policy can run in shadow mode", plugin.Ref(), plugin.Kind)
+	}
 	if err := c.Fits(plugin); err != nil {
 		return err
 	}
@@ -44,7 +47,9 @@ func (e *entry) allNodes() []*core.Node {
 // enforceScopes is enforceScope for every check.
 func (e *entry) enforceScopes(nodes []*core.Node) {
 	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(core.PluginCheck, "")) {
-		e.enforceScope(slot.Active, nodes)
+		if slot.Name != core.ShadowSlot {
+			e.enforceScope(slot.Active, nodes)
+		}
 	}
 }
 

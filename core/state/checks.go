@@ -10,13 +10,15 @@ import (
 // A node has objections of active checks only, and only one that wants idle nodes has it to
 // itself: whatever changes what is active sees to that.
 
-// judgeNodes notes what checks hold against nodes, all or none if one names no node.
+// judgeNodes notes what checks hold against nodes, all or none if one names no node. It ignores a
+// verdict that would exceed the drain limit.
 func (e *entry) judgeNodes(c core.JudgeNodes) error {
 	for _, j := range c.Judgements {
 		if e.node(j.Node) == nil {
 			return core.Errorf(core.NotFound, "node %.80q does not exist", j.Node)
 		}
 	}
+	drains := e.drains()
 	for _, j := range c.Judgements {
 		if active := e.activeCheck(j.Check); active == nil || !e.rules.Scope(active.Routine)(e.node(j.Node)) {
 			continue
@@ -26,10 +28,13 @@ func (e *entry) judgeNodes(c core.JudgeNodes) error {
 		}
 		objects := e.node(j.Node).Objection(j.Check) != nil
 		switch {
-		case j.Verdict == core.VerdictUnfit && !objects:
+		case j.Verdict == core.VerdictUnfit && !objects && drains.Add(e.node(j.Node)):
 			e.object(e.editNode(j.Node), core.Objection{Check: j.Check, Reason: shorten(j.Reason, maxMessageBytes), At: e.at})
 		case j.Verdict == core.VerdictFit && objects:
 			e.withdraw(e.editNode(j.Node), func(o core.Objection) bool { return o.Check == j.Check })
+			if !e.node(j.Node).DrainedByPlugin() {
+				drains.Nodes--
+			}
 		}
 	}
 	return nil
@@ -37,7 +42,7 @@ func (e *entry) judgeNodes(c core.JudgeNodes) error {
 
 // activeCheck returns what is active of a check, or nil.
 func (e *entry) activeCheck(name string) *core.Activation {
-	if slot := e.slot(core.PluginCheck, name); slot != nil {
+	if slot := e.slot(core.PluginCheck, name); slot != nil && name != core.ShadowSlot {
 		return slot.Active
 	}
 	return nil

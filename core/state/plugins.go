@@ -22,6 +22,9 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 			signed := *known
 			signed.Signature = plugin.Signature
 			must(e.txn.Insert(tablePlugins, &signed))
+			if e.level >= core.PluginSafetyLevel {
+				e.reload(known.Ref())
+			}
 			e.tellPlugins(core.PluginEvent{Action: core.PluginInstalled, PluginRef: known.Ref(), SHA256: known.SHA256, By: plugin.InstalledBy})
 		}
 		return core.Installed{Duplicate: true}, nil

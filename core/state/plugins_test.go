@@ -145,6 +145,8 @@ func TestActivateRefusesWhatDoesNotFit(t *testing.T) {
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: policy, Position: 1})
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: policy, Grants: []string{"everything"}})
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.DefaultPartition})
+	r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, OnFailure: "drain"})
+	r.Reach(core.PluginSafetyLevel - 1)
 	if err := r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.ShadowSlot}); !strings.Contains(err.Error(), "only a policy can run in shadow mode") {
 		t.Errorf("who tries an admission rule beside the policy is told %q", err)
 	}

@@ -32,12 +32,14 @@ func (e *entry) activatePlugin(c core.ActivatePlugin) (core.Activated, error) {
 		before = &core.PluginSlot{Kind: kind, Name: name}
 	}
 	if a := before.Active; a != nil && a.PluginRef == c.Plugin && a.Config == c.Config && slices.Equal(a.Grants, c.Grants) && a.Routine == c.Routine &&
-		(c.Position == 0 || c.Position == before.Position) {
+		a.OnFailure == c.OnFailure && (c.Position == 0 || c.Position == before.Position) {
 		return core.Activated{Activation: *a, Unchanged: true}, nil
 	}
 	slot := e.editSlot(before)
 	e.retire(slot)
-	e.fill(slot, core.Activation{PluginRef: c.Plugin, SHA256: plugin.SHA256, Config: c.Config, Grants: c.Grants, Routine: c.Routine}, c.By)
+	e.fill(slot, core.Activation{
+		PluginRef: c.Plugin, SHA256: plugin.SHA256, Config: c.Config, Grants: c.Grants, Routine: c.Routine, OnFailure: c.OnFailure,
+	}, c.By)
 	e.place(slot, c.Position, before.Active != nil)
 	e.tellSlot(core.PluginActivated, slot.Active, slot, c.By)
 	return core.Activated{Activation: *slot.Active}, nil
@@ -71,15 +73,17 @@ func (e *entry) rollbackPlugin(c core.RollbackPlugin) (core.Activated, error) {
 	}
 	slot := e.editSlot(before)
 	slot.Active = nil
+	var position uint32
 	if len(slot.Before) > 0 {
 		earlier := slot.Before[0]
 		if err := e.rules.ValidateScope(earlier.Name, earlier.Routine); err != nil {
 			return core.Activated{}, err
 		}
 		slot.Before = slices.Clone(slot.Before[1:])
+		position, earlier.Position = earlier.Position, 0
 		e.fill(slot, earlier, c.By)
 	}
-	e.place(slot, 0, before.Active != nil)
+	e.place(slot, position, before.Active != nil)
 	told := slot.Active
 	if told == nil {
 		told = &core.Activation{}
@@ -111,6 +115,17 @@ func (e *entry) resetPlugin(c core.ResetPlugin) error {
 	return nil
 }
 
+// reload makes controllers and agents retry a plugin that they could not load.
+func (e *entry) reload(ref core.PluginRef) {
+	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
+		if slot.Active != nil && slot.Active.PluginRef == ref {
+			next := e.editSlot(slot)
+			next.ResetIndex = e.index
+			must(e.txn.Insert(tableSlots, next))
+		}
+	}
+}
+
 func (e *entry) slot(kind core.PluginKind, name string) *core.PluginSlot {
 	return first[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(kind, name))
 }
@@ -125,9 +140,9 @@ func slotOf(txn *memdb.Txn, plugin, partition string) *core.PluginSlot {
 		return first[core.PluginSlot](txn, tableSlots, indexID, slotKey(kind, name))
 	}
 	candidates := []*core.PluginSlot{slot(core.PluginPolicy, partition)}
-	if partition == "" {
+	if partition == "" || partition == core.ShadowSlot {
 		for _, kind := range core.PluginKinds()[1:] {
-			candidates = append(candidates, slot(kind, plugin))
+			candidates = append(candidates, slot(kind, cmp.Or(partition, plugin)))
 		}
 	}
 	for _, slot := range candidates {
@@ -172,6 +187,9 @@ func (e *entry) retire(slot *core.PluginSlot) {
 		return
 	}
 	slot.Before = slices.Insert(slices.Clone(slot.Before), 0, *slot.Active)
+	if e.level >= core.PluginSafetyLevel {
+		slot.Before[0].Position = slot.Position
+	}
 	slot.Before = slot.Before[:min(len(slot.Before), core.MaxUndo)]
 }
 
@@ -184,13 +202,13 @@ func (e *entry) fill(slot *core.PluginSlot, a core.Activation, by string) {
 // that are active count from 1 without gaps. Position 0 stays where the slot is, or goes
 // to the end if it was empty.
 func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
-	if slot.Kind == core.PluginPolicy {
+	if slot.Kind == core.PluginPolicy || slot.Name == core.ShadowSlot {
 		must(e.txn.Insert(tableSlots, slot))
 		return
 	}
 	var list []*core.PluginSlot
 	for _, other := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(slot.Kind, "")) {
-		if other.Name != slot.Name && other.Active != nil {
+		if other.Name != slot.Name && other.Name != core.ShadowSlot && other.Active != nil {
 			list = append(list, other)
 		}
 	}
@@ -233,7 +251,7 @@ func (e *entry) tellSlot(action core.PluginAction, a *core.Activation, slot *cor
 	if len(a.Config) > core.MaxPluginConfigBytes { // the history is too long to hold large files
 		event.Config = `{"omitted":"too large for the history"}`
 	}
-	if slot.Kind == core.PluginPolicy {
+	if slot.Kind == core.PluginPolicy || slot.Name == core.ShadowSlot {
 		event.Partition = slot.Name
 	}
 	e.tellPlugins(event)

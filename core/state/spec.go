@@ -77,7 +77,7 @@ func kindOrder(kind core.PluginKind) int {
 }
 
 func useOf(a *core.Activation) core.PluginUse {
-	use := core.PluginUse{Name: a.Name, Version: a.Version, Grants: a.Grants, Routine: a.Routine}
+	use := core.PluginUse{Name: a.Name, Version: a.Version, Grants: a.Grants, Routine: a.Routine, OnFailure: a.OnFailure}
 	if a.Config != "" {
 		use.Config = core.CanonicalJSON([]byte(a.Config))
 	}

@@ -12,10 +12,7 @@ func (e *entry) planPlugins(spec *core.ClusterSpec, rules *cluster.Rules) ([]cor
 	add := func(partition string, uses []core.PluginUse) error {
 		policies := 0
 		for i := range uses {
-			use := &uses[i]
-			command := core.ActivatePlugin{
-				Plugin: core.PluginRef{Name: use.Name, Version: use.Version}, Partition: partition, Config: string(use.Config), Grants: use.Grants, Routine: use.Routine,
-			}
+			command := uses[i].Command(partition)
 			plugin := e.plugin(command.Plugin)
 			if plugin == nil {
 				return noSuchPlugin(command.Plugin)

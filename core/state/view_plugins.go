@@ -41,12 +41,19 @@ func (v *View) PluginSlotOf(plugin, partition string) *core.PluginSlot {
 	return slotOf(v.read(), plugin, partition)
 }
 
-// PluginSlots returns the slots of a kind, also empty ones: policies by partition, the
+// PluginSlots returns the slots of a kind, also empty ones and the shadow slot: policies by partition, the
 // cluster's first; admissions and checks in the order in which they are asked.
 func (v *View) PluginSlots(kind core.PluginKind) []*core.PluginSlot {
 	slots := slices.Collect(all[core.PluginSlot](v, tableSlots, indexID, slotKey(kind, "")))
 	slices.SortStableFunc(slots, inOrder)
 	return slots
+}
+
+// ActiveSlots is PluginSlots without the empty slots and the shadow slot.
+func (v *View) ActiveSlots(kind core.PluginKind) []*core.PluginSlot {
+	return slices.DeleteFunc(v.PluginSlots(kind), func(slot *core.PluginSlot) bool {
+		return slot.Active == nil || slot.Name == core.ShadowSlot
+	})
 }
 
 // Edition stands for a part of the state that changes seldom: two views with the same one have

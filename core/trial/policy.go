@@ -60,6 +60,10 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 func (t *trial) checkStranded(name string, picture *abi.Picture, plan *abi.Plan, starts int) error {
 	rows := plancheck.Stranded(picture, plan)
 	if len(rows) == 0 {
+		if deferred := plancheck.BesideIdle(picture, plan); starts == 0 && picture.Running.Len() == 0 && len(deferred) > 0 {
+			t.warnOnce(name, fmt.Sprintf("it starts no job although all nodes are idle (%d deferred, first job %d): "+
+				"check the conditions of its Defer calls", len(deferred), picture.Jobs.ID[deferred[0]]))
+		}
 		return nil
 	}
 	err := fmt.Errorf("it leaves runnable jobs pending beside idle nodes without a reason (%d in all, first job %d): "+
@@ -67,10 +71,14 @@ func (t *trial) checkStranded(name string, picture *abi.Picture, plan *abi.Plan,
 	if starts == 0 && picture.Running.Len() == 0 {
 		return err
 	}
-	if warning := (Problem{Question: name, Text: err.Error()}); !slices.Contains(t.report.Warnings, warning) {
+	t.warnOnce(name, err.Error())
+	return nil
+}
+
+func (t *trial) warnOnce(question, text string) {
+	if warning := (Problem{Question: question, Text: text}); !slices.Contains(t.report.Warnings, warning) {
 		t.report.Warnings = append(t.report.Warnings, warning)
 	}
-	return nil
 }
 
 // odd is a small cluster with what real ones have now and then: a job that fits nowhere, or may

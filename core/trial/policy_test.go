@@ -18,7 +18,7 @@ func TestPolicyThatStartsNothingNeedsAReason(t *testing.T) {
 			t.Fatal(err)
 		}
 		flagged := slices.ContainsFunc(report.Problems, func(p Problem) bool { return strings.Contains(p.Text, "without a reason") })
-		if warned := len(report.Warnings) > 0; flagged != want || warned != want {
+		if flagged != want || len(report.Warnings) == 0 {
 			t.Errorf("%s: problems %v, warnings %v", idle, report.Problems, report.Warnings)
 		}
 	}

@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -988,24 +989,27 @@ func file_core_wire_access_proto_rawDescGZIP() []byte {
 	return file_core_wire_access_proto_rawDescData
 }
 
-var file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
-var file_core_wire_access_proto_goTypes = []any{
-	(*Token)(nil),                 // 0: rowel.v1.Token
-	(*AuditEvent)(nil),            // 1: rowel.v1.AuditEvent
-	(*CreateTokenRequest)(nil),    // 2: rowel.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),   // 3: rowel.v1.CreateTokenResponse
-	(*ListTokensRequest)(nil),     // 4: rowel.v1.ListTokensRequest
-	(*ListTokensResponse)(nil),    // 5: rowel.v1.ListTokensResponse
-	(*RevokeTokenRequest)(nil),    // 6: rowel.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),   // 7: rowel.v1.RevokeTokenResponse
-	(*EnrolRequest)(nil),          // 8: rowel.v1.EnrolRequest
-	(*EnrolResponse)(nil),         // 9: rowel.v1.EnrolResponse
-	(*ListEventsRequest)(nil),     // 10: rowel.v1.ListEventsRequest
-	(*ListEventsResponse)(nil),    // 11: rowel.v1.ListEventsResponse
-	(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
-	(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_access_proto_goTypes  = []any{
+		(*Token)(nil),                 // 0: rowel.v1.Token
+		(*AuditEvent)(nil),            // 1: rowel.v1.AuditEvent
+		(*CreateTokenRequest)(nil),    // 2: rowel.v1.CreateTokenRequest
+		(*CreateTokenResponse)(nil),   // 3: rowel.v1.CreateTokenResponse
+		(*ListTokensRequest)(nil),     // 4: rowel.v1.ListTokensRequest
+		(*ListTokensResponse)(nil),    // 5: rowel.v1.ListTokensResponse
+		(*RevokeTokenRequest)(nil),    // 6: rowel.v1.RevokeTokenRequest
+		(*RevokeTokenResponse)(nil),   // 7: rowel.v1.RevokeTokenResponse
+		(*EnrolRequest)(nil),          // 8: rowel.v1.EnrolRequest
+		(*EnrolResponse)(nil),         // 9: rowel.v1.EnrolResponse
+		(*ListEventsRequest)(nil),     // 10: rowel.v1.ListEventsRequest
+		(*ListEventsResponse)(nil),    // 11: rowel.v1.ListEventsResponse
+		(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
+		(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
+		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_access_proto_depIdxs = []int32{
 	14, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
 	14, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp

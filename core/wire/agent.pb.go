@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -1061,6 +1062,7 @@ type Checks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*ActiveCheck         `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
 	FactsSeconds  uint32                 `protobuf:"varint,2,opt,name=facts_seconds,json=factsSeconds,proto3" json:"facts_seconds,omitempty"` // interval at which to send measurements to the leader; 0: never
+	Shadow        *ActiveCheck           `protobuf:"bytes,70,opt,name=shadow,proto3" json:"shadow,omitempty"`                                 // runs like the others, and is reported as "~shadow"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1107,6 +1109,13 @@ func (x *Checks) GetFactsSeconds() uint32 {
 		return x.FactsSeconds
 	}
 	return 0
+}
+
+func (x *Checks) GetShadow() *ActiveCheck {
+	if x != nil {
+		return x.Shadow
+	}
+	return nil
 }
 
 type ActiveCheck struct {
@@ -2017,10 +2026,11 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12\x1b\n" +
 	"\tstep_jobs\x18\x04 \x01(\bR\bstepJobs\x12(\n" +
 	"\x06checks\x18\n" +
-	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"X\n" +
+	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"\x87\x01\n" +
 	"\x06Checks\x12)\n" +
 	"\x04list\x18\x01 \x03(\v2\x15.rowel.v1.ActiveCheckR\x04list\x12#\n" +
-	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\"\x98\x01\n" +
+	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\x12-\n" +
+	"\x06shadow\x18F \x01(\v2\x15.rowel.v1.ActiveCheckR\x06shadow\"\x98\x01\n" +
 	"\vActiveCheck\x124\n" +
 	"\n" +
 	"activation\x18\x01 \x01(\v2\x14.rowel.v1.ActivationR\n" +
@@ -2116,49 +2126,52 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 	return file_core_wire_agent_proto_rawDescData
 }
 
-var file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_core_wire_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
-var file_core_wire_agent_proto_goTypes = []any{
-	(KillCause)(0),                // 0: rowel.v1.KillCause
-	(SignalScope)(0),              // 1: rowel.v1.SignalScope
-	(OutputStream)(0),             // 2: rowel.v1.OutputStream
-	(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
-	(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
-	(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
-	(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
-	(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
-	(*JobReports)(nil),            // 8: rowel.v1.JobReports
-	(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
-	(*Welcome)(nil),               // 10: rowel.v1.Welcome
-	(*Checks)(nil),                // 11: rowel.v1.Checks
-	(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
-	(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
-	(*Launch)(nil),                // 14: rowel.v1.Launch
-	(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
-	(*Terminate)(nil),             // 16: rowel.v1.Terminate
-	(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
-	(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
-	(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
-	(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
-	(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
-	(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
-	(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
-	(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
-	(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
-	(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
-	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
-	(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
-	(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
-	(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
-	(*JobReport)(nil),             // 31: rowel.v1.JobReport
-	(*StepReport)(nil),            // 32: rowel.v1.StepReport
-	(*StepJob)(nil),               // 33: rowel.v1.StepJob
-	(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
-	(*Activation)(nil),            // 35: rowel.v1.Activation
-	(*Job)(nil),                   // 36: rowel.v1.Job
-	(*Payload)(nil),               // 37: rowel.v1.Payload
-	(*StepRange)(nil),             // 38: rowel.v1.StepRange
-}
+var (
+	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 22)
+	file_core_wire_agent_proto_goTypes   = []any{
+		KillCause(0),                  // 0: rowel.v1.KillCause
+		SignalScope(0),                // 1: rowel.v1.SignalScope
+		OutputStream(0),               // 2: rowel.v1.OutputStream
+		(*AgentMessage)(nil),          // 3: rowel.v1.AgentMessage
+		(*AgentHello)(nil),            // 4: rowel.v1.AgentHello
+		(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
+		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
+		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
+		(*JobReports)(nil),            // 8: rowel.v1.JobReports
+		(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 10: rowel.v1.Welcome
+		(*Checks)(nil),                // 11: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 14: rowel.v1.Launch
+		(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 16: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
+		(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
+		(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
+		(*JobReport)(nil),             // 31: rowel.v1.JobReport
+		(*StepReport)(nil),            // 32: rowel.v1.StepReport
+		(*StepJob)(nil),               // 33: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
+		(*Activation)(nil),            // 35: rowel.v1.Activation
+		(*Job)(nil),                   // 36: rowel.v1.Job
+		(*Payload)(nil),               // 37: rowel.v1.Payload
+		(*StepRange)(nil),             // 38: rowel.v1.StepRange
+	}
+)
+
 var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
@@ -2195,26 +2208,27 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	5,  // 32: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
 	11, // 33: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
 	12, // 34: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	35, // 35: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	27, // 36: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	27, // 37: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	36, // 38: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	37, // 39: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	15, // 40: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 41: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 42: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 43: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 44: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	38, // 45: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	36, // 46: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 47: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 48: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	9,  // 49: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	49, // [49:50] is the sub-list for method output_type
-	48, // [48:49] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	12, // 35: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	35, // 36: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	27, // 37: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	27, // 38: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	36, // 39: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	37, // 40: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	15, // 41: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 42: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 43: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 44: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 45: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	38, // 46: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	36, // 47: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 48: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 49: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	9,  // 50: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	50, // [50:51] is the sub-list for method output_type
+	49, // [49:50] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

@@ -4165,6 +4165,8 @@ type PolicyStatus struct {
 	CircuitOpen      bool                   `protobuf:"varint,7,opt,name=circuit_open,json=circuitOpen,proto3" json:"circuit_open,omitempty"`
 	LastFault        string                 `protobuf:"bytes,8,opt,name=last_fault,json=lastFault,proto3" json:"last_fault,omitempty"`
 	LastCycleSeconds float64                `protobuf:"fixed64,9,opt,name=last_cycle_seconds,json=lastCycleSeconds,proto3" json:"last_cycle_seconds,omitempty"`
+	IdleWaitSeconds  float64                `protobuf:"fixed64,70,opt,name=idle_wait_seconds,json=idleWaitSeconds,proto3" json:"idle_wait_seconds,omitempty"` // the longest time that any policy has left a job pending beside idle nodes that fit it
+	IdleWaitJob      uint64                 `protobuf:"varint,71,opt,name=idle_wait_job,json=idleWaitJob,proto3" json:"idle_wait_job,omitempty"`              // that job; 0: none
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -4258,6 +4260,20 @@ func (x *PolicyStatus) GetLastFault() string {
 func (x *PolicyStatus) GetLastCycleSeconds() float64 {
 	if x != nil {
 		return x.LastCycleSeconds
+	}
+	return 0
+}
+
+func (x *PolicyStatus) GetIdleWaitSeconds() float64 {
+	if x != nil {
+		return x.IdleWaitSeconds
+	}
+	return 0
+}
+
+func (x *PolicyStatus) GetIdleWaitJob() uint64 {
+	if x != nil {
+		return x.IdleWaitJob
 	}
 	return 0
 }
@@ -4607,7 +4623,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x12\n" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x1c\n" +
-	"\tpartition\x18\a \x01(\tR\tpartition\"\x94\x02\n" +
+	"\tpartition\x18\a \x01(\tR\tpartition\"\xe4\x02\n" +
 	"\fPolicyStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -4618,7 +4634,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\fcircuit_open\x18\a \x01(\bR\vcircuitOpen\x12\x1d\n" +
 	"\n" +
 	"last_fault\x18\b \x01(\tR\tlastFault\x12,\n" +
-	"\x12last_cycle_seconds\x18\t \x01(\x01R\x10lastCycleSeconds2\x87\v\n" +
+	"\x12last_cycle_seconds\x18\t \x01(\x01R\x10lastCycleSeconds\x12*\n" +
+	"\x11idle_wait_seconds\x18F \x01(\x01R\x0fidleWaitSeconds\x12\"\n" +
+	"\ridle_wait_job\x18G \x01(\x04R\vidleWaitJob2\x87\v\n" +
 	"\n" +
 	"JobService\x12;\n" +
 	"\x06Submit\x12\x17.rowel.v1.SubmitRequest\x1a\x18.rowel.v1.SubmitResponse\x12G\n" +

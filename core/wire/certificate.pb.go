@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -738,20 +739,23 @@ func file_core_wire_certificate_proto_rawDescGZIP() []byte {
 	return file_core_wire_certificate_proto_rawDescData
 }
 
-var file_core_wire_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_core_wire_certificate_proto_goTypes = []any{
-	(*Certificate)(nil),                // 0: rowel.v1.Certificate
-	(*CertificateStatus)(nil),          // 1: rowel.v1.CertificateStatus
-	(*CertificateSummary)(nil),         // 2: rowel.v1.CertificateSummary
-	(*Revocation)(nil),                 // 3: rowel.v1.Revocation
-	(*RenewCertificateRequest)(nil),    // 4: rowel.v1.RenewCertificateRequest
-	(*RenewCertificateResponse)(nil),   // 5: rowel.v1.RenewCertificateResponse
-	(*RevokeCertificatesRequest)(nil),  // 6: rowel.v1.RevokeCertificatesRequest
-	(*RevokeCertificatesResponse)(nil), // 7: rowel.v1.RevokeCertificatesResponse
-	(*ListRevokedRequest)(nil),         // 8: rowel.v1.ListRevokedRequest
-	(*ListRevokedResponse)(nil),        // 9: rowel.v1.ListRevokedResponse
-	(*timestamppb.Timestamp)(nil),      // 10: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_certificate_proto_goTypes  = []any{
+		(*Certificate)(nil),                // 0: rowel.v1.Certificate
+		(*CertificateStatus)(nil),          // 1: rowel.v1.CertificateStatus
+		(*CertificateSummary)(nil),         // 2: rowel.v1.CertificateSummary
+		(*Revocation)(nil),                 // 3: rowel.v1.Revocation
+		(*RenewCertificateRequest)(nil),    // 4: rowel.v1.RenewCertificateRequest
+		(*RenewCertificateResponse)(nil),   // 5: rowel.v1.RenewCertificateResponse
+		(*RevokeCertificatesRequest)(nil),  // 6: rowel.v1.RevokeCertificatesRequest
+		(*RevokeCertificatesResponse)(nil), // 7: rowel.v1.RevokeCertificatesResponse
+		(*ListRevokedRequest)(nil),         // 8: rowel.v1.ListRevokedRequest
+		(*ListRevokedResponse)(nil),        // 9: rowel.v1.ListRevokedResponse
+		(*timestamppb.Timestamp)(nil),      // 10: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_certificate_proto_depIdxs = []int32{
 	10, // 0: rowel.v1.Certificate.issued_at:type_name -> google.protobuf.Timestamp
 	10, // 1: rowel.v1.Certificate.expires_at:type_name -> google.protobuf.Timestamp

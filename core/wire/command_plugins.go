@@ -90,6 +90,7 @@ func fromActivatePlugin(c core.ActivatePlugin) *ActivatePlugin {
 		Position:  c.Position,
 		By:        c.By,
 		Routine:   FromRoutine(c.Routine),
+		OnFailure: c.OnFailure,
 	}
 }
 
@@ -102,5 +103,6 @@ func toActivatePlugin(m *ActivatePlugin) core.ActivatePlugin {
 		Position:  m.GetPosition(),
 		By:        m.GetBy(),
 		Routine:   ToRoutine(m.GetRoutine()),
+		OnFailure: m.GetOnFailure(),
 	}
 }

@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -504,17 +505,20 @@ func file_core_wire_cycle_proto_rawDescGZIP() []byte {
 	return file_core_wire_cycle_proto_rawDescData
 }
 
-var file_core_wire_cycle_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
-var file_core_wire_cycle_proto_goTypes = []any{
-	(*RecordCyclesRequest)(nil),  // 0: rowel.v1.RecordCyclesRequest
-	(*RecordCyclesResponse)(nil), // 1: rowel.v1.RecordCyclesResponse
-	(*RecordingHeader)(nil),      // 2: rowel.v1.RecordingHeader
-	(*RecordedCycle)(nil),        // 3: rowel.v1.RecordedCycle
-	(*RecordedData)(nil),         // 4: rowel.v1.RecordedData
-	(*RecordedFeed)(nil),         // 5: rowel.v1.RecordedFeed
-	(*PluginRef)(nil),            // 6: rowel.v1.PluginRef
-	(*StateEntry)(nil),           // 7: rowel.v1.StateEntry
-}
+var (
+	file_core_wire_cycle_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+	file_core_wire_cycle_proto_goTypes  = []any{
+		(*RecordCyclesRequest)(nil),  // 0: rowel.v1.RecordCyclesRequest
+		(*RecordCyclesResponse)(nil), // 1: rowel.v1.RecordCyclesResponse
+		(*RecordingHeader)(nil),      // 2: rowel.v1.RecordingHeader
+		(*RecordedCycle)(nil),        // 3: rowel.v1.RecordedCycle
+		(*RecordedData)(nil),         // 4: rowel.v1.RecordedData
+		(*RecordedFeed)(nil),         // 5: rowel.v1.RecordedFeed
+		(*PluginRef)(nil),            // 6: rowel.v1.PluginRef
+		(*StateEntry)(nil),           // 7: rowel.v1.StateEntry
+	}
+)
+
 var file_core_wire_cycle_proto_depIdxs = []int32{
 	3, // 0: rowel.v1.RecordCyclesResponse.cycle:type_name -> rowel.v1.RecordedCycle
 	6, // 1: rowel.v1.RecordedCycle.policy:type_name -> rowel.v1.PluginRef

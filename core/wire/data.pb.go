@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1237,31 +1238,34 @@ func file_core_wire_data_proto_rawDescGZIP() []byte {
 	return file_core_wire_data_proto_rawDescData
 }
 
-var file_core_wire_data_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
-var file_core_wire_data_proto_goTypes = []any{
-	(*Feed)(nil),               // 0: rowel.v1.Feed
-	(*PluginState)(nil),        // 1: rowel.v1.PluginState
-	(*StateEntry)(nil),         // 2: rowel.v1.StateEntry
-	(*PutFeedHeader)(nil),      // 3: rowel.v1.PutFeedHeader
-	(*PutFeedRequest)(nil),     // 4: rowel.v1.PutFeedRequest
-	(*PutFeedResponse)(nil),    // 5: rowel.v1.PutFeedResponse
-	(*GetFeedRequest)(nil),     // 6: rowel.v1.GetFeedRequest
-	(*GetFeedResponse)(nil),    // 7: rowel.v1.GetFeedResponse
-	(*ListFeedsRequest)(nil),   // 8: rowel.v1.ListFeedsRequest
-	(*ListFeedsResponse)(nil),  // 9: rowel.v1.ListFeedsResponse
-	(*RemoveFeedRequest)(nil),  // 10: rowel.v1.RemoveFeedRequest
-	(*RemoveFeedResponse)(nil), // 11: rowel.v1.RemoveFeedResponse
-	(*GetStateRequest)(nil),    // 12: rowel.v1.GetStateRequest
-	(*GetStateResponse)(nil),   // 13: rowel.v1.GetStateResponse
-	(*ClearStateRequest)(nil),  // 14: rowel.v1.ClearStateRequest
-	(*ClearStateResponse)(nil), // 15: rowel.v1.ClearStateResponse
-	(*StateChange)(nil),        // 16: rowel.v1.StateChange
-	(*PutFeed)(nil),            // 17: rowel.v1.PutFeed
-	(*RemoveFeed)(nil),         // 18: rowel.v1.RemoveFeed
-	(*ClearPluginState)(nil),   // 19: rowel.v1.ClearPluginState
-	(*StoredFeed)(nil),         // 20: rowel.v1.StoredFeed
-	(*StoredStateEntry)(nil),   // 21: rowel.v1.StoredStateEntry
-}
+var (
+	file_core_wire_data_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+	file_core_wire_data_proto_goTypes  = []any{
+		(*Feed)(nil),               // 0: rowel.v1.Feed
+		(*PluginState)(nil),        // 1: rowel.v1.PluginState
+		(*StateEntry)(nil),         // 2: rowel.v1.StateEntry
+		(*PutFeedHeader)(nil),      // 3: rowel.v1.PutFeedHeader
+		(*PutFeedRequest)(nil),     // 4: rowel.v1.PutFeedRequest
+		(*PutFeedResponse)(nil),    // 5: rowel.v1.PutFeedResponse
+		(*GetFeedRequest)(nil),     // 6: rowel.v1.GetFeedRequest
+		(*GetFeedResponse)(nil),    // 7: rowel.v1.GetFeedResponse
+		(*ListFeedsRequest)(nil),   // 8: rowel.v1.ListFeedsRequest
+		(*ListFeedsResponse)(nil),  // 9: rowel.v1.ListFeedsResponse
+		(*RemoveFeedRequest)(nil),  // 10: rowel.v1.RemoveFeedRequest
+		(*RemoveFeedResponse)(nil), // 11: rowel.v1.RemoveFeedResponse
+		(*GetStateRequest)(nil),    // 12: rowel.v1.GetStateRequest
+		(*GetStateResponse)(nil),   // 13: rowel.v1.GetStateResponse
+		(*ClearStateRequest)(nil),  // 14: rowel.v1.ClearStateRequest
+		(*ClearStateResponse)(nil), // 15: rowel.v1.ClearStateResponse
+		(*StateChange)(nil),        // 16: rowel.v1.StateChange
+		(*PutFeed)(nil),            // 17: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),         // 18: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),   // 19: rowel.v1.ClearPluginState
+		(*StoredFeed)(nil),         // 20: rowel.v1.StoredFeed
+		(*StoredStateEntry)(nil),   // 21: rowel.v1.StoredStateEntry
+	}
+)
+
 var file_core_wire_data_proto_depIdxs = []int32{
 	3,  // 0: rowel.v1.PutFeedRequest.header:type_name -> rowel.v1.PutFeedHeader
 	0,  // 1: rowel.v1.PutFeedResponse.feed:type_name -> rowel.v1.Feed

@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -4997,104 +4998,107 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 	return file_core_wire_log_proto_rawDescData
 }
 
-var file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
-var file_core_wire_log_proto_goTypes = []any{
-	(*Entry)(nil),                 // 0: rowel.v1.Entry
-	(*Command)(nil),               // 1: rowel.v1.Command
-	(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
-	(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
-	(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
-	(*RecordCertificate)(nil),     // 5: rowel.v1.RecordCertificate
-	(*EnrolAgent)(nil),            // 6: rowel.v1.EnrolAgent
-	(*RevokeCertificates)(nil),    // 7: rowel.v1.RevokeCertificates
-	(*RemoveNodes)(nil),           // 8: rowel.v1.RemoveNodes
-	(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
-	(*Submission)(nil),            // 10: rowel.v1.Submission
-	(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
-	(*CancelJobs)(nil),            // 12: rowel.v1.CancelJobs
-	(*HoldJobs)(nil),              // 13: rowel.v1.HoldJobs
-	(*ReleaseJobs)(nil),           // 14: rowel.v1.ReleaseJobs
-	(*RequeueJobs)(nil),           // 15: rowel.v1.RequeueJobs
-	(*SuspendJobs)(nil),           // 16: rowel.v1.SuspendJobs
-	(*ResumeJobs)(nil),            // 17: rowel.v1.ResumeJobs
-	(*UpdateJobs)(nil),            // 18: rowel.v1.UpdateJobs
-	(*JobSize)(nil),               // 19: rowel.v1.JobSize
-	(*ApplyPlan)(nil),             // 20: rowel.v1.ApplyPlan
-	(*Promise)(nil),               // 21: rowel.v1.Promise
-	(*Preempt)(nil),               // 22: rowel.v1.Preempt
-	(*Start)(nil),                 // 23: rowel.v1.Start
-	(*NodeShare)(nil),             // 24: rowel.v1.NodeShare
-	(*Wait)(nil),                  // 25: rowel.v1.Wait
-	(*ReportJobs)(nil),            // 26: rowel.v1.ReportJobs
-	(*JobReport)(nil),             // 27: rowel.v1.JobReport
-	(*RecordSteps)(nil),           // 28: rowel.v1.RecordSteps
-	(*ReportUsage)(nil),           // 29: rowel.v1.ReportUsage
-	(*NodeUsage)(nil),             // 30: rowel.v1.NodeUsage
-	(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
-	(*DrainNode)(nil),             // 32: rowel.v1.DrainNode
-	(*MarkNodes)(nil),             // 33: rowel.v1.MarkNodes
-	(*NodeMark)(nil),              // 34: rowel.v1.NodeMark
-	(*JudgeNodes)(nil),            // 35: rowel.v1.JudgeNodes
-	(*Judgement)(nil),             // 36: rowel.v1.Judgement
-	(*ClaimNodes)(nil),            // 37: rowel.v1.ClaimNodes
-	(*Forget)(nil),                // 38: rowel.v1.Forget
-	(*AnnounceMember)(nil),        // 39: rowel.v1.AnnounceMember
-	(*RestoreState)(nil),          // 40: rowel.v1.RestoreState
-	(*ReplaceSpec)(nil),           // 41: rowel.v1.ReplaceSpec
-	(*SnapshotLabel)(nil),         // 42: rowel.v1.SnapshotLabel
-	(*SnapshotRecord)(nil),        // 43: rowel.v1.SnapshotRecord
-	(*SnapshotHeader)(nil),        // 44: rowel.v1.SnapshotHeader
-	(*StoredSpec)(nil),            // 45: rowel.v1.StoredSpec
-	(*StoredCertificate)(nil),     // 46: rowel.v1.StoredCertificate
-	(*StoredEviction)(nil),        // 47: rowel.v1.StoredEviction
-	(*StoredSteps)(nil),           // 48: rowel.v1.StoredSteps
-	(*StoredBill)(nil),            // 49: rowel.v1.StoredBill
-	(*StoredPayload)(nil),         // 50: rowel.v1.StoredPayload
-	(*StoredText)(nil),            // 51: rowel.v1.StoredText
-	(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
-	(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
-	nil,                           // 54: rowel.v1.RegisterNode.LabelsEntry
-	(*BeginUpload)(nil),           // 55: rowel.v1.BeginUpload
-	(*UploadPiece)(nil),           // 56: rowel.v1.UploadPiece
-	(*InstallPlugin)(nil),         // 57: rowel.v1.InstallPlugin
-	(*RemovePlugin)(nil),          // 58: rowel.v1.RemovePlugin
-	(*ActivatePlugin)(nil),        // 59: rowel.v1.ActivatePlugin
-	(*DeactivatePlugin)(nil),      // 60: rowel.v1.DeactivatePlugin
-	(*RollbackPlugin)(nil),        // 61: rowel.v1.RollbackPlugin
-	(*ResetPlugin)(nil),           // 62: rowel.v1.ResetPlugin
-	(*SealSeeds)(nil),             // 63: rowel.v1.SealSeeds
-	(*PutFeed)(nil),               // 64: rowel.v1.PutFeed
-	(*RemoveFeed)(nil),            // 65: rowel.v1.RemoveFeed
-	(*ClearPluginState)(nil),      // 66: rowel.v1.ClearPluginState
-	(*AuditEvent)(nil),            // 67: rowel.v1.AuditEvent
-	(*Token)(nil),                 // 68: rowel.v1.Token
-	(*Certificate)(nil),           // 69: rowel.v1.Certificate
-	(*Revocation)(nil),            // 70: rowel.v1.Revocation
-	(*JobSpec)(nil),               // 71: rowel.v1.JobSpec
-	(*Payload)(nil),               // 72: rowel.v1.Payload
-	(*StateChange)(nil),           // 73: rowel.v1.StateChange
-	(*JobRef)(nil),                // 74: rowel.v1.JobRef
-	(*JobFilter)(nil),             // 75: rowel.v1.JobFilter
-	(*JobSelection)(nil),          // 76: rowel.v1.JobSelection
-	(*JobChanges)(nil),            // 77: rowel.v1.JobChanges
-	(*timestamppb.Timestamp)(nil), // 78: google.protobuf.Timestamp
-	(JobState)(0),                 // 79: rowel.v1.JobState
-	(*Usage)(nil),                 // 80: rowel.v1.Usage
-	(*StepRecord)(nil),            // 81: rowel.v1.StepRecord
-	(*Resources)(nil),             // 82: rowel.v1.Resources
-	(*Member)(nil),                // 83: rowel.v1.Member
-	(*Node)(nil),                  // 84: rowel.v1.Node
-	(*Job)(nil),                   // 85: rowel.v1.Job
-	(*Plugin)(nil),                // 86: rowel.v1.Plugin
-	(*PluginSlot)(nil),            // 87: rowel.v1.PluginSlot
-	(*PluginEvent)(nil),           // 88: rowel.v1.PluginEvent
-	(*StoredUpload)(nil),          // 89: rowel.v1.StoredUpload
-	(*StoredPiece)(nil),           // 90: rowel.v1.StoredPiece
-	(*StoredFeed)(nil),            // 91: rowel.v1.StoredFeed
-	(*PluginState)(nil),           // 92: rowel.v1.PluginState
-	(*StoredStateEntry)(nil),      // 93: rowel.v1.StoredStateEntry
-	(*StepBatch)(nil),             // 94: rowel.v1.StepBatch
-}
+var (
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+	file_core_wire_log_proto_goTypes  = []any{
+		(*Entry)(nil),                 // 0: rowel.v1.Entry
+		(*Command)(nil),               // 1: rowel.v1.Command
+		(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
+		(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
+		(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
+		(*RecordCertificate)(nil),     // 5: rowel.v1.RecordCertificate
+		(*EnrolAgent)(nil),            // 6: rowel.v1.EnrolAgent
+		(*RevokeCertificates)(nil),    // 7: rowel.v1.RevokeCertificates
+		(*RemoveNodes)(nil),           // 8: rowel.v1.RemoveNodes
+		(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
+		(*Submission)(nil),            // 10: rowel.v1.Submission
+		(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
+		(*CancelJobs)(nil),            // 12: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 13: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 14: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 15: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 16: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 17: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 18: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 19: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 20: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 21: rowel.v1.Promise
+		(*Preempt)(nil),               // 22: rowel.v1.Preempt
+		(*Start)(nil),                 // 23: rowel.v1.Start
+		(*NodeShare)(nil),             // 24: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 25: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 26: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 27: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 28: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 29: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 30: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 32: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 33: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 34: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 35: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 36: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 37: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 38: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 39: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 40: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 41: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 42: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 43: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 44: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 45: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 46: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 47: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 48: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 49: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 50: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 51: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
+		nil,                           // 54: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 55: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 56: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 57: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 58: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 59: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 60: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 61: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 62: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 63: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 64: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 65: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 66: rowel.v1.ClearPluginState
+		(*AuditEvent)(nil),            // 67: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 68: rowel.v1.Token
+		(*Certificate)(nil),           // 69: rowel.v1.Certificate
+		(*Revocation)(nil),            // 70: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 71: rowel.v1.JobSpec
+		(*Payload)(nil),               // 72: rowel.v1.Payload
+		(*StateChange)(nil),           // 73: rowel.v1.StateChange
+		(*JobRef)(nil),                // 74: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 75: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 76: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 77: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 78: google.protobuf.Timestamp
+		JobState(0),                   // 79: rowel.v1.JobState
+		(*Usage)(nil),                 // 80: rowel.v1.Usage
+		(*StepRecord)(nil),            // 81: rowel.v1.StepRecord
+		(*Resources)(nil),             // 82: rowel.v1.Resources
+		(*Member)(nil),                // 83: rowel.v1.Member
+		(*Node)(nil),                  // 84: rowel.v1.Node
+		(*Job)(nil),                   // 85: rowel.v1.Job
+		(*Plugin)(nil),                // 86: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 87: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 88: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 89: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 90: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 91: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 92: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 93: rowel.v1.StoredStateEntry
+		(*StepBatch)(nil),             // 94: rowel.v1.StepBatch
+	}
+)
+
 var file_core_wire_log_proto_depIdxs = []int32{
 	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	12,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs

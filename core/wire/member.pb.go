@@ -10,12 +10,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -732,23 +733,26 @@ func file_core_wire_member_proto_rawDescGZIP() []byte {
 	return file_core_wire_member_proto_rawDescData
 }
 
-var file_core_wire_member_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
-var file_core_wire_member_proto_goTypes = []any{
-	(*MemberStatus)(nil),               // 0: rowel.v1.MemberStatus
-	(*ListMembersRequest)(nil),         // 1: rowel.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),        // 2: rowel.v1.ListMembersResponse
-	(*AddMemberRequest)(nil),           // 3: rowel.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),          // 4: rowel.v1.AddMemberResponse
-	(*PromoteMemberRequest)(nil),       // 5: rowel.v1.PromoteMemberRequest
-	(*PromoteMemberResponse)(nil),      // 6: rowel.v1.PromoteMemberResponse
-	(*DemoteMemberRequest)(nil),        // 7: rowel.v1.DemoteMemberRequest
-	(*DemoteMemberResponse)(nil),       // 8: rowel.v1.DemoteMemberResponse
-	(*RemoveMemberRequest)(nil),        // 9: rowel.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),       // 10: rowel.v1.RemoveMemberResponse
-	(*TransferLeadershipRequest)(nil),  // 11: rowel.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 12: rowel.v1.TransferLeadershipResponse
-	(*timestamppb.Timestamp)(nil),      // 13: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_member_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+	file_core_wire_member_proto_goTypes  = []any{
+		(*MemberStatus)(nil),               // 0: rowel.v1.MemberStatus
+		(*ListMembersRequest)(nil),         // 1: rowel.v1.ListMembersRequest
+		(*ListMembersResponse)(nil),        // 2: rowel.v1.ListMembersResponse
+		(*AddMemberRequest)(nil),           // 3: rowel.v1.AddMemberRequest
+		(*AddMemberResponse)(nil),          // 4: rowel.v1.AddMemberResponse
+		(*PromoteMemberRequest)(nil),       // 5: rowel.v1.PromoteMemberRequest
+		(*PromoteMemberResponse)(nil),      // 6: rowel.v1.PromoteMemberResponse
+		(*DemoteMemberRequest)(nil),        // 7: rowel.v1.DemoteMemberRequest
+		(*DemoteMemberResponse)(nil),       // 8: rowel.v1.DemoteMemberResponse
+		(*RemoveMemberRequest)(nil),        // 9: rowel.v1.RemoveMemberRequest
+		(*RemoveMemberResponse)(nil),       // 10: rowel.v1.RemoveMemberResponse
+		(*TransferLeadershipRequest)(nil),  // 11: rowel.v1.TransferLeadershipRequest
+		(*TransferLeadershipResponse)(nil), // 12: rowel.v1.TransferLeadershipResponse
+		(*timestamppb.Timestamp)(nil),      // 13: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_member_proto_depIdxs = []int32{
 	13, // 0: rowel.v1.MemberStatus.last_contact:type_name -> google.protobuf.Timestamp
 	0,  // 1: rowel.v1.ListMembersResponse.members:type_name -> rowel.v1.MemberStatus

@@ -74,6 +74,9 @@ func FromActivation(a *core.Activation) *Activation {
 		At:      FromTime(a.At),
 		Index:   a.Index,
 		Routine: FromRoutine(a.Routine),
+
+		OnFailure: a.OnFailure,
+		Position:  a.Position,
 	}
 }
 
@@ -95,6 +98,8 @@ func ToActivation(m *Activation) (*core.Activation, error) {
 		At:        at,
 		Index:     m.GetIndex(),
 		Routine:   ToRoutine(m.GetRoutine()),
+		OnFailure: m.GetOnFailure(),
+		Position:  m.GetPosition(),
 	}, nil
 }
 

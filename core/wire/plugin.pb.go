@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -217,7 +218,8 @@ type ActivatePluginRequest struct {
 	Config        string                 `protobuf:"bytes,3,opt,name=config,proto3" json:"config,omitempty"`
 	Grants        []string               `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
 	Position      uint32                 `protobuf:"varint,5,opt,name=position,proto3" json:"position,omitempty"`
-	Routine       *Routine               `protobuf:"bytes,6,opt,name=routine,proto3" json:"routine,omitempty"` // of a check
+	Routine       *Routine               `protobuf:"bytes,6,opt,name=routine,proto3" json:"routine,omitempty"`                       // of a check
+	OnFailure     string                 `protobuf:"bytes,70,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"` // replaces the manifest's; for a policy, fallback or wait
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -292,6 +294,13 @@ func (x *ActivatePluginRequest) GetRoutine() *Routine {
 		return x.Routine
 	}
 	return nil
+}
+
+func (x *ActivatePluginRequest) GetOnFailure() string {
+	if x != nil {
+		return x.OnFailure
+	}
+	return ""
 }
 
 type ActivatePluginResponse struct {
@@ -1174,6 +1183,7 @@ type ReportShadowResponse struct {
 	Ahead            uint64                 `protobuf:"varint,14,opt,name=ahead,proto3" json:"ahead,omitempty"`
 	Deciding         *ShadowSide            `protobuf:"bytes,15,opt,name=deciding,proto3" json:"deciding,omitempty"`
 	Shadow           *ShadowSide            `protobuf:"bytes,16,opt,name=shadow,proto3" json:"shadow,omitempty"`
+	Findings         []*ShadowFindings      `protobuf:"bytes,70,rep,name=findings,proto3" json:"findings,omitempty"` // of the shadow plugins that are not policies
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1320,6 +1330,158 @@ func (x *ReportShadowResponse) GetShadow() *ShadowSide {
 	return nil
 }
 
+func (x *ReportShadowResponse) GetFindings() []*ShadowFindings {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+// What a shadow plugin would have done since the current leader took over.
+type ShadowFindings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Plugin        *PluginRef             `protobuf:"bytes,2,opt,name=plugin,proto3" json:"plugin,omitempty"`
+	Index         uint64                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`                                                                                 // of its activation
+	Outcomes      map[string]uint64      `protobuf:"bytes,4,rep,name=outcomes,proto3" json:"outcomes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // how often each occurred
+	Last          []*ShadowFinding       `protobuf:"bytes,5,rep,name=last,proto3" json:"last,omitempty"`                                                                                    // oldest first; requires the operator role
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShadowFindings) Reset() {
+	*x = ShadowFindings{}
+	mi := &file_core_wire_plugin_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShadowFindings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShadowFindings) ProtoMessage() {}
+
+func (x *ShadowFindings) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_plugin_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShadowFindings.ProtoReflect.Descriptor instead.
+func (*ShadowFindings) Descriptor() ([]byte, []int) {
+	return file_core_wire_plugin_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ShadowFindings) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ShadowFindings) GetPlugin() *PluginRef {
+	if x != nil {
+		return x.Plugin
+	}
+	return nil
+}
+
+func (x *ShadowFindings) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ShadowFindings) GetOutcomes() map[string]uint64 {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+func (x *ShadowFindings) GetLast() []*ShadowFinding {
+	if x != nil {
+		return x.Last
+	}
+	return nil
+}
+
+type ShadowFinding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	At            *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=at,proto3" json:"at,omitempty"`
+	Outcome       string                 `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	Subject       string                 `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShadowFinding) Reset() {
+	*x = ShadowFinding{}
+	mi := &file_core_wire_plugin_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShadowFinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShadowFinding) ProtoMessage() {}
+
+func (x *ShadowFinding) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_plugin_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShadowFinding.ProtoReflect.Descriptor instead.
+func (*ShadowFinding) Descriptor() ([]byte, []int) {
+	return file_core_wire_plugin_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ShadowFinding) GetAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.At
+	}
+	return nil
+}
+
+func (x *ShadowFinding) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *ShadowFinding) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *ShadowFinding) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type ShadowSide struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Busy          float64                `protobuf:"fixed64,1,opt,name=busy,proto3" json:"busy,omitempty"`
@@ -1332,7 +1494,7 @@ type ShadowSide struct {
 
 func (x *ShadowSide) Reset() {
 	*x = ShadowSide{}
-	mi := &file_core_wire_plugin_proto_msgTypes[22]
+	mi := &file_core_wire_plugin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1506,7 @@ func (x *ShadowSide) String() string {
 func (*ShadowSide) ProtoMessage() {}
 
 func (x *ShadowSide) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_plugin_proto_msgTypes[22]
+	mi := &file_core_wire_plugin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1519,7 @@ func (x *ShadowSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowSide.ProtoReflect.Descriptor instead.
 func (*ShadowSide) Descriptor() ([]byte, []int) {
-	return file_core_wire_plugin_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_plugin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ShadowSide) GetBusy() float64 {
@@ -1398,7 +1560,7 @@ type PluginHistoryRequest struct {
 
 func (x *PluginHistoryRequest) Reset() {
 	*x = PluginHistoryRequest{}
-	mi := &file_core_wire_plugin_proto_msgTypes[23]
+	mi := &file_core_wire_plugin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1572,7 @@ func (x *PluginHistoryRequest) String() string {
 func (*PluginHistoryRequest) ProtoMessage() {}
 
 func (x *PluginHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_plugin_proto_msgTypes[23]
+	mi := &file_core_wire_plugin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1585,7 @@ func (x *PluginHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PluginHistoryRequest.ProtoReflect.Descriptor instead.
 func (*PluginHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_plugin_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_plugin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PluginHistoryRequest) GetName() string {
@@ -1449,7 +1611,7 @@ type PluginHistoryResponse struct {
 
 func (x *PluginHistoryResponse) Reset() {
 	*x = PluginHistoryResponse{}
-	mi := &file_core_wire_plugin_proto_msgTypes[24]
+	mi := &file_core_wire_plugin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1623,7 @@ func (x *PluginHistoryResponse) String() string {
 func (*PluginHistoryResponse) ProtoMessage() {}
 
 func (x *PluginHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_plugin_proto_msgTypes[24]
+	mi := &file_core_wire_plugin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1636,7 @@ func (x *PluginHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PluginHistoryResponse.ProtoReflect.Descriptor instead.
 func (*PluginHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_plugin_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_plugin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PluginHistoryResponse) GetEvents() []*PluginEvent {
@@ -1498,14 +1660,16 @@ const file_core_wire_plugin_proto_rawDesc = "" +
 	"\tsignature\x18\x02 \x01(\tR\tsignature\"_\n" +
 	"\x15InstallPluginResponse\x12(\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x10.rowel.v1.PluginR\x06plugin\x12\x1c\n" +
-	"\tduplicate\x18\x02 \x01(\bR\tduplicate\"\xdb\x01\n" +
+	"\tduplicate\x18\x02 \x01(\bR\tduplicate\"\xfa\x01\n" +
 	"\x15ActivatePluginRequest\x12+\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\tR\tpartition\x12\x16\n" +
 	"\x06config\x18\x03 \x01(\tR\x06config\x12\x16\n" +
 	"\x06grants\x18\x04 \x03(\tR\x06grants\x12\x1a\n" +
 	"\bposition\x18\x05 \x01(\rR\bposition\x12+\n" +
-	"\aroutine\x18\x06 \x01(\v2\x11.rowel.v1.RoutineR\aroutine\"l\n" +
+	"\aroutine\x18\x06 \x01(\v2\x11.rowel.v1.RoutineR\aroutine\x12\x1d\n" +
+	"\n" +
+	"on_failure\x18F \x01(\tR\tonFailure\"l\n" +
 	"\x16ActivatePluginResponse\x124\n" +
 	"\n" +
 	"activation\x18\x01 \x01(\v2\x14.rowel.v1.ActivationR\n" +
@@ -1559,7 +1723,7 @@ const file_core_wire_plugin_proto_rawDesc = "" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\")\n" +
 	"\x13FetchPluginResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"\x15\n" +
-	"\x13ReportShadowRequest\"\x9e\x04\n" +
+	"\x13ReportShadowRequest\"\xd4\x04\n" +
 	"\x14ReportShadowResponse\x12+\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
@@ -1579,7 +1743,22 @@ const file_core_wire_plugin_proto_rawDesc = "" +
 	"\bunjudged\x18\r \x01(\x04R\bunjudged\x12\x14\n" +
 	"\x05ahead\x18\x0e \x01(\x04R\x05ahead\x120\n" +
 	"\bdeciding\x18\x0f \x01(\v2\x14.rowel.v1.ShadowSideR\bdeciding\x12,\n" +
-	"\x06shadow\x18\x10 \x01(\v2\x14.rowel.v1.ShadowSideR\x06shadow\"~\n" +
+	"\x06shadow\x18\x10 \x01(\v2\x14.rowel.v1.ShadowSideR\x06shadow\x124\n" +
+	"\bfindings\x18F \x03(\v2\x18.rowel.v1.ShadowFindingsR\bfindings\"\x95\x02\n" +
+	"\x0eShadowFindings\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12+\n" +
+	"\x06plugin\x18\x02 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12B\n" +
+	"\boutcomes\x18\x04 \x03(\v2&.rowel.v1.ShadowFindings.OutcomesEntryR\boutcomes\x12+\n" +
+	"\x04last\x18\x05 \x03(\v2\x17.rowel.v1.ShadowFindingR\x04last\x1a;\n" +
+	"\rOutcomesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\x87\x01\n" +
+	"\rShadowFinding\x12*\n" +
+	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x18\n" +
+	"\aoutcome\x18\x02 \x01(\tR\aoutcome\x12\x18\n" +
+	"\asubject\x18\x03 \x01(\tR\asubject\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"~\n" +
 	"\n" +
 	"ShadowSide\x12\x12\n" +
 	"\x04busy\x18\x01 \x01(\x01R\x04busy\x12!\n" +
@@ -1617,90 +1796,101 @@ func file_core_wire_plugin_proto_rawDescGZIP() []byte {
 	return file_core_wire_plugin_proto_rawDescData
 }
 
-var file_core_wire_plugin_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
-var file_core_wire_plugin_proto_goTypes = []any{
-	(*InstallPluginRequest)(nil),     // 0: rowel.v1.InstallPluginRequest
-	(*InstallPluginHeader)(nil),      // 1: rowel.v1.InstallPluginHeader
-	(*InstallPluginResponse)(nil),    // 2: rowel.v1.InstallPluginResponse
-	(*ActivatePluginRequest)(nil),    // 3: rowel.v1.ActivatePluginRequest
-	(*ActivatePluginResponse)(nil),   // 4: rowel.v1.ActivatePluginResponse
-	(*DeactivatePluginRequest)(nil),  // 5: rowel.v1.DeactivatePluginRequest
-	(*DeactivatePluginResponse)(nil), // 6: rowel.v1.DeactivatePluginResponse
-	(*RollbackPluginRequest)(nil),    // 7: rowel.v1.RollbackPluginRequest
-	(*RollbackPluginResponse)(nil),   // 8: rowel.v1.RollbackPluginResponse
-	(*RemovePluginRequest)(nil),      // 9: rowel.v1.RemovePluginRequest
-	(*RemovePluginResponse)(nil),     // 10: rowel.v1.RemovePluginResponse
-	(*ResetPluginRequest)(nil),       // 11: rowel.v1.ResetPluginRequest
-	(*ResetPluginResponse)(nil),      // 12: rowel.v1.ResetPluginResponse
-	(*ListPluginsRequest)(nil),       // 13: rowel.v1.ListPluginsRequest
-	(*ListPluginsResponse)(nil),      // 14: rowel.v1.ListPluginsResponse
-	(*PluginStanding)(nil),           // 15: rowel.v1.PluginStanding
-	(*ShowPluginRequest)(nil),        // 16: rowel.v1.ShowPluginRequest
-	(*ShowPluginResponse)(nil),       // 17: rowel.v1.ShowPluginResponse
-	(*FetchPluginRequest)(nil),       // 18: rowel.v1.FetchPluginRequest
-	(*FetchPluginResponse)(nil),      // 19: rowel.v1.FetchPluginResponse
-	(*ReportShadowRequest)(nil),      // 20: rowel.v1.ReportShadowRequest
-	(*ReportShadowResponse)(nil),     // 21: rowel.v1.ReportShadowResponse
-	(*ShadowSide)(nil),               // 22: rowel.v1.ShadowSide
-	(*PluginHistoryRequest)(nil),     // 23: rowel.v1.PluginHistoryRequest
-	(*PluginHistoryResponse)(nil),    // 24: rowel.v1.PluginHistoryResponse
-	(*Plugin)(nil),                   // 25: rowel.v1.Plugin
-	(*PluginRef)(nil),                // 26: rowel.v1.PluginRef
-	(*Routine)(nil),                  // 27: rowel.v1.Routine
-	(*Activation)(nil),               // 28: rowel.v1.Activation
-	(*PluginSlot)(nil),               // 29: rowel.v1.PluginSlot
-	(*timestamppb.Timestamp)(nil),    // 30: google.protobuf.Timestamp
-	(*PluginEvent)(nil),              // 31: rowel.v1.PluginEvent
-}
+var (
+	file_core_wire_plugin_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+	file_core_wire_plugin_proto_goTypes  = []any{
+		(*InstallPluginRequest)(nil),     // 0: rowel.v1.InstallPluginRequest
+		(*InstallPluginHeader)(nil),      // 1: rowel.v1.InstallPluginHeader
+		(*InstallPluginResponse)(nil),    // 2: rowel.v1.InstallPluginResponse
+		(*ActivatePluginRequest)(nil),    // 3: rowel.v1.ActivatePluginRequest
+		(*ActivatePluginResponse)(nil),   // 4: rowel.v1.ActivatePluginResponse
+		(*DeactivatePluginRequest)(nil),  // 5: rowel.v1.DeactivatePluginRequest
+		(*DeactivatePluginResponse)(nil), // 6: rowel.v1.DeactivatePluginResponse
+		(*RollbackPluginRequest)(nil),    // 7: rowel.v1.RollbackPluginRequest
+		(*RollbackPluginResponse)(nil),   // 8: rowel.v1.RollbackPluginResponse
+		(*RemovePluginRequest)(nil),      // 9: rowel.v1.RemovePluginRequest
+		(*RemovePluginResponse)(nil),     // 10: rowel.v1.RemovePluginResponse
+		(*ResetPluginRequest)(nil),       // 11: rowel.v1.ResetPluginRequest
+		(*ResetPluginResponse)(nil),      // 12: rowel.v1.ResetPluginResponse
+		(*ListPluginsRequest)(nil),       // 13: rowel.v1.ListPluginsRequest
+		(*ListPluginsResponse)(nil),      // 14: rowel.v1.ListPluginsResponse
+		(*PluginStanding)(nil),           // 15: rowel.v1.PluginStanding
+		(*ShowPluginRequest)(nil),        // 16: rowel.v1.ShowPluginRequest
+		(*ShowPluginResponse)(nil),       // 17: rowel.v1.ShowPluginResponse
+		(*FetchPluginRequest)(nil),       // 18: rowel.v1.FetchPluginRequest
+		(*FetchPluginResponse)(nil),      // 19: rowel.v1.FetchPluginResponse
+		(*ReportShadowRequest)(nil),      // 20: rowel.v1.ReportShadowRequest
+		(*ReportShadowResponse)(nil),     // 21: rowel.v1.ReportShadowResponse
+		(*ShadowFindings)(nil),           // 22: rowel.v1.ShadowFindings
+		(*ShadowFinding)(nil),            // 23: rowel.v1.ShadowFinding
+		(*ShadowSide)(nil),               // 24: rowel.v1.ShadowSide
+		(*PluginHistoryRequest)(nil),     // 25: rowel.v1.PluginHistoryRequest
+		(*PluginHistoryResponse)(nil),    // 26: rowel.v1.PluginHistoryResponse
+		nil,                              // 27: rowel.v1.ShadowFindings.OutcomesEntry
+		(*Plugin)(nil),                   // 28: rowel.v1.Plugin
+		(*PluginRef)(nil),                // 29: rowel.v1.PluginRef
+		(*Routine)(nil),                  // 30: rowel.v1.Routine
+		(*Activation)(nil),               // 31: rowel.v1.Activation
+		(*PluginSlot)(nil),               // 32: rowel.v1.PluginSlot
+		(*timestamppb.Timestamp)(nil),    // 33: google.protobuf.Timestamp
+		(*PluginEvent)(nil),              // 34: rowel.v1.PluginEvent
+	}
+)
+
 var file_core_wire_plugin_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.InstallPluginRequest.header:type_name -> rowel.v1.InstallPluginHeader
-	25, // 1: rowel.v1.InstallPluginResponse.plugin:type_name -> rowel.v1.Plugin
-	26, // 2: rowel.v1.ActivatePluginRequest.plugin:type_name -> rowel.v1.PluginRef
-	27, // 3: rowel.v1.ActivatePluginRequest.routine:type_name -> rowel.v1.Routine
-	28, // 4: rowel.v1.ActivatePluginResponse.activation:type_name -> rowel.v1.Activation
-	28, // 5: rowel.v1.RollbackPluginResponse.activation:type_name -> rowel.v1.Activation
-	26, // 6: rowel.v1.RemovePluginRequest.plugin:type_name -> rowel.v1.PluginRef
-	25, // 7: rowel.v1.ListPluginsResponse.plugins:type_name -> rowel.v1.Plugin
-	29, // 8: rowel.v1.ListPluginsResponse.slots:type_name -> rowel.v1.PluginSlot
+	28, // 1: rowel.v1.InstallPluginResponse.plugin:type_name -> rowel.v1.Plugin
+	29, // 2: rowel.v1.ActivatePluginRequest.plugin:type_name -> rowel.v1.PluginRef
+	30, // 3: rowel.v1.ActivatePluginRequest.routine:type_name -> rowel.v1.Routine
+	31, // 4: rowel.v1.ActivatePluginResponse.activation:type_name -> rowel.v1.Activation
+	31, // 5: rowel.v1.RollbackPluginResponse.activation:type_name -> rowel.v1.Activation
+	29, // 6: rowel.v1.RemovePluginRequest.plugin:type_name -> rowel.v1.PluginRef
+	28, // 7: rowel.v1.ListPluginsResponse.plugins:type_name -> rowel.v1.Plugin
+	32, // 8: rowel.v1.ListPluginsResponse.slots:type_name -> rowel.v1.PluginSlot
 	15, // 9: rowel.v1.ListPluginsResponse.standings:type_name -> rowel.v1.PluginStanding
-	26, // 10: rowel.v1.PluginStanding.plugin:type_name -> rowel.v1.PluginRef
-	30, // 11: rowel.v1.PluginStanding.last_fault_at:type_name -> google.protobuf.Timestamp
-	25, // 12: rowel.v1.ShowPluginResponse.plugins:type_name -> rowel.v1.Plugin
-	29, // 13: rowel.v1.ShowPluginResponse.slots:type_name -> rowel.v1.PluginSlot
+	29, // 10: rowel.v1.PluginStanding.plugin:type_name -> rowel.v1.PluginRef
+	33, // 11: rowel.v1.PluginStanding.last_fault_at:type_name -> google.protobuf.Timestamp
+	28, // 12: rowel.v1.ShowPluginResponse.plugins:type_name -> rowel.v1.Plugin
+	32, // 13: rowel.v1.ShowPluginResponse.slots:type_name -> rowel.v1.PluginSlot
 	15, // 14: rowel.v1.ShowPluginResponse.standings:type_name -> rowel.v1.PluginStanding
-	26, // 15: rowel.v1.FetchPluginRequest.plugin:type_name -> rowel.v1.PluginRef
-	26, // 16: rowel.v1.ReportShadowResponse.plugin:type_name -> rowel.v1.PluginRef
-	30, // 17: rowel.v1.ReportShadowResponse.since:type_name -> google.protobuf.Timestamp
-	22, // 18: rowel.v1.ReportShadowResponse.deciding:type_name -> rowel.v1.ShadowSide
-	22, // 19: rowel.v1.ReportShadowResponse.shadow:type_name -> rowel.v1.ShadowSide
-	31, // 20: rowel.v1.PluginHistoryResponse.events:type_name -> rowel.v1.PluginEvent
-	0,  // 21: rowel.v1.PluginService.Install:input_type -> rowel.v1.InstallPluginRequest
-	3,  // 22: rowel.v1.PluginService.Activate:input_type -> rowel.v1.ActivatePluginRequest
-	5,  // 23: rowel.v1.PluginService.Deactivate:input_type -> rowel.v1.DeactivatePluginRequest
-	7,  // 24: rowel.v1.PluginService.Rollback:input_type -> rowel.v1.RollbackPluginRequest
-	9,  // 25: rowel.v1.PluginService.Remove:input_type -> rowel.v1.RemovePluginRequest
-	11, // 26: rowel.v1.PluginService.Reset:input_type -> rowel.v1.ResetPluginRequest
-	13, // 27: rowel.v1.PluginService.List:input_type -> rowel.v1.ListPluginsRequest
-	16, // 28: rowel.v1.PluginService.Show:input_type -> rowel.v1.ShowPluginRequest
-	23, // 29: rowel.v1.PluginService.History:input_type -> rowel.v1.PluginHistoryRequest
-	18, // 30: rowel.v1.PluginService.Fetch:input_type -> rowel.v1.FetchPluginRequest
-	20, // 31: rowel.v1.PluginService.ReportShadow:input_type -> rowel.v1.ReportShadowRequest
-	2,  // 32: rowel.v1.PluginService.Install:output_type -> rowel.v1.InstallPluginResponse
-	4,  // 33: rowel.v1.PluginService.Activate:output_type -> rowel.v1.ActivatePluginResponse
-	6,  // 34: rowel.v1.PluginService.Deactivate:output_type -> rowel.v1.DeactivatePluginResponse
-	8,  // 35: rowel.v1.PluginService.Rollback:output_type -> rowel.v1.RollbackPluginResponse
-	10, // 36: rowel.v1.PluginService.Remove:output_type -> rowel.v1.RemovePluginResponse
-	12, // 37: rowel.v1.PluginService.Reset:output_type -> rowel.v1.ResetPluginResponse
-	14, // 38: rowel.v1.PluginService.List:output_type -> rowel.v1.ListPluginsResponse
-	17, // 39: rowel.v1.PluginService.Show:output_type -> rowel.v1.ShowPluginResponse
-	24, // 40: rowel.v1.PluginService.History:output_type -> rowel.v1.PluginHistoryResponse
-	19, // 41: rowel.v1.PluginService.Fetch:output_type -> rowel.v1.FetchPluginResponse
-	21, // 42: rowel.v1.PluginService.ReportShadow:output_type -> rowel.v1.ReportShadowResponse
-	32, // [32:43] is the sub-list for method output_type
-	21, // [21:32] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	29, // 15: rowel.v1.FetchPluginRequest.plugin:type_name -> rowel.v1.PluginRef
+	29, // 16: rowel.v1.ReportShadowResponse.plugin:type_name -> rowel.v1.PluginRef
+	33, // 17: rowel.v1.ReportShadowResponse.since:type_name -> google.protobuf.Timestamp
+	24, // 18: rowel.v1.ReportShadowResponse.deciding:type_name -> rowel.v1.ShadowSide
+	24, // 19: rowel.v1.ReportShadowResponse.shadow:type_name -> rowel.v1.ShadowSide
+	22, // 20: rowel.v1.ReportShadowResponse.findings:type_name -> rowel.v1.ShadowFindings
+	29, // 21: rowel.v1.ShadowFindings.plugin:type_name -> rowel.v1.PluginRef
+	27, // 22: rowel.v1.ShadowFindings.outcomes:type_name -> rowel.v1.ShadowFindings.OutcomesEntry
+	23, // 23: rowel.v1.ShadowFindings.last:type_name -> rowel.v1.ShadowFinding
+	33, // 24: rowel.v1.ShadowFinding.at:type_name -> google.protobuf.Timestamp
+	34, // 25: rowel.v1.PluginHistoryResponse.events:type_name -> rowel.v1.PluginEvent
+	0,  // 26: rowel.v1.PluginService.Install:input_type -> rowel.v1.InstallPluginRequest
+	3,  // 27: rowel.v1.PluginService.Activate:input_type -> rowel.v1.ActivatePluginRequest
+	5,  // 28: rowel.v1.PluginService.Deactivate:input_type -> rowel.v1.DeactivatePluginRequest
+	7,  // 29: rowel.v1.PluginService.Rollback:input_type -> rowel.v1.RollbackPluginRequest
+	9,  // 30: rowel.v1.PluginService.Remove:input_type -> rowel.v1.RemovePluginRequest
+	11, // 31: rowel.v1.PluginService.Reset:input_type -> rowel.v1.ResetPluginRequest
+	13, // 32: rowel.v1.PluginService.List:input_type -> rowel.v1.ListPluginsRequest
+	16, // 33: rowel.v1.PluginService.Show:input_type -> rowel.v1.ShowPluginRequest
+	25, // 34: rowel.v1.PluginService.History:input_type -> rowel.v1.PluginHistoryRequest
+	18, // 35: rowel.v1.PluginService.Fetch:input_type -> rowel.v1.FetchPluginRequest
+	20, // 36: rowel.v1.PluginService.ReportShadow:input_type -> rowel.v1.ReportShadowRequest
+	2,  // 37: rowel.v1.PluginService.Install:output_type -> rowel.v1.InstallPluginResponse
+	4,  // 38: rowel.v1.PluginService.Activate:output_type -> rowel.v1.ActivatePluginResponse
+	6,  // 39: rowel.v1.PluginService.Deactivate:output_type -> rowel.v1.DeactivatePluginResponse
+	8,  // 40: rowel.v1.PluginService.Rollback:output_type -> rowel.v1.RollbackPluginResponse
+	10, // 41: rowel.v1.PluginService.Remove:output_type -> rowel.v1.RemovePluginResponse
+	12, // 42: rowel.v1.PluginService.Reset:output_type -> rowel.v1.ResetPluginResponse
+	14, // 43: rowel.v1.PluginService.List:output_type -> rowel.v1.ListPluginsResponse
+	17, // 44: rowel.v1.PluginService.Show:output_type -> rowel.v1.ShowPluginResponse
+	26, // 45: rowel.v1.PluginService.History:output_type -> rowel.v1.PluginHistoryResponse
+	19, // 46: rowel.v1.PluginService.Fetch:output_type -> rowel.v1.FetchPluginResponse
+	21, // 47: rowel.v1.PluginService.ReportShadow:output_type -> rowel.v1.ReportShadowResponse
+	37, // [37:48] is the sub-list for method output_type
+	26, // [26:37] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_plugin_proto_init() }
@@ -1719,7 +1909,7 @@ func file_core_wire_plugin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_plugin_proto_rawDesc), len(file_core_wire_plugin_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -217,7 +218,9 @@ type Activation struct {
 	By            string                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
 	At            *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=at,proto3" json:"at,omitempty"`
 	Index         uint64                 `protobuf:"varint,7,opt,name=index,proto3" json:"index,omitempty"`
-	Routine       *Routine               `protobuf:"bytes,8,opt,name=routine,proto3" json:"routine,omitempty"` // not set: all defaults
+	Routine       *Routine               `protobuf:"bytes,8,opt,name=routine,proto3" json:"routine,omitempty"`                       // not set: all defaults
+	OnFailure     string                 `protobuf:"bytes,70,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"` // the site's choice; empty: the manifest's
+	Position      uint32                 `protobuf:"varint,71,opt,name=position,proto3" json:"position,omitempty"`                   // of an earlier activation: where a rollback puts it; 0: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +309,20 @@ func (x *Activation) GetRoutine() *Routine {
 		return x.Routine
 	}
 	return nil
+}
+
+func (x *Activation) GetOnFailure() string {
+	if x != nil {
+		return x.OnFailure
+	}
+	return ""
+}
+
+func (x *Activation) GetPosition() uint32 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
 }
 
 // The schedule and thresholds of a health check. 0 and empty select the default.
@@ -858,6 +875,7 @@ type ActivatePlugin struct {
 	Position      uint32                 `protobuf:"varint,5,opt,name=position,proto3" json:"position,omitempty"`
 	By            string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
 	Routine       *Routine               `protobuf:"bytes,7,opt,name=routine,proto3" json:"routine,omitempty"`
+	OnFailure     string                 `protobuf:"bytes,70,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -939,6 +957,13 @@ func (x *ActivatePlugin) GetRoutine() *Routine {
 		return x.Routine
 	}
 	return nil
+}
+
+func (x *ActivatePlugin) GetOnFailure() string {
+	if x != nil {
+		return x.OnFailure
+	}
+	return ""
 }
 
 type DeactivatePlugin struct {
@@ -1341,7 +1366,7 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\finstalled_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\vinstalledAt\"9\n" +
 	"\tPluginRef\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\tR\aversion\"\x80\x02\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\"\xbb\x02\n" +
 	"\n" +
 	"Activation\x12+\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x12\x16\n" +
@@ -1351,7 +1376,10 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\x02by\x18\x05 \x01(\tR\x02by\x12*\n" +
 	"\x02at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
 	"\x05index\x18\a \x01(\x04R\x05index\x12+\n" +
-	"\aroutine\x18\b \x01(\v2\x11.rowel.v1.RoutineR\aroutine\"\xfd\x01\n" +
+	"\aroutine\x18\b \x01(\v2\x11.rowel.v1.RoutineR\aroutine\x12\x1d\n" +
+	"\n" +
+	"on_failure\x18F \x01(\tR\tonFailure\x12\x1a\n" +
+	"\bposition\x18G \x01(\rR\bposition\"\xfd\x01\n" +
 	"\aRoutine\x12)\n" +
 	"\x10interval_seconds\x18\x01 \x01(\x04R\x0fintervalSeconds\x12\x1d\n" +
 	"\n" +
@@ -1399,7 +1427,7 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\x06plugin\x18\x02 \x01(\v2\x10.rowel.v1.PluginR\x06plugin\"K\n" +
 	"\fRemovePlugin\x12+\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"\xe4\x01\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"\x83\x02\n" +
 	"\x0eActivatePlugin\x12+\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\tR\tpartition\x12\x16\n" +
@@ -1407,7 +1435,9 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\x06grants\x18\x04 \x03(\tR\x06grants\x12\x1a\n" +
 	"\bposition\x18\x05 \x01(\rR\bposition\x12\x0e\n" +
 	"\x02by\x18\x06 \x01(\tR\x02by\x12+\n" +
-	"\aroutine\x18\a \x01(\v2\x11.rowel.v1.RoutineR\aroutine\"T\n" +
+	"\aroutine\x18\a \x01(\v2\x11.rowel.v1.RoutineR\aroutine\x12\x1d\n" +
+	"\n" +
+	"on_failure\x18F \x01(\tR\tonFailure\"T\n" +
 	"\x10DeactivatePlugin\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\tR\tpartition\x12\x0e\n" +
@@ -1447,27 +1477,30 @@ func file_core_wire_plugin_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_plugin_types_proto_rawDescData
 }
 
-var file_core_wire_plugin_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
-var file_core_wire_plugin_types_proto_goTypes = []any{
-	(*Plugin)(nil),                // 0: rowel.v1.Plugin
-	(*PluginRef)(nil),             // 1: rowel.v1.PluginRef
-	(*Activation)(nil),            // 2: rowel.v1.Activation
-	(*Routine)(nil),               // 3: rowel.v1.Routine
-	(*PluginSlot)(nil),            // 4: rowel.v1.PluginSlot
-	(*PluginEvent)(nil),           // 5: rowel.v1.PluginEvent
-	(*BeginUpload)(nil),           // 6: rowel.v1.BeginUpload
-	(*UploadPiece)(nil),           // 7: rowel.v1.UploadPiece
-	(*InstallPlugin)(nil),         // 8: rowel.v1.InstallPlugin
-	(*RemovePlugin)(nil),          // 9: rowel.v1.RemovePlugin
-	(*ActivatePlugin)(nil),        // 10: rowel.v1.ActivatePlugin
-	(*DeactivatePlugin)(nil),      // 11: rowel.v1.DeactivatePlugin
-	(*RollbackPlugin)(nil),        // 12: rowel.v1.RollbackPlugin
-	(*ResetPlugin)(nil),           // 13: rowel.v1.ResetPlugin
-	(*SealSeeds)(nil),             // 14: rowel.v1.SealSeeds
-	(*StoredUpload)(nil),          // 15: rowel.v1.StoredUpload
-	(*StoredPiece)(nil),           // 16: rowel.v1.StoredPiece
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_plugin_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+	file_core_wire_plugin_types_proto_goTypes  = []any{
+		(*Plugin)(nil),                // 0: rowel.v1.Plugin
+		(*PluginRef)(nil),             // 1: rowel.v1.PluginRef
+		(*Activation)(nil),            // 2: rowel.v1.Activation
+		(*Routine)(nil),               // 3: rowel.v1.Routine
+		(*PluginSlot)(nil),            // 4: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 5: rowel.v1.PluginEvent
+		(*BeginUpload)(nil),           // 6: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 7: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 8: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 9: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 10: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 11: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 12: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 13: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 14: rowel.v1.SealSeeds
+		(*StoredUpload)(nil),          // 15: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 16: rowel.v1.StoredPiece
+		(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_plugin_types_proto_depIdxs = []int32{
 	17, // 0: rowel.v1.Plugin.installed_at:type_name -> google.protobuf.Timestamp
 	1,  // 1: rowel.v1.Activation.plugin:type_name -> rowel.v1.PluginRef

@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -390,14 +391,17 @@ func file_core_wire_snapshot_proto_rawDescGZIP() []byte {
 	return file_core_wire_snapshot_proto_rawDescData
 }
 
-var file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
-var file_core_wire_snapshot_proto_goTypes = []any{
-	(*SaveSnapshotRequest)(nil),     // 0: rowel.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),    // 1: rowel.v1.SaveSnapshotResponse
-	(*RestoreSnapshotRequest)(nil),  // 2: rowel.v1.RestoreSnapshotRequest
-	(*RestoreSnapshotHeader)(nil),   // 3: rowel.v1.RestoreSnapshotHeader
-	(*RestoreSnapshotResponse)(nil), // 4: rowel.v1.RestoreSnapshotResponse
-}
+var (
+	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+	file_core_wire_snapshot_proto_goTypes  = []any{
+		(*SaveSnapshotRequest)(nil),     // 0: rowel.v1.SaveSnapshotRequest
+		(*SaveSnapshotResponse)(nil),    // 1: rowel.v1.SaveSnapshotResponse
+		(*RestoreSnapshotRequest)(nil),  // 2: rowel.v1.RestoreSnapshotRequest
+		(*RestoreSnapshotHeader)(nil),   // 3: rowel.v1.RestoreSnapshotHeader
+		(*RestoreSnapshotResponse)(nil), // 4: rowel.v1.RestoreSnapshotResponse
+	}
+)
+
 var file_core_wire_snapshot_proto_depIdxs = []int32{
 	3, // 0: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
 	0, // 1: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest

@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -689,19 +690,22 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 	return file_core_wire_spec_proto_rawDescData
 }
 
-var file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
-var file_core_wire_spec_proto_goTypes = []any{
-	(*GetSpecRequest)(nil),      // 0: rowel.v1.GetSpecRequest
-	(*GetSpecResponse)(nil),     // 1: rowel.v1.GetSpecResponse
-	(*ReplaceSpecRequest)(nil),  // 2: rowel.v1.ReplaceSpecRequest
-	(*ReplaceSpecResponse)(nil), // 3: rowel.v1.ReplaceSpecResponse
-	(*LimitsRequest)(nil),       // 4: rowel.v1.LimitsRequest
-	(*LimitsResponse)(nil),      // 5: rowel.v1.LimitsResponse
-	(*LimitUsage)(nil),          // 6: rowel.v1.LimitUsage
-	(*SharesRequest)(nil),       // 7: rowel.v1.SharesRequest
-	(*SharesResponse)(nil),      // 8: rowel.v1.SharesResponse
-	(*FairShare)(nil),           // 9: rowel.v1.FairShare
-}
+var (
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_spec_proto_goTypes  = []any{
+		(*GetSpecRequest)(nil),      // 0: rowel.v1.GetSpecRequest
+		(*GetSpecResponse)(nil),     // 1: rowel.v1.GetSpecResponse
+		(*ReplaceSpecRequest)(nil),  // 2: rowel.v1.ReplaceSpecRequest
+		(*ReplaceSpecResponse)(nil), // 3: rowel.v1.ReplaceSpecResponse
+		(*LimitsRequest)(nil),       // 4: rowel.v1.LimitsRequest
+		(*LimitsResponse)(nil),      // 5: rowel.v1.LimitsResponse
+		(*LimitUsage)(nil),          // 6: rowel.v1.LimitUsage
+		(*SharesRequest)(nil),       // 7: rowel.v1.SharesRequest
+		(*SharesResponse)(nil),      // 8: rowel.v1.SharesResponse
+		(*FairShare)(nil),           // 9: rowel.v1.FairShare
+	}
+)
+
 var file_core_wire_spec_proto_depIdxs = []int32{
 	6, // 0: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
 	9, // 1: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare

@@ -10,11 +10,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1608,36 +1609,39 @@ func file_core_wire_step_proto_rawDescGZIP() []byte {
 	return file_core_wire_step_proto_rawDescData
 }
 
-var file_core_wire_step_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_core_wire_step_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
-var file_core_wire_step_proto_goTypes = []any{
-	(ExchangeKind)(0),    // 0: rowel.v1.ExchangeKind
-	(*StepMessage)(nil),  // 1: rowel.v1.StepMessage
-	(*StepBody)(nil),     // 2: rowel.v1.StepBody
-	(*StartTasks)(nil),   // 3: rowel.v1.StartTasks
-	(*StepLaunch)(nil),   // 4: rowel.v1.StepLaunch
-	(*TaskOptions)(nil),  // 5: rowel.v1.TaskOptions
-	(*TaskProgram)(nil),  // 6: rowel.v1.TaskProgram
-	(*StepExchange)(nil), // 7: rowel.v1.StepExchange
-	(*WindowSize)(nil),   // 8: rowel.v1.WindowSize
-	(*TaskInput)(nil),    // 9: rowel.v1.TaskInput
-	(*InputTaken)(nil),   // 10: rowel.v1.InputTaken
-	(*TaskOutput)(nil),   // 11: rowel.v1.TaskOutput
-	(*TaskEnd)(nil),      // 12: rowel.v1.TaskEnd
-	(*EndHold)(nil),      // 13: rowel.v1.EndHold
-	(*StepTransit)(nil),  // 14: rowel.v1.StepTransit
-	(*StepRequest)(nil),  // 15: rowel.v1.StepRequest
-	(*StepGrant)(nil),    // 16: rowel.v1.StepGrant
-	(*StepOrder)(nil),    // 17: rowel.v1.StepOrder
-	(*StepProgress)(nil), // 18: rowel.v1.StepProgress
-	(*StepResult)(nil),   // 19: rowel.v1.StepResult
-	(*StepAttach)(nil),   // 20: rowel.v1.StepAttach
-	(*StepContext)(nil),  // 21: rowel.v1.StepContext
-	(*StepShare)(nil),    // 22: rowel.v1.StepShare
-	(*TaskBinding)(nil),  // 23: rowel.v1.TaskBinding
-	(*StepUsage)(nil),    // 24: rowel.v1.StepUsage
-	(*Job)(nil),          // 25: rowel.v1.Job
-}
+var (
+	file_core_wire_step_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_step_proto_msgTypes  = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_step_proto_goTypes   = []any{
+		ExchangeKind(0),      // 0: rowel.v1.ExchangeKind
+		(*StepMessage)(nil),  // 1: rowel.v1.StepMessage
+		(*StepBody)(nil),     // 2: rowel.v1.StepBody
+		(*StartTasks)(nil),   // 3: rowel.v1.StartTasks
+		(*StepLaunch)(nil),   // 4: rowel.v1.StepLaunch
+		(*TaskOptions)(nil),  // 5: rowel.v1.TaskOptions
+		(*TaskProgram)(nil),  // 6: rowel.v1.TaskProgram
+		(*StepExchange)(nil), // 7: rowel.v1.StepExchange
+		(*WindowSize)(nil),   // 8: rowel.v1.WindowSize
+		(*TaskInput)(nil),    // 9: rowel.v1.TaskInput
+		(*InputTaken)(nil),   // 10: rowel.v1.InputTaken
+		(*TaskOutput)(nil),   // 11: rowel.v1.TaskOutput
+		(*TaskEnd)(nil),      // 12: rowel.v1.TaskEnd
+		(*EndHold)(nil),      // 13: rowel.v1.EndHold
+		(*StepTransit)(nil),  // 14: rowel.v1.StepTransit
+		(*StepRequest)(nil),  // 15: rowel.v1.StepRequest
+		(*StepGrant)(nil),    // 16: rowel.v1.StepGrant
+		(*StepOrder)(nil),    // 17: rowel.v1.StepOrder
+		(*StepProgress)(nil), // 18: rowel.v1.StepProgress
+		(*StepResult)(nil),   // 19: rowel.v1.StepResult
+		(*StepAttach)(nil),   // 20: rowel.v1.StepAttach
+		(*StepContext)(nil),  // 21: rowel.v1.StepContext
+		(*StepShare)(nil),    // 22: rowel.v1.StepShare
+		(*TaskBinding)(nil),  // 23: rowel.v1.TaskBinding
+		(*StepUsage)(nil),    // 24: rowel.v1.StepUsage
+		(*Job)(nil),          // 25: rowel.v1.Job
+	}
+)
+
 var file_core_wire_step_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
 	3,  // 1: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks

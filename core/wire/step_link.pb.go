@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -623,20 +624,23 @@ func file_core_wire_step_link_proto_rawDescGZIP() []byte {
 	return file_core_wire_step_link_proto_rawDescData
 }
 
-var file_core_wire_step_link_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_core_wire_step_link_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
-var file_core_wire_step_link_proto_goTypes = []any{
-	(StepJobPhase)(0),             // 0: rowel.v1.StepJobPhase
-	(*AttendRequest)(nil),         // 1: rowel.v1.AttendRequest
-	(*AttendResponse)(nil),        // 2: rowel.v1.AttendResponse
-	(*OpenStepLinksRequest)(nil),  // 3: rowel.v1.OpenStepLinksRequest
-	(*OpenStepLinksResponse)(nil), // 4: rowel.v1.OpenStepLinksResponse
-	(*LostNode)(nil),              // 5: rowel.v1.LostNode
-	(*StepPeer)(nil),              // 6: rowel.v1.StepPeer
-	(*StepSupport)(nil),           // 7: rowel.v1.StepSupport
-	(*StepJob)(nil),               // 8: rowel.v1.StepJob
-	(*Job)(nil),                   // 9: rowel.v1.Job
-}
+var (
+	file_core_wire_step_link_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_step_link_proto_goTypes   = []any{
+		StepJobPhase(0),               // 0: rowel.v1.StepJobPhase
+		(*AttendRequest)(nil),         // 1: rowel.v1.AttendRequest
+		(*AttendResponse)(nil),        // 2: rowel.v1.AttendResponse
+		(*OpenStepLinksRequest)(nil),  // 3: rowel.v1.OpenStepLinksRequest
+		(*OpenStepLinksResponse)(nil), // 4: rowel.v1.OpenStepLinksResponse
+		(*LostNode)(nil),              // 5: rowel.v1.LostNode
+		(*StepPeer)(nil),              // 6: rowel.v1.StepPeer
+		(*StepSupport)(nil),           // 7: rowel.v1.StepSupport
+		(*StepJob)(nil),               // 8: rowel.v1.StepJob
+		(*Job)(nil),                   // 9: rowel.v1.Job
+	}
+)
+
 var file_core_wire_step_link_proto_depIdxs = []int32{
 	6, // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
 	5, // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode

@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1026,23 +1027,26 @@ func file_core_wire_step_manager_proto_rawDescGZIP() []byte {
 	return file_core_wire_step_manager_proto_rawDescData
 }
 
-var file_core_wire_step_manager_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_core_wire_step_manager_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
-var file_core_wire_step_manager_proto_goTypes = []any{
-	(Distribution)(0),    // 0: rowel.v1.Distribution
-	(*StepRequest)(nil),  // 1: rowel.v1.StepRequest
-	(*StepShape)(nil),    // 2: rowel.v1.StepShape
-	(*StepGrant)(nil),    // 3: rowel.v1.StepGrant
-	(*StepContext)(nil),  // 4: rowel.v1.StepContext
-	(*StepNode)(nil),     // 5: rowel.v1.StepNode
-	(*StepOrder)(nil),    // 6: rowel.v1.StepOrder
-	(*StepAttach)(nil),   // 7: rowel.v1.StepAttach
-	(*StepProgress)(nil), // 8: rowel.v1.StepProgress
-	(*StepResult)(nil),   // 9: rowel.v1.StepResult
-	(*StepShare)(nil),    // 10: rowel.v1.StepShare
-	(*StepUsage)(nil),    // 11: rowel.v1.StepUsage
-	(JobState)(0),        // 12: rowel.v1.JobState
-}
+var (
+	file_core_wire_step_manager_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_step_manager_proto_msgTypes  = make([]protoimpl.MessageInfo, 9)
+	file_core_wire_step_manager_proto_goTypes   = []any{
+		Distribution(0),      // 0: rowel.v1.Distribution
+		(*StepRequest)(nil),  // 1: rowel.v1.StepRequest
+		(*StepShape)(nil),    // 2: rowel.v1.StepShape
+		(*StepGrant)(nil),    // 3: rowel.v1.StepGrant
+		(*StepContext)(nil),  // 4: rowel.v1.StepContext
+		(*StepNode)(nil),     // 5: rowel.v1.StepNode
+		(*StepOrder)(nil),    // 6: rowel.v1.StepOrder
+		(*StepAttach)(nil),   // 7: rowel.v1.StepAttach
+		(*StepProgress)(nil), // 8: rowel.v1.StepProgress
+		(*StepResult)(nil),   // 9: rowel.v1.StepResult
+		(*StepShare)(nil),    // 10: rowel.v1.StepShare
+		(*StepUsage)(nil),    // 11: rowel.v1.StepUsage
+		JobState(0),          // 12: rowel.v1.JobState
+	}
+)
+
 var file_core_wire_step_manager_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.StepRequest.asked:type_name -> rowel.v1.StepShape
 	2,  // 1: rowel.v1.StepRequest.inherited:type_name -> rowel.v1.StepShape

@@ -9,12 +9,13 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -768,19 +769,22 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 	return file_core_wire_step_record_proto_rawDescData
 }
 
-var file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
-var file_core_wire_step_record_proto_goTypes = []any{
-	(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
-	(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
-	(*StepQuery)(nil),             // 2: rowel.v1.StepQuery
-	(*StepSignal)(nil),            // 3: rowel.v1.StepSignal
-	(*StepAnswer)(nil),            // 4: rowel.v1.StepAnswer
-	(*StepReport)(nil),            // 5: rowel.v1.StepReport
-	(*StepRange)(nil),             // 6: rowel.v1.StepRange
-	(*StepBatch)(nil),             // 7: rowel.v1.StepBatch
-	(JobState)(0),                 // 8: rowel.v1.JobState
-	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
-}
+var (
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_step_record_proto_goTypes  = []any{
+		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
+		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
+		(*StepQuery)(nil),             // 2: rowel.v1.StepQuery
+		(*StepSignal)(nil),            // 3: rowel.v1.StepSignal
+		(*StepAnswer)(nil),            // 4: rowel.v1.StepAnswer
+		(*StepReport)(nil),            // 5: rowel.v1.StepReport
+		(*StepRange)(nil),             // 6: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 7: rowel.v1.StepBatch
+		JobState(0),                   // 8: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
+	}
+)
+
 var file_core_wire_step_record_proto_depIdxs = []int32{
 	8,  // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
 	9,  // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp

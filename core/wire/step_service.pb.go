@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -392,19 +393,22 @@ func file_core_wire_step_service_proto_rawDescGZIP() []byte {
 	return file_core_wire_step_service_proto_rawDescData
 }
 
-var file_core_wire_step_service_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
-var file_core_wire_step_service_proto_goTypes = []any{
-	(*ListStepsRequest)(nil),   // 0: rowel.v1.ListStepsRequest
-	(*ListStepsResponse)(nil),  // 1: rowel.v1.ListStepsResponse
-	(*StepPosition)(nil),       // 2: rowel.v1.StepPosition
-	(*SignalStepRequest)(nil),  // 3: rowel.v1.SignalStepRequest
-	(*EndedStepsResponse)(nil), // 4: rowel.v1.EndedStepsResponse
-	(*StepRecord)(nil),         // 5: rowel.v1.StepRecord
-	(*JobSelection)(nil),       // 6: rowel.v1.JobSelection
-	(*StepBatch)(nil),          // 7: rowel.v1.StepBatch
-	(*EndedRequest)(nil),       // 8: rowel.v1.EndedRequest
-	(*ControlResponse)(nil),    // 9: rowel.v1.ControlResponse
-}
+var (
+	file_core_wire_step_service_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+	file_core_wire_step_service_proto_goTypes  = []any{
+		(*ListStepsRequest)(nil),   // 0: rowel.v1.ListStepsRequest
+		(*ListStepsResponse)(nil),  // 1: rowel.v1.ListStepsResponse
+		(*StepPosition)(nil),       // 2: rowel.v1.StepPosition
+		(*SignalStepRequest)(nil),  // 3: rowel.v1.SignalStepRequest
+		(*EndedStepsResponse)(nil), // 4: rowel.v1.EndedStepsResponse
+		(*StepRecord)(nil),         // 5: rowel.v1.StepRecord
+		(*JobSelection)(nil),       // 6: rowel.v1.JobSelection
+		(*StepBatch)(nil),          // 7: rowel.v1.StepBatch
+		(*EndedRequest)(nil),       // 8: rowel.v1.EndedRequest
+		(*ControlResponse)(nil),    // 9: rowel.v1.ControlResponse
+	}
+)
+
 var file_core_wire_step_service_proto_depIdxs = []int32{
 	2, // 0: rowel.v1.ListStepsRequest.from:type_name -> rowel.v1.StepPosition
 	5, // 1: rowel.v1.ListStepsResponse.steps:type_name -> rowel.v1.StepRecord

@@ -9,11 +9,12 @@
 package wire
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -255,11 +256,14 @@ func file_core_wire_task_binding_proto_rawDescGZIP() []byte {
 	return file_core_wire_task_binding_proto_rawDescData
 }
 
-var file_core_wire_task_binding_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
-var file_core_wire_task_binding_proto_goTypes = []any{
-	(*TaskBinding)(nil), // 0: rowel.v1.TaskBinding
-	(*StepShare)(nil),   // 1: rowel.v1.StepShare
-}
+var (
+	file_core_wire_task_binding_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+	file_core_wire_task_binding_proto_goTypes  = []any{
+		(*TaskBinding)(nil), // 0: rowel.v1.TaskBinding
+		(*StepShare)(nil),   // 1: rowel.v1.StepShare
+	}
+)
+
 var file_core_wire_task_binding_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
 	0, // [0:0] is the sub-list for method input_type

@@ -80,6 +80,17 @@ type Submission struct {
 	PartitionList string   `json:"partition_list,omitempty"` // comma-separated, if the job names several
 	EffectiveGres string   `json:"effective_gres,omitempty"` // per node, from all options together
 	Given         []string `json:"given,omitempty"`          // see IsGiven
+
+	EffectiveTimeSeconds uint64 `json:"effective_time_seconds,omitempty"` // see TimeLimitSeconds; since ABI 1.4
+}
+
+// TimeLimitSeconds returns the time limit that the job will get: its own, or else the default of its partition and
+// QOS. 0 is unlimited.
+func (s *Submission) TimeLimitSeconds() uint64 {
+	if s.TimeSeconds > 0 {
+		return s.TimeSeconds
+	}
+	return s.EffectiveTimeSeconds
 }
 
 // IsGiven reports whether the submitter or an earlier amendment set the field with this JSON name. Otherwise the

@@ -11,7 +11,12 @@ import (
 // Stranded returns the rows of the jobs that a valid plan leaves pending, without a reason text, although
 // each could start on idle nodes. Nodes do not count as idle if the plan may be keeping them: for a job that
 // it mentions and that does not fit yet, or that it explains and reserves.
-func Stranded(p *abi.Picture, plan *abi.Plan) (jobs []uint32) {
+func Stranded(p *abi.Picture, plan *abi.Plan) (jobs []uint32) { return besideIdle(p, plan, false) }
+
+// BesideIdle is Stranded with the jobs for which the plan gives a reason.
+func BesideIdle(p *abi.Picture, plan *abi.Plan) (jobs []uint32) { return besideIdle(p, plan, true) }
+
+func besideIdle(p *abi.Picture, plan *abi.Plan, withExplained bool) (jobs []uint32) {
 	a := aftermath{idle: idleNodes(p, plan), fitting: map[request]bool{}}
 	if !slices.ContainsFunc(a.idle, func(word uint64) bool { return word != 0 }) {
 		return nil
@@ -28,7 +33,7 @@ func Stranded(p *abi.Picture, plan *abi.Plan) (jobs []uint32) {
 	}
 	a.excludeKeptNodes(plan, explained)
 	for job := range uint32(p.Jobs.Len()) {
-		if !explained[job] && a.pending(job) && a.fits(job, true) {
+		if (withExplained || !explained[job]) && a.pending(job) && a.fits(job, true) {
 			jobs = append(jobs, job)
 		}
 	}

@@ -23,7 +23,12 @@ type Order struct {
 	Signature  string // of its module, in minisign's form
 	ResetIndex uint64 // changes when an operator closes its circuit
 	Claim      uint64 // the check has the node to itself and is to be asked now; 0: it has not
+
+	plugin string // the name of the shadow check's plugin
 }
+
+// Shadow renames the order to core.ShadowSlot, which keeps it and its reports apart from the active check of its name.
+func (o *Order) Shadow() { o.plugin, o.Name = o.Name, core.ShadowSlot }
 
 // Config is what a Checkup goes by. All but Trusted and Commands is needed.
 type Config struct {

@@ -211,3 +211,20 @@ func TestModuleIsFetchedOnce(t *testing.T) {
 		t.Errorf("fetched %d times by an agent that has it", got)
 	}
 }
+
+func TestShadowCheckHasItsOwnNameAndOnFailure(t *testing.T) {
+	var fetched atomic.Value
+	n := newNode(t, func(c *Config) {
+		fetch := c.Fetch
+		c.Fetch = func(ctx context.Context, a *core.Activation) ([]byte, error) {
+			fetched.Store(a.Name)
+			return fetch(ctx, a)
+		}
+	})
+	n.kernel.Store("trap")
+	n.Use([]Order{order(t, 1, (*Order).Shadow, func(o *Order) { o.OnFailure = abi.OnFailureKeep })})
+	got := n.says("it fails", func(r core.CheckReport) bool { return r.Fault != "" })
+	if got.Check != core.ShadowSlot || got.Verdict != "" || fetched.Load() != "moody" {
+		t.Errorf("report %+v after fetching %v", got, fetched.Load())
+	}
+}

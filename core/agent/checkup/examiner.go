@@ -111,7 +111,7 @@ func (e *examiner) start(ctx context.Context, order *Order) *plugin.Plugin {
 	}
 	e.config.Logger.Error("health check cannot run", "plugin", order.Name, "plugin_version", order.Version, "error", err)
 	report := core.CheckReport{Check: order.Name, Index: order.Index, Fault: err.Error(), At: time.Now(), Took: time.Since(began), Claim: order.Claim}
-	if onFailure == abi.OnFailureDrain {
+	if cmp.Or(order.OnFailure, onFailure) == abi.OnFailureDrain {
 		report.Verdict, report.Reason = core.VerdictUnfit, "the check failed to start: "+err.Error()
 	}
 	e.note(report, order)
@@ -136,7 +136,8 @@ func (e *examiner) load(ctx context.Context, order *Order) (_ *plugin.Plugin, on
 	if err != nil {
 		return nil, "", err
 	}
-	if err := guest.Configure(ctx, plugin.Settings{Config: []byte(order.Config), Grants: order.Grants}); err != nil {
+	settings := plugin.Settings{Config: []byte(order.Config), Grants: order.Grants, OnFailure: order.OnFailure}
+	if err := guest.Configure(ctx, settings); err != nil {
 		_ = guest.Close(context.WithoutCancel(ctx))
 		return nil, guest.Manifest().OnFailure, err
 	}
@@ -167,7 +168,7 @@ func (e *examiner) ask(ctx context.Context, guest *plugin.Plugin, order *Order) 
 	}
 	if undefined != "" && len(results) == 0 {
 		report := core.CheckReport{Check: order.Name, Index: order.Index, Fault: undefined, At: time.Now(), Claim: order.Claim}
-		if guest.Manifest().OnFailure == abi.OnFailureDrain {
+		if guest.OnFailure() == abi.OnFailureDrain {
 			report.Verdict, report.Reason = core.VerdictUnfit, undefined
 		}
 		e.note(report, order)

@@ -1,6 +1,7 @@
 package checkup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -53,7 +54,9 @@ func (s *store) module(ctx context.Context, order *Order, spread time.Duration) 
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	module, err := s.fetch(ctx, &order.Activation)
+	activation := order.Activation
+	activation.Name = cmp.Or(order.plugin, order.Name)
+	module, err := s.fetch(ctx, &activation)
 	if err != nil {
 		return nil, fmt.Errorf("fetch plugin %s: %w", order.PluginRef, err)
 	}

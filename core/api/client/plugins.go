@@ -41,11 +41,13 @@ func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
 }
 
 // ActivatePlugin activates a plugin in place of the one in its slot, after a trial run on the leader, and reports
-// whether it was already active with these settings. The command's By is ignored.
+// whether it was already active with these settings. It keeps no setting of an earlier activation but the
+// position. The command's By is ignored.
 func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin) (activation *core.Activation, unchanged bool, err error) {
 	request := &wire.ActivatePluginRequest{
 		Plugin: wire.FromPluginRef(command.Plugin), Partition: command.Partition, Config: command.Config,
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
+		OnFailure: command.OnFailure,
 	}
 	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().Activate(ctx, connect.NewRequest(request))
@@ -56,6 +58,9 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 		activation, err = toActivation(response.Msg.GetActivation())
 		return err
 	})
+	if err == nil && activation != nil && activation.OnFailure != command.OnFailure {
+		err = core.Errorf(core.Conflict, "plugin %s was activated without on_failure: upgrade all controllers first", command.Plugin)
+	}
 	return activation, unchanged, err
 }
 
@@ -87,6 +92,22 @@ func (c *Client) ResetPlugin(ctx context.Context, name string) error {
 		_, err := e.Plugins().Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
 		return err
 	})
+}
+
+// ShadowFindings says what each shadow plugin other than a policy would have done. The examples in Last require the
+// operator role.
+func (c *Client) ShadowFindings(ctx context.Context) (findings []core.ShadowFindings, err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Plugins().ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
+		if err != nil {
+			return err
+		}
+		for _, message := range response.Msg.GetFindings() {
+			findings = append(findings, rpc.ToShadowFindings(message))
+		}
+		return nil
+	})
+	return findings, err
 }
 
 func toActivation(message *wire.Activation) (*core.Activation, error) {

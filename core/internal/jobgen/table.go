@@ -34,10 +34,11 @@ var (
 	// computed are the fields of abi.Submission that core/plugin fills without generated code.
 	computed = []string{
 		"Array", "ArrayElements", "Script", "Argv", "Dependency", "Signal", "Environment", "EffectiveGres", "Given",
+		"EffectiveTimeSeconds",
 	}
 
 	// readOnly are the fields of abi.Submission that abi.Amendment lacks.
-	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given", "AllMemory"}
+	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given", "AllMemory", "EffectiveTimeSeconds"}
 )
 
 // conversion names the functions that convert a type. Without one, the value is copied.

@@ -6,12 +6,13 @@
 package wireconnect
 
 import (
-	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
-	wire "github.com/rowelhq/rowel/core/wire"
 	http "net/http"
 	strings "strings"
+
+	connect "connectrpc.com/connect"
+	wire "github.com/rowelhq/rowel/core/wire"
 )
 
 // This is a compile-time assertion to ensure that this generated file and the connect package are
@@ -74,7 +75,7 @@ type PluginServiceClient interface {
 	History(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error)
 	// Fetch sends the module of an installed plugin, compressed with DEFLATE.
 	Fetch(context.Context, *connect.Request[wire.FetchPluginRequest]) (*connect.ServerStreamForClient[wire.FetchPluginResponse], error)
-	// ReportShadow compares the shadow policy with the active one.
+	// ReportShadow compares the shadow policy with the active one, and says what other shadow plugins would have done.
 	ReportShadow(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error)
 }
 
@@ -242,7 +243,7 @@ type PluginServiceHandler interface {
 	History(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error)
 	// Fetch sends the module of an installed plugin, compressed with DEFLATE.
 	Fetch(context.Context, *connect.Request[wire.FetchPluginRequest], *connect.ServerStream[wire.FetchPluginResponse]) error
-	// ReportShadow compares the shadow policy with the active one.
+	// ReportShadow compares the shadow policy with the active one, and says what other shadow plugins would have done.
 	ReportShadow(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error)
 }
 

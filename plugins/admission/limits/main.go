@@ -30,7 +30,7 @@ var (
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
-		Name: "limits", Version: "0.1.0", ConfigSchema: schema,
+		Name: "limits", Version: "0.2.0", ConfigSchema: schema,
 		Description: "Enforces per-job resource limits and sets defaults.",
 	},
 	Inputs:    []string{abi.InputBrief},
@@ -98,7 +98,8 @@ func judge(r *abi.AdmissionRequest) abi.AdmissionAnswer {
 // none, because to ask for nothing is to ask for no limit.
 func (b *bounds) defaults(job *abi.Submission) (set abi.Amendment, note string) {
 	var given []string
-	if seconds := absent(b.standard.seconds, b.max.seconds); job.TimeSeconds == 0 && seconds > 0 {
+	partitionDecides := b.standard.seconds == 0 && job.TimeLimitSeconds() > 0 && job.TimeLimitSeconds() <= b.max.seconds
+	if seconds := absent(b.standard.seconds, b.max.seconds); job.TimeSeconds == 0 && seconds > 0 && !partitionDecides {
 		job.TimeSeconds, set.TimeSeconds = seconds, &seconds
 		given = append(given, text(seconds)+" seconds of run time")
 	}

@@ -73,6 +73,8 @@ func TestLimitsGivesWhatIsNotAskedFor(t *testing.T) {
 		{site, noTime, seconds(600)},
 		{site, noMemory, memory(100)},
 		{`{"max":{"time_seconds":7200,"mem_mib":50}}`, noTime, seconds(7200)},
+		{`{"max":{"time_seconds":7200}}`, func(j *abi.Submission) { j.TimeSeconds, j.EffectiveTimeSeconds = 0, 600 }, nil},
+		{`{"max":{"time_seconds":60}}`, func(j *abi.Submission) { j.TimeSeconds, j.EffectiveTimeSeconds = 0, 600 }, seconds(60)},
 		{`{"max":{"mem_mib":50}}`, noMemory, memory(50)},
 		{site, func(j *abi.Submission) { j.MemoryMiB, j.MemPerCPU = 0, 5 }, nil},
 		{`{"default":{"time_seconds":60},"partitions":{"main":{"default":{"time_seconds":30}}}}`, noTime, seconds(30)},

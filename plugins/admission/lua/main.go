@@ -31,7 +31,7 @@ var site struct {
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
-		Name: "lua", Version: "0.1.0", ConfigSchema: schema, Description: "Runs a Slurm job_submit.lua script.",
+		Name: "lua", Version: "0.2.0", ConfigSchema: schema, Description: "Runs a Slurm job_submit.lua script.",
 	},
 	Inputs:    []string{abi.InputSubmitted, abi.InputEnvironment, abi.InputGroups, abi.InputAccess},
 	Configure: configure, OnFailure: abi.OnFailureDeny, Judge: judge,

@@ -19,7 +19,7 @@ var placement backfill.Placement
 
 var policy = sdk.Policy{
 	Info: sdk.Info{
-		Name: "fifo", Version: "0.1.0", ConfigSchema: schema,
+		Name: "fifo", Version: "0.2.0", ConfigSchema: schema,
 		Description: "First submitted, first started: no job overtakes another.",
 	},
 	Inputs: []string{abi.InputShares},

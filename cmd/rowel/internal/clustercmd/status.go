@@ -67,6 +67,9 @@ type policyOutput struct {
 	CircuitOpen      bool    `json:"circuit_open"`       // the circuit breaker has tripped
 	LastFault        *string `json:"last_fault"`         // message of the last failure
 	LastCycleSeconds float64 `json:"last_cycle_seconds"` // duration of the last cycle
+
+	IdleWaitSeconds float64 `json:"idle_wait_seconds"` // longest time that a job has been pending beside idle nodes that fit it
+	IdleWaitJob     *uint64 `json:"idle_wait_job"`     // that job; null: none
 }
 
 // Status returns the command "rowel status".
@@ -130,6 +133,7 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 			Fallbacks: p.GetFallbacks(),
 			Strikes:   p.GetStrikes(), CircuitOpen: p.GetCircuitOpen(), LastFault: view.OrNull(p.GetLastFault()),
 			LastCycleSeconds: p.GetLastCycleSeconds(), Runtime: "wasm",
+			IdleWaitSeconds: p.GetIdleWaitSeconds(), IdleWaitJob: view.OrNull(p.GetIdleWaitJob()),
 		}
 		if p.GetSha256() == "" {
 			out.Policy.Runtime = "native"
@@ -152,6 +156,10 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	fmt.Fprintf(&b, "Leader      %s\n", leader)
 	if s.Policy != nil {
 		fmt.Fprintf(&b, "Policy      %s\n", policyText(s.Policy))
+		if job := s.Policy.IdleWaitJob; job != nil {
+			fmt.Fprintf(&b, "Idle wait   job %d has been pending beside idle nodes for %v: see rowel explain %[1]d\n",
+				*job, time.Duration(s.Policy.IdleWaitSeconds)*time.Second)
+		}
 	}
 	fmt.Fprintf(&b, "Jobs        %s\n", view.StateCounts(s.Jobs, view.JobStateNames()))
 	fmt.Fprintf(&b, "Nodes       %s\n", view.StateCounts(s.Nodes, nodeStateNames()))

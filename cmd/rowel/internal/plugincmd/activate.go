@@ -3,6 +3,8 @@ package plugincmd
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -28,42 +30,21 @@ func pluginActivateCommand() *cli.Command {
 		Description: command.Manual(`The leader loads and configures the plugin, and tests it on the current jobs and
 nodes. If the test fails, nothing changes. Otherwise a policy takes effect in the next cycle, and a health check
 runs on every node within seconds. The activation survives failovers; rowel plugin rollback undoes it.
-A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
+If the plugin is active, in any version, it keeps each setting that no option replaces or clears.
+A shipped plugin needs no @VERSION: it is the active one, or the only one installed. If none is, it is installed first.`,
 			`rowel plugin activate strict@1.0.0
-			rowel plugin activate disk@0.1.0 --interval 30s --fail-after 2
+			rowel plugin activate disk --interval 30s --fail-after 2
 			rowel plugin activate backfill@1.1.0 --config backfill.json --partition main`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage,
 			"65 the configuration file is missing, or the plugin rejects it", command.ExitUnavailable),
-		Flags: remote.Flags(
-			&cli.StringFlag{Name: "config", Usage: "`FILE` JSON configuration of the plugin (default: {})"},
-			fileFlag(),
+		Flags: remote.Flags(append(settingFlags(),
 			&cli.StringFlag{
 				Name: "partition", Aliases: []string{"p"},
 				Usage: "`NAME` partition of a policy, or comma-separated partitions of a health check (default: all)",
 			},
-			&cli.StringSliceFlag{
-				Name:  "label",
-				Usage: "`KEY=VALUE` limit a health check to nodes with this label or feature; repeatable (default: all nodes)",
-			},
-			&cli.StringSliceFlag{
-				Name:  "grant",
-				Usage: "`GRANT` let a health check read a path (read:PATH) or a command (command:NAME); repeatable (default: none)",
-			},
 			&cli.IntFlag{
 				Name:  "position",
-				Usage: "`N` position of an admission rule or health check, from 1 (default: unchanged, or last)",
-			},
-			&cli.DurationFlag{
-				Name:  "interval",
-				Usage: "`DURATION` time between runs of a health check (default: 1m, or 24h with --when idle)",
-			},
-			&cli.UintFlag{
-				Name:  "fail-after",
-				Usage: "`N` consecutive unhealthy results that take a node out of service (default: 3)",
-			},
-			&cli.UintFlag{
-				Name:  "recover-after",
-				Usage: "`N` consecutive healthy results that return a node to service (default: 3)",
+				Usage: "`N` place in the call order of its kind, from 1; not for policies (default: unchanged, or last)",
 			},
 			&cli.StringFlag{
 				Name:  "when",
@@ -73,52 +54,24 @@ A shipped plugin needs no @VERSION unless several are installed. If none is, it 
 				Name:  "max-unavailable",
 				Usage: "`N` nodes that a health check with --when idle may occupy at once (default: 1)",
 			},
-			&cli.StringFlag{
-				Name:  "on",
-				Usage: "`leader` run the health check on the leader, with agents' measurements (default: on each node)",
-			},
 			command.JSONFlag(),
-		),
+		)...),
 		Before: command.Args(1, 1),
 		Action: pluginActivate,
 	}
 }
 
 func pluginActivate(c *cli.Context) error {
-	ref, err := refOrShipped(c)
-	if err != nil {
-		return err
-	}
 	if c.IsSet("position") && c.Int("position") < 1 {
 		return command.UsageErrorf("%s: --position must be 1 or more", command.Name(c))
 	}
-	cmd := core.ActivatePlugin{
-		Plugin: ref, Partition: c.String("partition"), Grants: c.StringSlice("grant"),
-		Position: uint32(c.Int("position")), Routine: core.Routine{
-			Interval: core.Duration(c.Duration("interval")), FailAfter: uint32(c.Uint("fail-after")),
-			RecoverAfter: uint32(c.Uint("recover-after")),
-			When:         c.String("when"), On: c.String("on"), MaxUnavailable: uint32(c.Uint("max-unavailable")),
-		},
-	}
-	for _, label := range c.StringSlice("label") {
-		cmd.Routine.Select = core.JoinConstraints(cmd.Routine.Select, label)
-	}
-	if err := cmd.Routine.Validate(); err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	if path := c.String("config"); path != "" {
-		if cmd.Config, err = readPluginConfig(path); err != nil {
-			return err
-		}
-	}
-	if cmd.Config, err = addFiles(c, cmd.Config); err != nil {
+	cmd, err := readSettings(c)
+	if err != nil {
 		return err
 	}
+	cmd.Partition, cmd.Position = c.String("partition"), uint32(c.Int("position"))
 	return remote.Do(c, func(client *api.Client) error {
-		if err := resolveRef(c, client, &cmd.Plugin); err != nil {
-			return err
-		}
-		at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+		at, unchanged, err := activate(c, client, cmd)
 		if err != nil {
 			return err
 		}
@@ -129,6 +82,29 @@ func pluginActivate(c *cli.Context) error {
 		output := pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged}
 		return command.Printf(c, output, "%s %s\n", verb, at.PluginRef)
 	})
+}
+
+// activate completes a command with a version and with the settings to keep, and sends it.
+func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*core.Activation, bool, error) {
+	list, err := client.Plugins(c.Context)
+	if err != nil {
+		return nil, false, err
+	}
+	if err := resolveRef(c, client, list, &cmd); err != nil {
+		return nil, false, err
+	}
+	kept, err := keepSettings(c, list, &cmd)
+	if err != nil {
+		return nil, false, err
+	}
+	if err := cmd.Routine.Validate(); err != nil {
+		return nil, false, command.UsageErrorf("%s: %w", command.Name(c), err)
+	}
+	at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+	if len(kept) > 0 && !unchanged && (err != nil || view.IsTerminal(c.App.ErrWriter)) { // a kept setting may be the cause
+		fmt.Fprintf(c.App.ErrWriter, "Keeping the current %s; --clear drops them\n", strings.Join(kept, ", "))
+	}
+	return at, unchanged, err
 }
 
 // readPluginConfig reads a plugin configuration file and returns it as compact JSON.
@@ -191,7 +167,7 @@ func pluginRollbackCommand() *cli.Command {
 		Name:      "rollback",
 		Usage:     "undo a plugin's last activation or deactivation",
 		ArgsUsage: "NAME",
-		Description: command.Manual(`Restores the previous plugin of that slot, with its configuration and grants. Up to
+		Description: command.Manual(`Restores the previous plugin of that slot, with its settings and position. Up to
 eight changes can be undone. The restored plugin is tested first, as by rowel plugin activate.`,
 			"rowel plugin rollback strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),

@@ -34,6 +34,7 @@ func Plugin() *cli.Command {
 			pluginShadowCommand(),
 			pluginInstallCommand(),
 			pluginActivateCommand(),
+			pluginUpgradeCommand(),
 			pluginDeactivateCommand(),
 			pluginRollbackCommand(),
 			pluginResetCommand(),
@@ -96,7 +97,9 @@ func pluginInstall(c *cli.Context) error {
 			return err
 		}
 		verb := "Installed"
-		if duplicate {
+		if duplicate && signature != "" {
+			verb = "Already installed, signature stored:"
+		} else if duplicate {
 			verb = "Already installed:"
 		}
 		output := pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate}

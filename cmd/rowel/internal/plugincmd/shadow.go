@@ -1,8 +1,11 @@
 package plugincmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -34,6 +37,8 @@ type pluginShadowOutput struct {
 	Ahead           uint64           `json:"ahead"`            // pending jobs that it would have started
 	Deciding        shadowSideOutput `json:"deciding"`         // means of the active policy
 	Shadow          shadowSideOutput `json:"shadow"`           // means of the shadow policy
+
+	Others []findingsOutput `json:"others"` // the shadow plugins of other kinds
 }
 
 type shadowSideOutput struct {
@@ -46,91 +51,130 @@ type shadowSideOutput struct {
 func pluginShadowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "shadow",
-		Usage:     "compare a policy with the active one on live input",
-		ArgsUsage: "NAME@VERSION|report|stop",
-		Description: command.Manual(`The leader also calls this policy with the live jobs and nodes, but never applies
-its plans. The active policy does not wait for it: cycles are skipped while it is busy. Shadowing continues
-across failovers until "stop". "report" compares the two policies since shadowing began or the leader changed.
+		Usage:     "try a plugin on live input, without effect",
+		ArgsUsage: "NAME@VERSION | report [KIND|NAME] | stop [KIND|NAME]",
+		Description: command.Manual(`Calls a plugin of any kind with the live jobs and nodes, but never applies its answers.
+Each kind has one shadow at a time, which continues across failovers until "stop". "report" compares a policy with the
+active one, and lists what the other kinds would have done, since shadowing began or the leader changed.
 A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
 			`rowel plugin shadow strict@2.0.0 --config strict.json
+			rowel plugin shadow disk --interval 30s
 			rowel plugin shadow report
+			rowel plugin shadow stop check
 			rowel plugin shadow stop`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage,
-			"65 the configuration file is missing, or the policy rejects it", command.ExitUnavailable),
-		Flags: remote.Flags(
-			&cli.StringFlag{Name: "config", Usage: "`FILE` JSON configuration of the policy (default: {})"},
+			"65 the configuration file is missing, or the plugin rejects it", command.ExitUnavailable),
+		Flags: remote.Flags(append(settingFlags(),
+			&cli.StringFlag{Name: "partition", Usage: "`NAME` comma-separated partitions of a health check (default: all)"},
 			command.JSONFlag(),
-		),
-		Before: command.Args(1, 1),
+		)...),
+		Before: command.Args(1, 2),
 		Action: pluginShadow,
 	}
 }
 
 func pluginShadow(c *cli.Context) error {
-	action := c.Args().First()
-	cmd := core.ActivatePlugin{Partition: core.ShadowSlot}
-	if action != "report" && action != "stop" {
-		var err error
-		if cmd.Plugin, err = refOrShipped(c); err != nil {
-			return err
-		}
-		if path := c.String("config"); path != "" {
-			if cmd.Config, err = readPluginConfig(path); err != nil {
-				return err
-			}
-		}
+	switch c.Args().First() {
+	case "report":
+		return remote.Action(shadowReport)(c)
+	case "stop":
+		return remote.Action(shadowStop)(c)
 	}
+	if err := command.WantArgs(c, 1, 1); err != nil {
+		return err
+	}
+	cmd, err := readSettings(c)
+	if err != nil {
+		return err
+	}
+	cmd.Partition, cmd.Routine.Partitions = core.ShadowSlot, c.String("partition")
 	return remote.Do(c, func(client *api.Client) error {
-		switch action {
-		case "report":
-			return shadowReport(c, client)
-		case "stop":
-			return shadowStop(c, client)
-		}
-		if err := resolveRef(c, client, &cmd.Plugin); err != nil {
-			return err
-		}
-		at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+		at, unchanged, err := activate(c, client, cmd)
 		if err != nil {
 			return err
 		}
+		list, err := client.Plugin(c.Context, at.Name, at.Version)
+		if err != nil {
+			return err
+		}
+		subject := "Shadowing"
+		if list.Plugins[0].Kind == core.PluginPolicy {
+			subject += " the active policy"
+		}
 		return command.Printf(c, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged},
-			"Shadowing the active policy with %s: see rowel plugin shadow report\n", at.PluginRef)
+			"%s with %s: see rowel plugin shadow report\n", subject, at.PluginRef)
 	})
 }
 
-// shadowStop deactivates the shadow policy.
+// selects reports whether the argument of report or stop, if there is one, names a shadow plugin or its kind.
+func selects(c *cli.Context, kind core.PluginKind, plugin core.PluginRef) bool {
+	return slices.Contains([]string{"", string(kind), plugin.Name, plugin.String()}, c.Args().Get(1))
+}
+
+// shadowStop deactivates one shadow plugin.
 func shadowStop(c *cli.Context, client *api.Client) error {
 	list, err := client.Plugins(c.Context)
 	if err != nil {
 		return err
 	}
+	var names []string
+	var ref core.PluginRef
 	for _, slot := range list.Slots {
-		if slot.Name != core.ShadowSlot || slot.Active == nil {
-			continue
+		if slot.Name == core.ShadowSlot && slot.Active != nil && selects(c, slot.Kind, slot.Active.PluginRef) {
+			ref, names = slot.Active.PluginRef, append(names, slot.Active.Name)
 		}
-		if err := client.DeactivatePlugin(c.Context, slot.Active.Name, core.ShadowSlot); err != nil {
-			return err
-		}
-		return command.Printf(c, pluginResetOutput{Name: slot.Active.Name}, "Stopped shadowing with %s\n", slot.Active.PluginRef)
 	}
-	return errNoShadow
+	if len(names) == 0 {
+		return noShadow(c)
+	}
+	if len(names) > 1 {
+		return command.UsageErrorf("%s: several plugins run in shadow mode: name one of %s", command.Name(c), strings.Join(names, ", "))
+	}
+	if err := client.DeactivatePlugin(c.Context, ref.Name, core.ShadowSlot); err != nil {
+		return err
+	}
+	return command.Printf(c, pluginResetOutput{Name: ref.Name}, "Stopped shadowing with %s\n", ref)
 }
 
-var errNoShadow = core.Errorf(core.NotFound, "no shadow policy: start one with rowel plugin shadow NAME@VERSION")
+func noShadow(c *cli.Context) error {
+	return core.Errorf(core.NotFound, "no shadow %.80s: start one with rowel plugin shadow NAME@VERSION",
+		cmp.Or(c.Args().Get(1), "policy or other shadow plugin"))
+}
 
 func shadowReport(c *cli.Context, client *api.Client) error {
 	r, err := client.ShadowReport(c.Context)
 	if err != nil {
 		return err
 	}
+	if !selects(c, core.PluginPolicy, r.Policy) {
+		r = shadow.Report{}
+	}
+	findings, err := client.ShadowFindings(c.Context)
+	if err != nil {
+		return err
+	}
+	findings = slices.DeleteFunc(findings, func(f core.ShadowFindings) bool { return !selects(c, f.Kind, f.Plugin) })
 	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, toPluginShadowOutput(r))
+		output := toPluginShadowOutput(r)
+		output.Others = toFindingsOutputs(findings)
+		return view.WriteJSON(c.App.Writer, output)
 	}
-	if r.Policy.Name == "" {
-		return errNoShadow
+	if r.Policy.Name == "" && len(findings) == 0 {
+		return noShadow(c)
 	}
-	return writeShadow(c.App.Writer, r)
+	var sections []string
+	if r.Policy.Name != "" {
+		var text strings.Builder
+		if err := writeShadow(&text, r); err != nil {
+			return err
+		}
+		sections = append(sections, text.String())
+	}
+	for _, f := range findings {
+		sections = append(sections, findingsText(f))
+	}
+	_, err = io.WriteString(c.App.Writer, strings.Join(sections, "\n"))
+	return err
 }
 
 func writeShadow(w io.Writer, r shadow.Report) error {

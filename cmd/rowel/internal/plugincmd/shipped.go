@@ -56,40 +56,46 @@ func refOrShipped(c *cli.Context) (core.PluginRef, error) {
 	return pluginRef(c)
 }
 
-// resolveRef fills in a missing version with the only installed one. If there is none, it installs the shipped plugin.
-func resolveRef(c *cli.Context, client *api.Client, ref *core.PluginRef) error {
-	if ref.Version != "" {
-		return nil
-	}
-	list, err := client.Plugins(c.Context)
-	if err != nil {
-		return err
-	}
+// resolveRef fills in a missing version: the active one, or else the only installed one. If there is none, it installs
+// the shipped plugin. It also replaces a shipped version of an earlier release, which scripts may still name.
+func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *core.ActivatePlugin) (err error) {
+	ref := &cmd.Plugin
 	var versions []string
 	for _, installed := range list.Plugins {
 		if installed.Name == ref.Name {
 			versions = append(versions, installed.Version)
 		}
 	}
-	if len(versions) > 1 {
+	switch active := predecessor(list, cmd); {
+	case ref.Version != "":
+		if slices.Equal(versions, []string{plugin.ShippedVersion(ref.Name)}) && plugin.Outdated("", *ref) {
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, versions[0]))
+			ref.Version = versions[0]
+		}
+	case active != nil:
+		ref.Version = active.Version
+	case len(versions) > 1:
 		return command.UsageErrorf("%s: several versions of %s are installed (%s): write %[2]s@VERSION",
 			command.Name(c), ref.Name, strings.Join(versions, ", "))
-	}
-	if len(versions) == 1 {
+	case len(versions) == 1:
 		ref.Version = versions[0]
-		return nil
+	default:
+		*ref, err = installShipped(c, client, ref.Name)
 	}
-	module, err := shipped.Module(c, ref.Name)
+	return err
+}
+
+func installShipped(c *cli.Context, client *api.Client, name string) (core.PluginRef, error) {
+	module, err := shipped.Module(c, name)
 	if err != nil {
-		return err
+		return core.PluginRef{}, err
 	}
 	installed, _, err := client.InstallPlugin(c.Context, module, "", "", func(int) {})
 	if err != nil {
-		return err
+		return core.PluginRef{}, err
 	}
-	*ref = installed.Ref()
-	fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", ref)
-	return nil
+	fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
+	return installed.Ref(), nil
 }
 
 var goVersion = regexp.MustCompile(`go1[\w.-]*`)

@@ -62,6 +62,8 @@ type activationOutput struct {
 	By      string        `json:"by"`      // user who activated it
 	At      *time.Time    `json:"at"`      // time of the activation
 	Index   uint64        `json:"index"`   // log index of the activation, which identifies it
+
+	OnFailure *string `json:"on_failure"` // the site's choice for a failed call; null: as the plugin declares
 }
 
 // pluginStatusOutput is the runtime status of a plugin on the leader.
@@ -125,6 +127,7 @@ func toActivationOutput(a *core.Activation) activationOutput {
 		Name: a.Name, Version: a.Version, SHA256: a.SHA256, Config: view.OrNull(a.Config),
 		Grants:  append([]string{}, a.Grants...),
 		Routine: view.OrNull(a.Routine), By: a.By, At: view.TimeOrNull(a.At), Index: a.Index,
+		OnFailure: view.OrNull(a.OnFailure),
 	}
 }
 
@@ -173,7 +176,7 @@ func activeSlots(ref core.PluginRef, slots []*core.PluginSlot) []string {
 			continue
 		}
 		place := s.Title()
-		if s.Kind != core.PluginPolicy {
+		if s.Kind != core.PluginPolicy && s.Name != core.ShadowSlot {
 			place = fmt.Sprintf("%s %d", s.Kind, s.Position)
 		}
 		places = append(places, place)
@@ -252,6 +255,9 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 	for _, s := range list.Slots {
 		if a := s.Active; a != nil && a.PluginRef == p.Ref() {
 			lines = append(lines, fmt.Sprintf("ActiveAs=%s By=%s At=%s", s.Title(), a.By, notation.Time(a.At)))
+			if a.OnFailure != "" {
+				lines = append(lines, "ActiveOnFailure="+a.OnFailure)
+			}
 			if a.Config != "" {
 				lines = append(lines, "Config="+configLine(a.Config))
 			}

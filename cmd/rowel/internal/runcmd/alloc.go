@@ -92,7 +92,7 @@ func allocDetached(c *cli.Context, r *batch.Request) error {
 		if err != nil {
 			return err
 		}
-		job, err := awaitRunning(ctx, c, client, ref, r.Immediate())
+		job, _, err := awaitRunning(ctx, c, client, ref, r.Immediate())
 		if err == nil {
 			announce(c, r, job)
 		}

@@ -33,7 +33,7 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 	return remote.Do(c, func(client *api.Client) error {
 		ctx, cancel := context.WithCancelCause(c.Context)
 		defer cancel(nil)
-		job, hold, err := awaitNodes(ctx, c, client, r, submission)
+		job, hold, amended, err := awaitNodes(ctx, c, client, r, submission)
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 		if err != nil {
 			return errors.Join(err, cancelJob(client, job.ID))
 		}
-		code, err := use(ctx, submission, job, variables)
+		code, err := use(ctx, submission, job, append(amended, variables...))
 		if context.Cause(ctx) == errJobFinished {
 			return command.ExitWith(max(code, core.ExitFailure))
 		}
@@ -84,40 +84,41 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 
 // awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
 // holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job, and so does
-// the end of --immediate.
-func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (*core.Job, *step.Hold, error) {
+// the end of --immediate. amended is as in awaitRunning.
+func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (_ *core.Job, _ *step.Hold, amended []string, _ error) {
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 	attach(submission)
 	ref, err := submitHold(c, client, r, submission)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	go attend(ctx, client, ref.ID, c.App.ErrWriter) // until the hold takes over
 	var refused error                               // node error of the latest attempt
 	var hold *step.Hold
 	for tried := uint32(0); ; {
-		running, err := awaitRunning(ctx, c, client, ref, r.Immediate())
+		running, amended, err := awaitRunning(ctx, c, client, ref, r.Immediate())
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 		if running.Attempt == tried { // it was not requeued
 			if !hold.End(core.ExitFailure, 5*time.Second) {
 				refused = errors.Join(refused, cancelJob(client, ref.ID))
 			}
-			return nil, nil, errors.Join(command.ExitWith(core.ExitFailure), refused)
+			return nil, nil, nil, errors.Join(command.ExitWith(core.ExitFailure), refused)
 		}
 		if hold, err = acquireHold(holding, c, running); err != nil {
-			return nil, nil, errors.Join(err, cancelJob(client, ref.ID))
+			return nil, nil, nil, errors.Join(err, cancelJob(client, ref.ID))
 		}
 		if tried, refused = running.Attempt, hold.Ready(ctx); refused == nil {
-			return running, hold, nil
+			return running, hold, amended, nil
 		}
 	}
 }
 
 // awaitRunning returns a job once it runs, and cancels it if ctx is done or immediate has passed first.
-func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef, immediate time.Duration) (*core.Job, error) {
+// amended has the variables that admission rules have set: the job was submitted without any.
+func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef, immediate time.Duration) (_ *core.Job, amended []string, _ error) {
 	began := time.Now()
 	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
 	explaining, explained := context.WithCancel(ctx)
@@ -127,18 +128,18 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 		InitialInterval: time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 1.5,
 	}
 	for {
-		jobs, _, err := client.Job(ctx, ref, false)
+		jobs, payload, err := client.Job(ctx, ref, false)
 		switch {
 		case ctx.Err() != nil:
-			return nil, errors.Join(command.ExitWith(exitInterrupted), cancelJob(client, ref.ID))
+			return nil, nil, errors.Join(command.ExitWith(exitInterrupted), cancelJob(client, ref.ID))
 		case err != nil:
-			return nil, err
+			return nil, nil, err
 		case jobs[0].State.Terminal():
-			return nil, exitWithJobs(jobs, c.App.ErrWriter)
+			return nil, nil, exitWithJobs(jobs, c.App.ErrWriter)
 		case jobs[0].State == core.JobRunning:
-			return jobs[0], nil
+			return jobs[0], cmp.Or(payload, &core.Payload{}).Environment, nil
 		case immediate > 0 && time.Since(began) >= immediate:
-			return nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
+			return nil, nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
 		}
 		select {
 		case <-ctx.Done():

@@ -14,10 +14,10 @@ import (
 
 // The versions of the shipped plugins that an imported specification can name.
 const (
-	backfillVersion = "0.2.0"
-	commandVersion  = "0.1.0"
-	limitsVersion   = "0.1.0"
-	topologyVersion = "0.1.0"
+	backfillVersion = "0.3.0"
+	commandVersion  = "0.2.0"
+	limitsVersion   = "0.2.0"
+	topologyVersion = "0.2.0"
 )
 
 // healthCommand is the name of HealthCheckProgram in the agents' configuration.

@@ -75,16 +75,16 @@ func apply(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		missing, err := missingShipped(c, client, spec)
+		if err != nil {
+			return err
+		}
 		diff := config.DiffSpecs(before, spec)
 		if err := writePlan(c, &diff); err != nil {
 			return err
 		}
 		replaced := core.SpecReplaced{Index: seen, Unchanged: true}
 		if !diff.Empty() {
-			missing, err := missingShipped(c, client, spec)
-			if err != nil {
-				return err
-			}
 			if _, err := client.ReplaceSpec(c.Context, withoutPlugins(spec, missing), seen, true); err != nil {
 				return err
 			}

@@ -6,31 +6,43 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
-// missingShipped returns the shipped plugins that a specification names and of which the cluster has no version.
-func missingShipped(c *cli.Context, client *api.Client, spec *core.ClusterSpec) ([]string, error) {
-	uses := slices.Clone(spec.Plugins)
+// missingShipped returns the shipped plugins that must be installed for a specification. In the specification, it
+// replaces each version that an earlier release shipped and that the cluster lacks by the one shipped now.
+func missingShipped(c *cli.Context, client *api.Client, spec *core.ClusterSpec) (names []string, _ error) {
+	lists := [][]core.PluginUse{spec.Plugins}
 	for _, p := range spec.Partitions {
-		uses = append(uses, p.Plugins...)
+		lists = append(lists, p.Plugins)
 	}
-	names := slices.DeleteFunc(plugin.ShippedNames(), func(name string) bool {
-		return !slices.ContainsFunc(uses, func(use core.PluginUse) bool { return use.Name == name })
-	})
-	if len(names) == 0 {
+	if !slices.ContainsFunc(slices.Concat(lists...), func(u core.PluginUse) bool { return plugin.ShippedVersion(u.Name) != "" }) {
 		return nil, nil
 	}
 	list, err := client.Plugins(c.Context)
 	if err != nil {
 		return nil, err
 	}
-	for _, installed := range list.Plugins {
-		names = slices.DeleteFunc(names, func(name string) bool { return name == installed.Name })
+	lacks := func(ref core.PluginRef) bool {
+		return !slices.ContainsFunc(list.Plugins, func(p *core.Plugin) bool { return p.Ref() == ref })
 	}
+	for _, uses := range lists {
+		for i, use := range uses {
+			ref, current := core.PluginRef{Name: use.Name, Version: use.Version}, plugin.ShippedVersion(use.Name)
+			if lacks(ref) && plugin.Outdated("", ref) {
+				command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, current))
+				uses[i].Version, ref.Version = current, current
+			}
+			if ref.Version == current && lacks(ref) && !slices.Contains(names, ref.Name) {
+				names = append(names, ref.Name)
+			}
+		}
+	}
+	slices.Sort(names)
 	return names, nil
 }
 

@@ -51,6 +51,9 @@ func (c Caller) Call(ctx context.Context, policy Policy, input *abi.Picture, che
 		}
 	}
 	r.FellBack = true
+	if waiter, ok := policy.(Waiter); ok && waiter.WaitsOnFailure() {
+		c.Fallback = deferAll{policy}
+	}
 	if err := c.try(ctx, c.Fallback, input, check, &r); err != nil {
 		return r, fmt.Errorf("no policy could place jobs: fallback policy %s: %w", c.Fallback.Name(), err)
 	}

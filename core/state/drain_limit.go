@@ -1,0 +1,73 @@
+package state
+
+import (
+	"math"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Drains counts the nodes that plugins keep out of service.
+type Drains struct {
+	Nodes int
+	Limit int // math.MaxInt below core.PluginSafetyLevel
+}
+
+// Reached reports whether plugins keep nodes out of service, and may add none.
+func (d *Drains) Reached() bool { return d.Nodes > 0 && d.Nodes >= d.Limit }
+
+// Add counts a node that a plugin is about to take out of service, or returns false if the limit forbids that.
+func (d *Drains) Add(node *core.Node) bool {
+	if node.DrainedByPlugin() {
+		return true
+	}
+	if d.Nodes >= d.Limit {
+		return false
+	}
+	d.Nodes++
+	return true
+}
+
+func drainLimit(spec *core.ClusterSpec, nodes int, level uint32) int {
+	if level < core.PluginSafetyLevel {
+		return math.MaxInt
+	}
+	return spec.DrainLimit.Of(nodes)
+}
+
+// Drains returns the use of the drain limit. It reads every node.
+func (v *View) Drains() (d Drains) {
+	total := 0
+	for node := range v.Nodes() {
+		if total++; node.DrainedByPlugin() {
+			d.Nodes++
+		}
+	}
+	d.Limit = drainLimit(v.rules.Spec(), total, v.Level())
+	return d
+}
+
+// drains is View.Drains with the entry's edits. It does not flush, so records from editNode stay writable.
+func (e *entry) drains() (d Drains) {
+	total := 0
+	count := func(node *core.Node) {
+		if total++; node.DrainedByPlugin() {
+			d.Nodes++
+		}
+	}
+	for node := range records(e.tables.nodes.names) {
+		if _, edited := e.nodes.records[node.Name]; !edited {
+			count(node)
+		}
+	}
+	for _, name := range e.nodes.order {
+		count(e.nodes.records[name])
+	}
+	d.Limit = drainLimit(e.rules.Spec(), total, e.level)
+	return d
+}
+
+// mayDrain reports whether a plugin may take the node out of service. It reads every node: for many, use drains.
+func (e *entry) mayDrain(node *core.Node) bool {
+	drains := e.drains()
+	return drains.Add(node)
+}

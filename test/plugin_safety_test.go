@@ -1,0 +1,57 @@
+package test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testguest"
+)
+
+func TestOutdatedRuleIsShadowedAndUpgraded(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	says := func(want string, words ...string) {
+		t.Helper()
+		if stdout, stderr, _ := cli(t, c, "", words...); !strings.Contains(stdout+stderr, want) {
+			t.Fatalf("rowel %s: want %q in:\n%s%s", strings.Join(words, " "), want, stdout, stderr)
+		}
+	}
+	current := buildGuest(t, "../../plugins/admission/limits")
+	ref := c.install(t, current)
+	spec := `partition "main" { time_limit = "10m" }` + "\n" + `plugin "limits" { version = "0.1.0" }`
+	says("not installed: using "+ref.Version, "apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644))
+	says("ActiveAs=admission limits", "plugin", "show", ref.String())
+	module, err := os.ReadFile(current)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The same code under the first release's version.
+	c.install(t, writeFile(t, c.dir, "old.wasm", strings.ReplaceAll(string(module), ref.Version, "0.1.0"), 0o644))
+	config := writeFile(t, c.dir, "limits.json", `{"max":{"time_seconds":86400}}`, 0o644)
+	c.rowel("plugin", "activate", "limits@0.1.0", "--config", config, "--on-failure", "deny")
+	says("outdated shipped plugins: limits@0.1.0", "status")
+	says("Upgraded limits@0.1.0 to "+ref.Version, "plugin", "upgrade", "limits")
+	says("Already active: "+ref.String(), "plugin", "activate", "limits", "--position", "1")
+	says("ActiveOnFailure=deny", "plugin", "show", ref.String())
+	says("the limit is 86400", "submit", "--wrap", "true", "--time", "5000")
+
+	c.rowel("plugin", "shadow", ref.String(), "--config", writeFile(t, c.dir, "less.json", `{"max":{"time_seconds":60}}`, 0o644))
+	c.rowel("submit", "--wrap", "true", "--hold")
+	says("TimeLimit=00:10:00", "scontrol", "show", "job", "1")
+	check := c.install(t, testguest.File(t, "test/testdata/blocklist"))
+	c.rowel("plugin", "data", "put", "blocked", writeFile(t, c.dir, "blocked", "n1\n", 0o644))
+	c.rowel("plugin", "shadow", check.String(), "--interval", "1s", "--fail-after", "1")
+	eventually(t, hangTimeout, "both shadows report", func() bool {
+		report := c.rowel("plugin", "shadow", "report")
+		return strings.Contains(report, "sets time_seconds") && strings.Contains(report, "drain node n1")
+	})
+	if state := c.node("n1").State(); state != core.NodeIdle {
+		t.Errorf("n1 is %s", state)
+	}
+	says("several plugins run in shadow mode", "plugin", "shadow", "stop")
+	says("Stopped shadowing with "+check.String(), "plugin", "shadow", "stop", "check")
+	says("Rolled back to limits@0.1.0", "plugin", "rollback", "limits")
+}
