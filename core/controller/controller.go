@@ -218,6 +218,7 @@ func (c *Controller) openRooms(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{
 		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
+		NoteShadow:      c.room.NoteShadow,
 		RebootTimeout:   c.config.Health.RebootTimeout,
 		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
 	}, view, c.door(), time.Now, c.log.Named("health"))
@@ -251,6 +252,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Snapshots:      snapshots{c},
 		Cycles:         &c.audience.recorder,
 		Shadow:         c.audience.shadow.Report,
+		ShadowFindings: c.room.ShadowFindings,
 		Forecast:       c.scheduler,
 		History:        past{c.history},
 		Archive:        c.archived(),

@@ -75,7 +75,7 @@ type PluginServiceClient interface {
 	History(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error)
 	// Fetch sends the module of an installed plugin, compressed with DEFLATE.
 	Fetch(context.Context, *connect.Request[wire.FetchPluginRequest]) (*connect.ServerStreamForClient[wire.FetchPluginResponse], error)
-	// ReportShadow compares the shadow policy with the active one.
+	// ReportShadow compares the shadow policy with the active one, and says what other shadow plugins would have done.
 	ReportShadow(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error)
 }
 
@@ -243,7 +243,7 @@ type PluginServiceHandler interface {
 	History(context.Context, *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error)
 	// Fetch sends the module of an installed plugin, compressed with DEFLATE.
 	Fetch(context.Context, *connect.Request[wire.FetchPluginRequest], *connect.ServerStream[wire.FetchPluginResponse]) error
-	// ReportShadow compares the shadow policy with the active one.
+	// ReportShadow compares the shadow policy with the active one, and says what other shadow plugins would have done.
 	ReportShadow(context.Context, *connect.Request[wire.ReportShadowRequest]) (*connect.Response[wire.ReportShadowResponse], error)
 }
 
