@@ -19,7 +19,7 @@ const (
 	maxHintValueBytes = 256
 )
 
-// Hints are KEY=VALUE pairs with distinct keys that a job passes to plugins. The core does not act on them.
+// Hints are KEY=VALUE pairs with distinct keys that a job passes to plugins and hooks. The core does not act on them.
 type Hints []string
 
 // With returns a sorted copy of the hints in which key has the given value.

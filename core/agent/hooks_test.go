@@ -104,3 +104,19 @@ func TestFailingTaskPrologFailsItsJobAlone(t *testing.T) {
 		t.Errorf("report %+v, want a launch failure", report)
 	}
 }
+
+func TestHooksSeeOnlyTheJobsOwnHints(t *testing.T) {
+	t.Parallel()
+	log := filepath.Join(t.TempDir(), "log")
+	note := hook(t, `echo "$ROWEL_HINT_GPU_MODE,$ROWEL_HINT_OLD," $ROWEL_JOB_HINTS >> `+log)
+	s := hooked(t, Hooks{Prolog: note, TaskProlog: note, TaskEpilog: note, Epilog: note})
+	job := testJob(t, 7)
+	job.Spec.Terms = &core.Terms{Hints: core.Hints{"GPU_MODE=other", "gpu-mode=$(id)"}}
+	payload := script("true")
+	payload.Environment = []string{"ROWEL_HINT_OLD=inherited"}
+	s.launch(job, payload)
+	s.report()
+	if got, want := readFile(t, log), strings.Repeat("$(id),, GPU_MODE=other gpu-mode=$(id)\n", 4); got != want {
+		t.Errorf("log %q, want %q", got, want)
+	}
+}

@@ -47,6 +47,9 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	defer a.registry.over(j)
 	spec := *info.Spec // its files and signals are for the script
 	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
+	if hints := info.Spec.On().Hints; len(hints) > 0 { // for the node's hooks
+		spec.Terms = &core.Terms{Hints: hints}
+	}
 	host := *info
 	host.Spec = &spec
 	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))

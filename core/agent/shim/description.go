@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -87,6 +88,7 @@ func identify(job *core.Job) variables {
 			v.set(named[0], named[1])
 		}
 	}
+	v = append(v, hook.Hints(spec.On().Hints)...)
 	if job.ArrayID == 0 {
 		return v
 	}
