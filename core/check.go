@@ -93,6 +93,8 @@ type CheckReport struct {
 	At      time.Time
 	Took    time.Duration
 	Claim   uint64 // index of the Claim under which it ran; 0: none
+
+	Values *CheckValues // nil: it published none
 }
 
 // CountFrom sets InARow from the previous report, which is the zero value if there is none.

@@ -62,6 +62,8 @@ type Vitals struct {
 	Facts     []byte        // abi.Facts as JSON, for health checks on the leader; nil: not requested
 
 	FreeMemoryMiB uint64 // unused by the operating system; 0: unknown
+
+	Measured *Measurements // nil: not requested, or the agent is too old
 }
 
 // Free returns the node's unallocated resources, regardless of its state.

@@ -67,9 +67,9 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 		return Errorf(Invalid, "plugin %s is a policy: a position applies only to admission rules and health checks", p.Ref())
 	case p.Kind != PluginCheck && c.Routine != (Routine{}):
 		return Errorf(Invalid, "plugin %s is of kind %s: schedule and verdict settings apply only to health checks", p.Ref(), p.Kind)
-	case c.Routine.On == CheckOnLeader && len(p.Grants) > 0:
+	case c.Routine.On == CheckOnLeader && !p.onlyStateGrants(p.Grants):
 		return Errorf(Invalid, "plugin %s requests grants, which a check on the leader cannot use: run it on the nodes", p.Ref())
-	case c.Routine.On == CheckOnLeader && len(c.Grants) > 0:
+	case c.Routine.On == CheckOnLeader && !p.onlyStateGrants(c.Grants):
 		return Errorf(Invalid, "plugin %s cannot use grants on the leader: run it on the nodes", p.Ref())
 	}
 	for _, grant := range c.Grants {

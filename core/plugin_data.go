@@ -2,6 +2,7 @@ package core
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -75,6 +76,14 @@ type StateInfo struct {
 	Version   uint64 // the log index of the last change; 0: the state is empty
 	Size      uint64 // of its entries
 	UpdatedAt time.Time
+}
+
+// onlyStateGrants reports whether all grants are the plugin's own requests for another plugin's state. Only plugins
+// that were installed at feature level 5 have such requests.
+func (p *Plugin) onlyStateGrants(grants []string) bool {
+	return !slices.ContainsFunc(grants, func(grant string) bool {
+		return !strings.HasPrefix(grant, "state:") || !slices.Contains(p.Grants, grant)
+	})
 }
 
 // StateEntry is a key of a plugin's state with its value. Both are arbitrary bytes.

@@ -25,6 +25,9 @@ type Check struct {
 	// Judge returns "" for a healthy node. Otherwise it returns the reason: one sentence, with the measured
 	// values.
 	Judge func(node *abi.CheckRequest) (unfit string)
+
+	// Measure, if set, is called after Judge, and publishes numbers about the node and its jobs.
+	Measure func(node *abi.CheckRequest, values *abi.CheckValues)
 }
 
 func (c Check) describe() []byte     { return c.manifest(abi.KindCheck, c.Inputs, c.Grants, c.OnFailure) }
@@ -35,12 +38,18 @@ func (c Check) work(request, out []byte) []byte {
 	if err != nil {
 		panic("read the request: " + err.Error())
 	}
-	out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"fit"}`...)
-	if unfit := c.Judge(readCheck(v)); unfit != "" {
+	out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"fit"`...)
+	node := readCheck(v)
+	if unfit := c.Judge(node); unfit != "" {
 		out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"unfit"`...)
-		out = append(json.AppendString(json.AppendField(out, "reason"), cut(unfit)), '}')
+		out = json.AppendString(json.AppendField(out, "reason"), cut(unfit))
 	}
-	return out
+	if c.Measure != nil {
+		var values abi.CheckValues
+		c.Measure(node, &values)
+		out = appendCheckValues(out, &values)
+	}
+	return append(out, '}')
 }
 
 // cut keeps a sentence as short as the host takes it.
@@ -92,6 +101,11 @@ func readCheck(v json.Value) *abi.CheckRequest {
 		for _, key := range labels.Keys() {
 			r.Facts.Labels[key] = labels.Get(key).Text("")
 		}
+	}
+	for _, j := range facts.Get("running").Items() {
+		r.Facts.Running = append(r.Facts.Running, abi.NodeJob{
+			ID: j.Get("id").Uint(0), Attempt: uint32(j.Get("attempt").Uint(0)), GPUs: j.Get("gpus").Texts(),
+		})
 	}
 	for _, c := range v.Get("commands").Items() {
 		r.Commands = append(r.Commands, abi.CommandResult{

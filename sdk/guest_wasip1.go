@@ -54,6 +54,9 @@ func exportAdmit(size uint32) uint64 { return work(size) }
 //go:wasmexport rowel_react
 func exportReact(size uint32) uint64 { return work(size) }
 
+//go:wasmexport rowel_gate
+func exportGate(size uint32) uint64 { return work(size) }
+
 func work(size uint32) uint64 {
 	defer collect(size)
 	return answer(plugin().work(request(size), guest.out))

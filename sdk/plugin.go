@@ -24,7 +24,7 @@ type Info struct {
 // shown to the operator.
 type Configure func(config json.Value) error
 
-// Plugin is a Policy, a Check, an Admission or an Automation.
+// Plugin is a Policy, a Check, an Admission, a Gate or an Automation.
 type Plugin interface {
 	describe() []byte
 	configure() Configure

@@ -29,6 +29,9 @@ func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activ
 		return err
 	}
 	defer closeAll(ctx, []*guest{{plugin: check}})
+	if grants := plugin.StateGrants(check.Manifest()); len(grants) > 0 {
+		return core.Errorf(core.Invalid, "plugin %s reads %s, which agents do not have: run it on the leader", a.PluginRef, grants[0])
+	}
 	if err := check.Takes(settingsOf(a)); err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}

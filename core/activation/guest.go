@@ -5,6 +5,7 @@ import (
 	"compress/flate"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -77,7 +78,12 @@ func (r *Room) rehearse(ctx context.Context, p *plugin.Plugin) error {
 		return rehearseRule(ctx, p, r.Data(p))
 	case abi.KindAutomation:
 		return rehearseAutomation(ctx, p, r.Data(p))
+	case abi.KindGate:
+		return rehearseGate(ctx, p, r.Data(p))
 	case abi.KindCheck:
+		if slices.Contains(p.Manifest().Inputs, abi.InputState) {
+			return errors.New("a check keeps its state on each node, so it cannot run on the leader")
+		}
 		return rehearseCheck(ctx, p, r.Data(p))
 	}
 	return r.config.Rehearse(ctx, p)

@@ -87,7 +87,7 @@ func urgency(slot *core.PluginSlot) int {
 	switch {
 	case slot.Kind == core.PluginAdmission:
 		return 0
-	case slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot:
+	case (slot.Kind == core.PluginPolicy || slot.Kind == core.PluginGate) && slot.Name != core.ShadowSlot:
 		return 1
 	}
 	return 2

@@ -55,6 +55,7 @@ type Room struct {
 	expected []*expectation     // guarded by mu
 
 	ruleSlots  []*core.PluginSlot // guarded by mu; the admission slots of that edition, in order
+	gateSlots  []*core.PluginSlot // guarded by mu; likewise
 	rulings    map[Verdict]uint64 // guarded by mu
 	counted    []abi.Partition    // guarded by mu
 	countedFor *core.ClusterSpec  // guarded by mu

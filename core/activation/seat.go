@@ -66,7 +66,7 @@ func (r *Room) seat() (view *state.View, missing []*core.PluginSlot) {
 		return view, nil
 	}
 	r.edition, r.settled, r.ruleSlots = view.PluginSlotsEdition(), true, view.PluginSlots(core.PluginAdmission)
-	r.loading = nil
+	r.loading, r.gateSlots = nil, view.PluginSlots(core.PluginGate)
 	var idle []*guest
 	moved := false
 	lost := maps.Clone(r.seats)

@@ -204,6 +204,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	tasks.Go(func() { a.records.run(ctx, func(key spool.Attempt) bool { return a.registry.find(key) != nil }) })
 	tasks.Go(func() { a.keepSwept(ctx) })
 	tasks.Go(func() { a.keepMeasured(ctx) })
+	tasks.Go(func() { a.keepUsageMeasured(ctx) })
 	tasks.Go(func() { a.vitals.checkup.Run(ctx) })
 	<-ctx.Done()
 	adoptable := a.partFromJobs()

@@ -169,6 +169,7 @@ type pace struct {
 	resend      time.Duration // a report without an answer is told again
 	lastReports time.Duration // for the ends of jobs when the agent stops
 	outputPoll  time.Duration // between looks at a growing file
+	usage       time.Duration // between samples of the jobs' usage
 }
 
 func defaultPace() pace {
@@ -183,6 +184,7 @@ func defaultPace() pace {
 		resend:      15 * time.Second,
 		lastReports: 3 * time.Second,
 		outputPoll:  50 * time.Millisecond,
+		usage:       defaultHeartbeat,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -27,6 +28,10 @@ type vitals struct {
 	checkup *checkup.Checkup
 	tell    chan time.Duration // how often the leader wants to have the facts; the newest word
 
+	usageWanted atomic.Bool                       // by the leader
+	usageNews   chan struct{}                     // holds a token when that has changed
+	usage       atomic.Pointer[core.Measurements] // the last sample; nil: none is wanted
+
 	measuring sync.Mutex // held by who measures
 	gauge     *facts.Gauge
 	last      abi.Facts // guarded by measuring
@@ -40,7 +45,7 @@ type vitals struct {
 
 // openVitals makes the agent's checks ready to be asked.
 func (a *Agent) openVitals() error {
-	a.vitals = vitals{tell: make(chan time.Duration, 1), gauge: facts.New()}
+	a.vitals = vitals{tell: make(chan time.Duration, 1), usageNews: make(chan struct{}, 1), gauge: facts.New()}
 	fetch := a.cfg.FetchModule
 	if fetch == nil {
 		fetch = func(context.Context, *core.Activation) ([]byte, error) {
@@ -66,6 +71,7 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 	measured := v.gauge.Measure(ctx)
 	gpus := uint32(len(gpu.Cards(a.shares.Root, a.shares.GPUVendor)))
 	measured.GPUs, measured.CPUs, measured.Jobs = &gpus, a.capacity.CPUs, uint32(len(a.registry.jobs()))
+	measured.Running = a.runningJobs()
 	measured.BootID, measured.Version, measured.Labels = a.boot, a.cfg.Version, a.cfg.Labels
 	v.mu.Lock()
 	if v.offset != nil {
@@ -92,6 +98,9 @@ func (a *Agent) useChecks(checks *wire.Checks) {
 		})
 	}
 	a.vitals.checkup.Use(orders)
+	if wanted := checks.GetMeasureJobs(); a.vitals.usageWanted.Swap(wanted) != wanted {
+		raise(a.vitals.usageNews)
+	}
 	select {
 	case <-a.vitals.tell:
 	default:
@@ -131,8 +140,8 @@ func (a *Agent) heartbeat(now time.Time) *wire.Heartbeat {
 	defer v.mu.Unlock()
 	beat := &wire.Heartbeat{
 		SentAt: timestamppb.New(now), LoadAverage: loadAverage(), Lacks: a.lacks, Checks: wire.FromCheckReports(reports, now),
-		FreeMemoryMib: freeMemoryMiB(),
-		Facts:         v.forLeader, AskTime: now.Sub(v.offsetAt) >= clockInterval,
+		FreeMemoryMib: freeMemoryMiB(), Measured: wire.FromMeasurements(v.usage.Load(), now),
+		Facts: v.forLeader, AskTime: now.Sub(v.offsetAt) >= clockInterval,
 	}
 	v.forLeader = nil
 	return beat

@@ -87,8 +87,22 @@ func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.Get
 		answer.HeardAt, answer.LoadAverage = timestamppb.New(at), vitals.Load
 		answer.ClockSkew, answer.Lacks = durationpb.New(vitals.ClockSkew), vitals.Lacks
 		answer.Checks = wire.FromCheckReports(vitals.Checks, time.Now())
+		hideJobValues(answer)
 	}
 	return answer, nil
+}
+
+// hideJobValues removes the health checks' values of jobs that the answer does not list.
+func hideJobValues(answer *wire.GetNodeResponse) {
+	listed := map[uint64]bool{}
+	for _, job := range answer.GetJobs() {
+		listed[job.GetId()] = true
+	}
+	for _, check := range answer.GetChecks() {
+		if values := check.GetValues(); values != nil {
+			values.Jobs = slices.DeleteFunc(values.Jobs, func(j *wire.JobValues) bool { return !listed[j.GetJob()] })
+		}
+	}
 }
 
 // Drain takes nodes out of service.

@@ -150,9 +150,9 @@ func (c *Controller) loadPolicies(ctx context.Context) error {
 	return nil
 }
 
-// AwaitPolicies holds the scheduler back while a policy is loading: a start by another policy could not be undone.
+// AwaitPolicies holds the scheduler back while a policy or a gate is loading: a start by another policy could not be undone.
 func (p policies) AwaitPolicies(ctx context.Context) bool {
-	return p.room.Await(ctx, core.PluginPolicy)
+	return p.room.Await(ctx, core.PluginPolicy) || p.room.Await(ctx, core.PluginGate)
 }
 
 // limits are what every guest gets.

@@ -99,6 +99,8 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 	for _, s := range c.room.Standings() {
 		rule := s.Kind == core.PluginAdmission
 		switch {
+		case s.Kind == core.PluginGate && s.Slot != core.ShadowSlot:
+			warnings = append(warnings, gateWarnings(s, leading)...)
 		case s.State == activation.StandingFailed && rule:
 			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so submissions are refused unless its previous version is loaded: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -37,10 +38,16 @@ func checksFor(view *state.View, node string) *wire.Checks {
 		}
 		checks.List = append(checks.List, check)
 	}
-	if len(checks.List) == 0 && checks.FactsSeconds == 0 {
+	checks.MeasureJobs = measuresJobs(view)
+	if len(checks.List) == 0 && checks.FactsSeconds == 0 && !checks.MeasureJobs {
 		return nil
 	}
 	return &checks
+}
+
+// measuresJobs reports whether an automation is active, which may read the usage of running jobs.
+func measuresJobs(view *state.View) bool {
+	return slices.ContainsFunc(view.PluginSlots(core.PluginAutomation), func(slot *core.PluginSlot) bool { return slot.Active != nil })
 }
 
 // tellChecks tells an agent of the checks, if that is news to it.
@@ -59,7 +66,7 @@ func (s *session) tellChecks(view *state.View) {
 // checkNews notices what agents have to be told of checks: what is active, and which nodes a
 // check has to itself.
 type checkNews struct {
-	slots  uint64                // the newest change of a check's slot
+	slots  uint64                // the newest change of a check's or an automation's slot
 	claims map[string]core.Claim // by node
 	rules  *cluster.Rules        // which decide the scopes
 }
@@ -67,7 +74,7 @@ type checkNews struct {
 // follow returns the nodes whose agents have to hear of a view; all: every one.
 func (n *checkNews) follow(view *state.View) (nodes []string, all bool) {
 	var newest uint64
-	for _, slot := range view.PluginSlots(core.PluginCheck) {
+	for _, slot := range append(view.PluginSlots(core.PluginCheck), view.PluginSlots(core.PluginAutomation)...) {
 		newest = max(newest, slot.ModifyIndex)
 	}
 	all = newest != n.slots || view.Rules() != n.rules

@@ -249,7 +249,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 func vitals(beat *wire.Heartbeat) core.Vitals {
 	v := core.Vitals{
 		Load: beat.GetLoadAverage(), Lacks: beat.GetLacks(), Checks: wire.ToCheckReports(beat.GetChecks(), time.Now()), Facts: beat.GetFacts(),
-		FreeMemoryMiB: beat.GetFreeMemoryMib(),
+		FreeMemoryMiB: beat.GetFreeMemoryMib(), Measured: wire.ToMeasurements(beat.GetMeasured(), time.Now()),
 	}
 	if sent := beat.GetSentAt(); sent != nil {
 		v.ClockSkew = time.Until(sent.AsTime())

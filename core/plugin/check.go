@@ -25,11 +25,14 @@ type Finding struct {
 	Reason   string // one sentence; of an unfit node
 	Fault    error  // nil: the check's own verdict; else why its on_failure decided
 	Denied   string // of an unfit node: why the host refused the check a file, if it did
+
+	Values *core.CheckValues // nil: it published none
 }
 
 // Report returns the finding as the last word of an activation that was asked at began.
 func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 	r := core.CheckReport{Check: a.Name, Index: a.Index, Reason: f.Reason, InARow: 1, At: time.Now(), Took: time.Since(began)}
+	r.Values = f.Values
 	switch f.Standing {
 	case StandingFit:
 		r.Verdict = core.VerdictFit
@@ -51,14 +54,20 @@ func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding, error) {
 	p.denied.Store(new(string))
 	var answer abi.CheckAnswer
-	fault, err := p.consult(ctx, abi.KindCheck, request, &answer, func() error { return judgeCheck(&answer) })
+	var values *core.CheckValues
+	fault, err := p.consult(ctx, abi.KindCheck, request, &answer, func() (err error) {
+		if values, err = takeValues(answer.Values, request.Facts.Running); err != nil {
+			return err
+		}
+		return judgeCheck(&answer)
+	})
 	switch {
 	case err != nil:
 		return Finding{}, err
 	case fault == nil && answer.Verdict == abi.VerdictFit:
-		return Finding{Standing: StandingFit}, nil
+		return Finding{Standing: StandingFit, Values: values}, nil
 	case fault == nil:
-		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Denied: *p.denied.Load()}, nil
+		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Denied: *p.denied.Load(), Values: values}, nil
 	case p.manifest.OnFailure == abi.OnFailureDrain:
 		return Finding{Standing: StandingUnfit, Reason: "the check itself failed: " + faultText(fault), Fault: fault}, nil
 	}

@@ -3,7 +3,6 @@ package plugin
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -19,23 +18,23 @@ const (
 	dataBytesPerFuel = 16
 )
 
-// checkDataInput reports whether an input is state or a feed, and why a plugin of the kind cannot have it.
-func checkDataInput(kind, input string) (isData bool, err error) {
+// checkDataInput reports whether an input is state or a feed, and why it is invalid. Another plugin's state is checked
+// as a grant.
+func checkDataInput(input string) (isData bool, err error) {
 	pattern, isFeed := strings.CutPrefix(input, abi.InputFeed)
-	switch {
-	case isFeed && !abi.ValidFeedPattern(pattern):
+	if isFeed && !abi.ValidFeedPattern(pattern) {
 		err = fmt.Errorf("invalid input %q in the manifest: use feed:NAME or feed:PREFIX*, with up to %d of a-z, 0-9, '.', '_' and '-'",
 			shorten(input), abi.MaxFeedName)
-	case input == abi.InputState && kind == abi.KindCheck:
-		err = errors.New(`unsupported input "state" in the manifest: only policies and admission rules have state; a health check can read feeds`)
 	}
-	return isFeed || input == abi.InputState, err
+	return isFeed || input == abi.InputState || strings.HasPrefix(input, abi.InputStateOf), err
 }
 
 // dataOf returns the state and feeds of a JSON request.
 func dataOf(request any) *abi.Data {
 	switch r := request.(type) {
 	case *abi.CheckRequest:
+		return r.Data
+	case *abi.GateRequest:
 		return r.Data
 	case *abi.AdmissionRequest:
 		return r.Data

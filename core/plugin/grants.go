@@ -30,6 +30,8 @@ func validateGrant(m abi.Manifest, grant string) error {
 	name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
 	command, isCommand := strings.CutPrefix(grant, abi.GrantCommandPrefix)
 	switch {
+	case strings.HasPrefix(grant, abi.InputStateOf):
+		return validateStateGrant(m, grant)
 	case m.Kind == abi.KindAutomation:
 		return validateAutomationGrant(grant)
 	case !isRead && !isCommand:

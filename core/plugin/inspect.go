@@ -34,13 +34,14 @@ var (
 		{name: abi.ExportPolicyCycle, params: i32, results: i64, optional: true},
 		{name: abi.ExportCheck, params: i32, results: i64, optional: true},
 		{name: abi.ExportAdmit, params: i32, results: i64, optional: true},
+		{name: abi.ExportGate, params: i32, results: i64, optional: true},
 		{name: abi.ExportReact, params: i32, results: i64, optional: true},
 	}
 
 	// workExport is the function that does the work of each kind.
 	workExport = map[string]string{
 		abi.KindPolicy: abi.ExportPolicyCycle, abi.KindCheck: abi.ExportCheck, abi.KindAdmission: abi.ExportAdmit,
-		abi.KindAutomation: abi.ExportReact,
+		abi.KindAutomation: abi.ExportReact, abi.KindGate: abi.ExportGate,
 	}
 )
 

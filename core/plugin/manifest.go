@@ -51,7 +51,7 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 	case m.ABI != abi.Major:
 		return m, fmt.Errorf("the manifest declares ABI %d, this controller supports ABI %d", m.ABI, abi.Major)
 	case workExport[m.Kind] == "":
-		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check, admission or automation", shorten(m.Kind))
+		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check, admission, gate or automation", shorten(m.Kind))
 	case !pluginName().MatchString(m.Name):
 		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'", shorten(m.Name))
 	case len(m.Version) > 64 || !semver().MatchString(m.Version):
@@ -61,6 +61,7 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 	case m.ConfigSchema != "" && !json.Valid([]byte(m.ConfigSchema)):
 		return m, fmt.Errorf("the configuration schema is not JSON")
 	}
+	requestStateGrants(&m)
 	return m, errors.Join(checkOnFailure(m), checkGrants(m), checkInputs(m))
 }
 
@@ -70,10 +71,11 @@ func checkInputs(m abi.Manifest) error {
 		abi.KindPolicy:     abi.PolicyInputs(),
 		abi.KindAdmission:  abi.AdmissionInputs(),
 		abi.KindCheck:      {abi.InputCommands},
+		abi.KindGate:       abi.GateInputs(),
 		abi.KindAutomation: abi.AutomationInputs(),
 	}[m.Kind]
 	for _, input := range m.Inputs {
-		if isData, err := checkDataInput(m.Kind, input); err != nil {
+		if isData, err := checkDataInput(input); err != nil {
 			return err
 		} else if isData {
 			continue
@@ -89,6 +91,7 @@ func checkInputs(m abi.Manifest) error {
 var failureModes = map[string][2]string{
 	abi.KindCheck:     {abi.OnFailureKeep, abi.OnFailureDrain},
 	abi.KindAdmission: {abi.OnFailureAllow, abi.OnFailureDeny},
+	abi.KindGate:      {abi.OnFailureAllow, abi.OnFailureDeny},
 }
 
 func checkOnFailure(m abi.Manifest) error {

@@ -28,6 +28,9 @@ func isRust(dir string) bool {
 
 // renderRust returns the files of a new crate, without the SDK.
 func (m *Module) renderRust() (map[string][]byte, error) {
+	if m.Kind == core.PluginGate {
+		return nil, core.Errorf(core.Invalid, "the Rust SDK has no gates: use --lang go")
+	}
 	values, kind := *m, string(m.Kind)
 	if values.SDK = sdkDir; m.SDK != "" {
 		values.SDK = filepath.Join(m.SDK, "sdk", "rust")

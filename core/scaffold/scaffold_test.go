@@ -16,7 +16,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-var kinds = []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission}
+var kinds = []core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission, core.PluginGate}
 
 // offline runs Go so that it can fetch nothing. With -trimpath the build cache applies in a new directory.
 func offline(t *testing.T, dir string, args ...string) {

@@ -74,7 +74,9 @@ func (s *Scheduler) scheduleShared(
 	ctx context.Context, p *sharedPipeline, policy Policy, scope eligible.Scope, view *state.View, force bool,
 ) (Outcome, error) {
 	s.number = max(s.number+1, view.Index())
-	s.prepare(&p.pipeline, policy, scope, view, s.number)
+	if err := s.prepareGated(ctx, &p.pipeline, policy, scope, view); err != nil {
+		return Outcome{}, err
+	}
 	out, fingerprint := Outcome{Cycle: s.number}, p.input.Fingerprint()
 	if len(p.window.Jobs) == 0 || !force && fingerprint == p.fingerprint {
 		return out, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
 	"github.com/rowelhq/rowel/core/scheduler/internal/input"
 	"github.com/rowelhq/rowel/core/scheduler/internal/validate"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
@@ -24,6 +25,7 @@ const backlogInterval = 50 * time.Millisecond
 type pipeline struct {
 	queue     eligible.Queue
 	window    window.Window
+	gates     gate.Stage
 	input     input.Builder
 	validator validate.Validator
 	stranded  strandedJobs
@@ -37,7 +39,11 @@ type pipeline struct {
 // selectJobs runs the first two stages, which fill all caches that grow with the queue.
 func (p *pipeline) selectJobs(scope eligible.Scope, maxJobs int) {
 	p.queue.Update(scope)
-	p.window.Select(&p.queue, window.Options{Size: maxJobs, Turn: p.turn, Peers: p.input.Optional.Has(abi.InputPeers)})
+	p.window.Select(&p.queue, p.windowOptions(maxJobs))
+}
+
+func (p *pipeline) windowOptions(maxJobs int) window.Options {
+	return window.Options{Size: maxJobs, Turn: p.turn, Peers: p.input.Optional.Has(abi.InputPeers)}
 }
 
 func (p *pipeline) check(plan *abi.Plan) error {
@@ -68,13 +74,17 @@ func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
 
 // prepare runs the stages before the call. view supplies the policy's state and feeds.
 func (s *Scheduler) prepare(p *pipeline, policy Policy, scope eligible.Scope, view *state.View, cycle uint64) {
+	s.declareInputs(p, policy, view)
+	p.selectJobs(scope, s.config.MaxJobs)
+	p.input.Build(&p.window, cycle)
+}
+
+func (s *Scheduler) declareInputs(p *pipeline, policy Policy, view *state.View) {
 	if reader, ok := policy.(InputReader); ok {
 		optional := &p.input.Optional
 		optional.Names, optional.Loads = reader.Inputs(), s.config.Loads
 		optional.Plugin, optional.View = pluginName(policy), view
 	}
-	p.selectJobs(scope, s.config.MaxJobs)
-	p.input.Build(&p.window, cycle)
 }
 
 // schedule runs all stages for one policy, and returns the fingerprint of its input. Unless forced, it does not call the
@@ -94,7 +104,9 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		}
 	}
 	p.queue.Backfill.Load(s.reserved.of(a.policy))
-	s.prepare(p, a.policy, scope, view, s.number)
+	if err := s.prepareGated(ctx, p, a.policy, scope, view); err != nil {
+		return Outcome{}, 0, err
+	}
 
 	fingerprint := p.input.Fingerprint()
 	last, called := s.fingerprints[a.policy]
@@ -108,7 +120,9 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		plan, err = s.decide(ctx, p, a.policy, view, &out)
 		if err == nil && p.validator.RevertReservations() {
 			s.number++
-			s.prepare(p, a.policy, scope, view, s.number)
+			if err := s.prepareGated(ctx, p, a.policy, scope, view); err != nil {
+				return out, 0, err
+			}
 			fingerprint = p.input.Fingerprint()
 			plan, err = s.decide(ctx, p, a.policy, view, &out)
 		}

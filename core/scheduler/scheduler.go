@@ -109,6 +109,9 @@ type Config struct {
 	// Loading holds back each cycle while a policy loads, so that no other decides in its place. Nil: none ever does.
 	Loading Loading
 
+	// Gates stand in front of every policy and of the fallback. Nil: there are none.
+	Gates Gates
+
 	// WatchStranded enables the check behind Scheduler.Strandings.
 	WatchStranded bool
 

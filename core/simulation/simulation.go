@@ -40,6 +40,9 @@ type Config struct {
 
 	// Feeds holds the content of data feeds by name. They are put when the simulation starts.
 	Feeds map[string][]byte
+
+	// Gates run in this order in front of the policy and the fallback.
+	Gates []*plugin.Plugin
 }
 
 // epoch is when every simulation begins: 2000 began on a Saturday, as good as any.
@@ -64,6 +67,7 @@ type simulation struct {
 
 	preempted []core.JobID  // by the last plan
 	retry     time.Duration // the time until the policy is called without an event; 0: it is not
+	gateFault error
 }
 
 // Run lets the trace happen on a cluster, and says what came of it. The policy is asked whenever jobs came or ended,
@@ -100,9 +104,10 @@ func (s *simulation) schedule(ctx context.Context, sched *scheduler.Scheduler, p
 	policy.deferred = false
 	for s.waiting() > 0 {
 		policy.overtook = 0
-		if _, err := sched.Cycle(ctx); err != nil {
-			return err
+		if _, err := sched.Cycle(ctx); err != nil || s.gateFault != nil {
+			return cmp.Or(err, s.gateFault)
 		}
+		policy.deferred = policy.deferred || sched.Gated()
 		s.account.backfilled += policy.overtook
 		if len(s.preempted) == 0 {
 			break
@@ -129,7 +134,7 @@ func begin(trace *Trace, config Config, policy *observed) (*simulation, *schedul
 		}
 	}
 	s.account.begin(s)
-	return s, scheduler.New(scheduler.Config{SkipReasons: true}, s.store.View, s, seat{policy}, &observed{Plugin: config.Fallback},
+	return s, scheduler.New(scheduler.Config{SkipReasons: true, Gates: s}, s.store.View, s, seat{policy}, &observed{Plugin: config.Fallback},
 		func() time.Time { return s.now }, hclog.NewNullLogger()), nil
 }
 

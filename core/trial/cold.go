@@ -34,7 +34,7 @@ func (t *trial) node(name string, facts abi.Facts) question {
 
 func (t *trial) healthCheck(name string, request *abi.CheckRequest) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
-		request.Data = t.data
+		request.Data = t.data.Clone()
 		found, err := t.plugin.Check(ctx, request)
 		if err != nil || found.Fault != nil {
 			return nil, "", orFault(err, found.Fault)

@@ -65,6 +65,8 @@ func (s *Subject) answer(ctx context.Context, q testRequest, data *abi.Data) ([]
 		}
 	}
 	switch s.trial.report.Manifest.Kind {
+	case abi.KindGate:
+		return s.gate(ctx, q.Request, data)
 	case abi.KindCheck:
 		return s.judge(ctx, q.Request, data)
 	case abi.KindAdmission:
@@ -99,6 +101,14 @@ func (s *Subject) judge(ctx context.Context, request []byte, data *abi.Data) ([]
 		return nil, orFault(err, found.Fault)
 	}
 	answer := abi.CheckAnswer{Verdict: abi.VerdictFit, Reason: found.Reason}
+	if found.Values != nil {
+		answer.Values = &abi.CheckValues{Node: found.Values.Node}
+		for _, job := range found.Values.Jobs {
+			for name, value := range job.Values {
+				answer.Values.SetJob(uint64(job.Job), name, value)
+			}
+		}
+	}
 	if found.Standing == plugin.StandingUnfit {
 		answer.Verdict = abi.VerdictUnfit
 	}

@@ -95,7 +95,7 @@ func open(ctx context.Context, name string, module []byte, config Config) (*tria
 
 // renew makes the next call find a fresh instance that has its configuration.
 func (t *trial) renew(ctx context.Context) error {
-	settings := plugin.Settings{Config: t.config.Config}
+	settings := plugin.Settings{Config: t.config.Config, Grants: plugin.StateGrants(t.report.Manifest)} // no real state is here
 	if t.config.Grant {
 		settings.Grants = t.report.Manifest.Grants
 	}
@@ -193,6 +193,8 @@ func (t *trial) questions() []question {
 		return []question{t.healthCheck("your facts", request)}
 	}
 	switch t.report.Manifest.Kind {
+	case abi.KindGate:
+		return t.queues()
 	case abi.KindCheck:
 		return t.nodes()
 	case abi.KindAdmission:

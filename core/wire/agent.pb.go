@@ -12,6 +12,7 @@ package wire
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -555,6 +556,7 @@ type Heartbeat struct {
 	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // latest results of the active health checks on this node
 	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts as JSON, if Checks requested them
 	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
+	Measured      *Measurements          `protobuf:"bytes,80,opt,name=measured,proto3" json:"measured,omitempty"`                                  // if Checks requested them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -638,6 +640,134 @@ func (x *Heartbeat) GetAskTime() bool {
 	return false
 }
 
+func (x *Heartbeat) GetMeasured() *Measurements {
+	if x != nil {
+		return x.Measured
+	}
+	return nil
+}
+
+// The usage of the jobs that have processes on a node.
+type Measurements struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Age           *durationpb.Duration   `protobuf:"bytes,1,opt,name=age,proto3" json:"age,omitempty"`
+	Jobs          []*JobMeasurement      `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Measurements) Reset() {
+	*x = Measurements{}
+	mi := &file_core_wire_agent_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Measurements) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Measurements) ProtoMessage() {}
+
+func (x *Measurements) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Measurements.ProtoReflect.Descriptor instead.
+func (*Measurements) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Measurements) GetAge() *durationpb.Duration {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
+func (x *Measurements) GetJobs() []*JobMeasurement {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+type JobMeasurement struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Job             uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt         uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	CpuMilliseconds int64                  `protobuf:"varint,3,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`
+	MemoryBytes     uint64                 `protobuf:"varint,4,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"` // the highest sample
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *JobMeasurement) Reset() {
+	*x = JobMeasurement{}
+	mi := &file_core_wire_agent_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobMeasurement) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobMeasurement) ProtoMessage() {}
+
+func (x *JobMeasurement) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobMeasurement.ProtoReflect.Descriptor instead.
+func (*JobMeasurement) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *JobMeasurement) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *JobMeasurement) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *JobMeasurement) GetCpuMilliseconds() int64 {
+	if x != nil {
+		return x.CpuMilliseconds
+	}
+	return 0
+}
+
+func (x *JobMeasurement) GetMemoryBytes() uint64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
 type JobReports struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
@@ -650,7 +780,7 @@ type JobReports struct {
 
 func (x *JobReports) Reset() {
 	*x = JobReports{}
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -662,7 +792,7 @@ func (x *JobReports) String() string {
 func (*JobReports) ProtoMessage() {}
 
 func (x *JobReports) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -675,7 +805,7 @@ func (x *JobReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReports.ProtoReflect.Descriptor instead.
 func (*JobReports) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JobReports) GetReports() []*JobReport {
@@ -731,7 +861,7 @@ type ControllerMessage struct {
 
 func (x *ControllerMessage) Reset() {
 	*x = ControllerMessage{}
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -743,7 +873,7 @@ func (x *ControllerMessage) String() string {
 func (*ControllerMessage) ProtoMessage() {}
 
 func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -756,7 +886,7 @@ func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerMessage.ProtoReflect.Descriptor instead.
 func (*ControllerMessage) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ControllerMessage) GetKind() isControllerMessage_Kind {
@@ -993,7 +1123,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1005,7 +1135,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1018,7 +1148,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1061,13 +1191,14 @@ type Checks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*ActiveCheck         `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
 	FactsSeconds  uint32                 `protobuf:"varint,2,opt,name=facts_seconds,json=factsSeconds,proto3" json:"facts_seconds,omitempty"` // interval at which to send measurements to the leader; 0: never
+	MeasureJobs   bool                   `protobuf:"varint,80,opt,name=measure_jobs,json=measureJobs,proto3" json:"measure_jobs,omitempty"`   // send the usage of jobs with each heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1210,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1223,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1109,6 +1240,13 @@ func (x *Checks) GetFactsSeconds() uint32 {
 	return 0
 }
 
+func (x *Checks) GetMeasureJobs() bool {
+	if x != nil {
+		return x.MeasureJobs
+	}
+	return false
+}
+
 type ActiveCheck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activation    *Activation            `protobuf:"bytes,1,opt,name=activation,proto3" json:"activation,omitempty"`                    // the agent fetches its module from a controller by name
@@ -1121,7 +1259,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1133,7 +1271,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1146,7 +1284,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1188,7 +1326,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1338,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1351,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1244,7 +1382,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1256,7 +1394,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1269,7 +1407,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1326,7 +1464,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1338,7 +1476,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1351,7 +1489,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -1390,7 +1528,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1540,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1553,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1465,7 +1603,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1615,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1628,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -1524,7 +1662,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1674,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1687,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -1571,7 +1709,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1721,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1734,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1633,7 +1771,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1783,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1796,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1700,7 +1838,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1712,7 +1850,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1725,7 +1863,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -1756,7 +1894,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1906,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1919,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -1828,7 +1966,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +1978,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +1991,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -1876,7 +2014,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1888,7 +2026,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1901,7 +2039,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -1943,7 +2081,7 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xf7\x02\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xf7\x02\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -1973,7 +2111,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x81\x02\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xb5\x02\n" +
 	"\tHeartbeat\x123\n" +
 	"\asent_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12!\n" +
 	"\fload_average\x18\x02 \x01(\x01R\vloadAverage\x12\x14\n" +
@@ -1982,7 +2120,16 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12\x14\n" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
-	"\bask_time\x18\f \x01(\bR\aaskTime\"\xc2\x01\n" +
+	"\bask_time\x18\f \x01(\bR\aaskTime\x122\n" +
+	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\"i\n" +
+	"\fMeasurements\x12+\n" +
+	"\x03age\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12,\n" +
+	"\x04jobs\x18\x02 \x03(\v2\x18.rowel.v1.JobMeasurementR\x04jobs\"\x8a\x01\n" +
+	"\x0eJobMeasurement\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12)\n" +
+	"\x10cpu_milliseconds\x18\x03 \x01(\x03R\x0fcpuMilliseconds\x12!\n" +
+	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\"\xc2\x01\n" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
@@ -2017,10 +2164,11 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12\x1b\n" +
 	"\tstep_jobs\x18\x04 \x01(\bR\bstepJobs\x12(\n" +
 	"\x06checks\x18\n" +
-	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"X\n" +
+	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"{\n" +
 	"\x06Checks\x12)\n" +
 	"\x04list\x18\x01 \x03(\v2\x15.rowel.v1.ActiveCheckR\x04list\x12#\n" +
-	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\"\x98\x01\n" +
+	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\x12!\n" +
+	"\fmeasure_jobs\x18P \x01(\bR\vmeasureJobs\"\x98\x01\n" +
 	"\vActiveCheck\x124\n" +
 	"\n" +
 	"activation\x18\x01 \x01(\v2\x14.rowel.v1.ActivationR\n" +
@@ -2117,7 +2265,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_core_wire_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_core_wire_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_core_wire_agent_proto_goTypes = []any{
 	(KillCause)(0),                // 0: rowel.v1.KillCause
 	(SignalScope)(0),              // 1: rowel.v1.SignalScope
@@ -2127,94 +2275,100 @@ var file_core_wire_agent_proto_goTypes = []any{
 	(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
 	(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
 	(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
-	(*JobReports)(nil),            // 8: rowel.v1.JobReports
-	(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
-	(*Welcome)(nil),               // 10: rowel.v1.Welcome
-	(*Checks)(nil),                // 11: rowel.v1.Checks
-	(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
-	(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
-	(*Launch)(nil),                // 14: rowel.v1.Launch
-	(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
-	(*Terminate)(nil),             // 16: rowel.v1.Terminate
-	(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
-	(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
-	(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
-	(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
-	(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
-	(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
-	(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
-	(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
-	(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
-	(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
-	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
-	(*RegisterNode)(nil),          // 28: rowel.v1.RegisterNode
-	(*StepSupport)(nil),           // 29: rowel.v1.StepSupport
-	(*CheckReport)(nil),           // 30: rowel.v1.CheckReport
-	(*JobReport)(nil),             // 31: rowel.v1.JobReport
-	(*StepReport)(nil),            // 32: rowel.v1.StepReport
-	(*StepJob)(nil),               // 33: rowel.v1.StepJob
-	(*StepQuery)(nil),             // 34: rowel.v1.StepQuery
-	(*Activation)(nil),            // 35: rowel.v1.Activation
-	(*Job)(nil),                   // 36: rowel.v1.Job
-	(*Payload)(nil),               // 37: rowel.v1.Payload
-	(*StepRange)(nil),             // 38: rowel.v1.StepRange
+	(*Measurements)(nil),          // 8: rowel.v1.Measurements
+	(*JobMeasurement)(nil),        // 9: rowel.v1.JobMeasurement
+	(*JobReports)(nil),            // 10: rowel.v1.JobReports
+	(*ControllerMessage)(nil),     // 11: rowel.v1.ControllerMessage
+	(*Welcome)(nil),               // 12: rowel.v1.Welcome
+	(*Checks)(nil),                // 13: rowel.v1.Checks
+	(*ActiveCheck)(nil),           // 14: rowel.v1.ActiveCheck
+	(*LeaderTime)(nil),            // 15: rowel.v1.LeaderTime
+	(*Launch)(nil),                // 16: rowel.v1.Launch
+	(*SlurmSettings)(nil),         // 17: rowel.v1.SlurmSettings
+	(*Terminate)(nil),             // 18: rowel.v1.Terminate
+	(*SetTimeLimit)(nil),          // 19: rowel.v1.SetTimeLimit
+	(*TimeLimitSupport)(nil),      // 20: rowel.v1.TimeLimitSupport
+	(*SuspendJob)(nil),            // 21: rowel.v1.SuspendJob
+	(*SignalJob)(nil),             // 22: rowel.v1.SignalJob
+	(*ReportsAck)(nil),            // 23: rowel.v1.ReportsAck
+	(*ReadOutput)(nil),            // 24: rowel.v1.ReadOutput
+	(*StopOutput)(nil),            // 25: rowel.v1.StopOutput
+	(*OutputChunk)(nil),           // 26: rowel.v1.OutputChunk
+	(*StepTransit)(nil),           // 27: rowel.v1.StepTransit
+	(*StepAnswer)(nil),            // 28: rowel.v1.StepAnswer
+	(*timestamppb.Timestamp)(nil), // 29: google.protobuf.Timestamp
+	(*RegisterNode)(nil),          // 30: rowel.v1.RegisterNode
+	(*StepSupport)(nil),           // 31: rowel.v1.StepSupport
+	(*CheckReport)(nil),           // 32: rowel.v1.CheckReport
+	(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
+	(*JobReport)(nil),             // 34: rowel.v1.JobReport
+	(*StepReport)(nil),            // 35: rowel.v1.StepReport
+	(*StepJob)(nil),               // 36: rowel.v1.StepJob
+	(*StepQuery)(nil),             // 37: rowel.v1.StepQuery
+	(*Activation)(nil),            // 38: rowel.v1.Activation
+	(*Job)(nil),                   // 39: rowel.v1.Job
+	(*Payload)(nil),               // 40: rowel.v1.Payload
+	(*StepRange)(nil),             // 41: rowel.v1.StepRange
 }
 var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
-	8,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	24, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	25, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	26, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	27, // 6: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	28, // 7: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
+	26, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	27, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	28, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	29, // 6: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	30, // 7: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 8: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 9: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	18, // 10: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	29, // 11: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	27, // 12: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	30, // 13: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	31, // 14: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	32, // 15: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	31, // 16: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 17: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	10, // 18: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	14, // 19: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	16, // 20: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	21, // 21: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	22, // 22: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	23, // 23: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	19, // 24: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	20, // 25: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	25, // 26: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	33, // 27: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	11, // 28: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	13, // 29: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	34, // 30: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	17, // 31: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	5,  // 32: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	11, // 33: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	12, // 34: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	35, // 35: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	27, // 36: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	27, // 37: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	36, // 38: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	37, // 39: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	15, // 40: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 41: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 42: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 43: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 44: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	38, // 45: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	36, // 46: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 47: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 48: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	9,  // 49: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	49, // [49:50] is the sub-list for method output_type
-	48, // [48:49] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	20, // 10: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	31, // 11: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	29, // 12: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	32, // 13: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	8,  // 14: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	33, // 15: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	9,  // 16: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	34, // 17: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	35, // 18: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	34, // 19: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 20: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	12, // 21: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	16, // 22: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	18, // 23: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	23, // 24: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	24, // 25: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	25, // 26: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	21, // 27: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	22, // 28: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	27, // 29: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	36, // 30: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	13, // 31: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	15, // 32: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	37, // 33: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	19, // 34: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	5,  // 35: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	13, // 36: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	14, // 37: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	38, // 38: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	29, // 39: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	29, // 40: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	39, // 41: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	40, // 42: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	17, // 43: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 44: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 45: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 46: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 47: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	41, // 48: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	39, // 49: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 50: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 51: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	11, // 52: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	52, // [52:53] is the sub-list for method output_type
+	51, // [51:52] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2236,7 +2390,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_Step)(nil),
 		(*AgentMessage_StepAnswer)(nil),
 	}
-	file_core_wire_agent_proto_msgTypes[6].OneofWrappers = []any{
+	file_core_wire_agent_proto_msgTypes[8].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
 		(*ControllerMessage_Launch)(nil),
 		(*ControllerMessage_Terminate)(nil),
@@ -2258,7 +2412,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -37,6 +37,7 @@ func FromCheckReports(reports []core.CheckReport, now time.Time) []*CheckReport 
 		messages = append(messages, &CheckReport{
 			Check: r.Check, Index: r.Index, Verdict: string(r.Verdict), Reason: r.Reason, Fault: r.Fault, InARow: r.InARow,
 			Age: durationpb.New(now.Sub(r.At)), Took: durationpb.New(r.Took), Claim: r.Claim,
+			Values: fromCheckValues(r.Values),
 		})
 	}
 	return messages
@@ -49,6 +50,7 @@ func ToCheckReports(messages []*CheckReport, now time.Time) []core.CheckReport {
 		reports = append(reports, core.CheckReport{
 			Check: m.GetCheck(), Index: m.GetIndex(), Verdict: core.Verdict(m.GetVerdict()), Reason: m.GetReason(), Fault: m.GetFault(),
 			InARow: m.GetInARow(), At: now.Add(-m.GetAge().AsDuration()), Took: m.GetTook().AsDuration(), Claim: m.GetClaim(),
+			Values: toCheckValues(m.GetValues()),
 		})
 	}
 	return reports

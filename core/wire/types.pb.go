@@ -10,14 +10,13 @@
 package wire
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -2033,7 +2032,8 @@ type CheckReport struct {
 	InARow        uint32                 `protobuf:"varint,6,opt,name=in_a_row,json=inARow,proto3" json:"in_a_row,omitempty"`
 	Age           *durationpb.Duration   `protobuf:"bytes,7,opt,name=age,proto3" json:"age,omitempty"` // time since the result; relative, because clocks differ
 	Took          *durationpb.Duration   `protobuf:"bytes,8,opt,name=took,proto3" json:"took,omitempty"`
-	Claim         uint64                 `protobuf:"varint,9,opt,name=claim,proto3" json:"claim,omitempty"` // the claim under which the check had exclusive use of the node; 0: none
+	Claim         uint64                 `protobuf:"varint,9,opt,name=claim,proto3" json:"claim,omitempty"`   // the claim under which the check had exclusive use of the node; 0: none
+	Values        *CheckValues           `protobuf:"bytes,80,opt,name=values,proto3" json:"values,omitempty"` // not set: it published none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2131,6 +2131,126 @@ func (x *CheckReport) GetClaim() uint64 {
 	return 0
 }
 
+func (x *CheckReport) GetValues() *CheckValues {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+// The numbers that a health check has published, by name.
+type CheckValues struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          map[string]float64     `protobuf:"bytes,1,rep,name=node,proto3" json:"node,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	Jobs          []*JobValues           `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckValues) Reset() {
+	*x = CheckValues{}
+	mi := &file_core_wire_types_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckValues) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckValues) ProtoMessage() {}
+
+func (x *CheckValues) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
+func (*CheckValues) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *CheckValues) GetNode() map[string]float64 {
+	if x != nil {
+		return x.Node
+	}
+	return nil
+}
+
+func (x *CheckValues) GetJobs() []*JobValues {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+type JobValues struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Values        map[string]float64     `protobuf:"bytes,3,rep,name=values,proto3" json:"values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobValues) Reset() {
+	*x = JobValues{}
+	mi := &file_core_wire_types_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobValues) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobValues) ProtoMessage() {}
+
+func (x *JobValues) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
+func (*JobValues) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *JobValues) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *JobValues) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *JobValues) GetValues() map[string]float64 {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 type Member struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ServerId      string                 `protobuf:"bytes,1,opt,name=server_id,json=serverId,proto3" json:"server_id,omitempty"` // name#incarnation
@@ -2143,7 +2263,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2275,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2288,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Member) GetServerId() string {
@@ -2210,7 +2330,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2222,7 +2342,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2235,7 +2355,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -2269,7 +2389,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2281,7 +2401,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2294,7 +2414,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -2365,7 +2485,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2497,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2510,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -2424,7 +2544,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2556,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2569,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -2491,7 +2611,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2503,7 +2623,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2516,7 +2636,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobChanges) GetName() string {
@@ -2860,7 +2980,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05Claim\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
-	"\x05index\x18\x03 \x01(\x04R\x05index\"\x8d\x02\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\"\xbc\x02\n" +
 	"\vCheckReport\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x18\n" +
@@ -2870,7 +2990,21 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bin_a_row\x18\x06 \x01(\rR\x06inARow\x12+\n" +
 	"\x03age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x03age\x12-\n" +
 	"\x04took\x18\b \x01(\v2\x19.google.protobuf.DurationR\x04took\x12\x14\n" +
-	"\x05claim\x18\t \x01(\x04R\x05claim\"t\n" +
+	"\x05claim\x18\t \x01(\x04R\x05claim\x12-\n" +
+	"\x06values\x18P \x01(\v2\x15.rowel.v1.CheckValuesR\x06values\"\xa4\x01\n" +
+	"\vCheckValues\x123\n" +
+	"\x04node\x18\x01 \x03(\v2\x1f.rowel.v1.CheckValues.NodeEntryR\x04node\x12'\n" +
+	"\x04jobs\x18\x02 \x03(\v2\x13.rowel.v1.JobValuesR\x04jobs\x1a7\n" +
+	"\tNodeEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xab\x01\n" +
+	"\tJobValues\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x127\n" +
+	"\x06values\x18\x03 \x03(\v2\x1f.rowel.v1.JobValues.ValuesEntryR\x06values\x1a9\n" +
+	"\vValuesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"t\n" +
 	"\x06Member\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
@@ -2972,87 +3106,92 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 	return file_core_wire_types_proto_rawDescData
 }
 
-var (
-	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
-	file_core_wire_types_proto_goTypes   = []any{
-		JobState(0),                   // 0: rowel.v1.JobState
-		(*Resources)(nil),             // 1: rowel.v1.Resources
-		(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
-		(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
-		(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
-		(*Terms)(nil),                 // 5: rowel.v1.Terms
-		(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
-		(*Dependency)(nil),            // 7: rowel.v1.Dependency
-		(*Awaits)(nil),                // 8: rowel.v1.Awaits
-		(*Awaited)(nil),               // 9: rowel.v1.Awaited
-		(*Payload)(nil),               // 10: rowel.v1.Payload
-		(*Placement)(nil),             // 11: rowel.v1.Placement
-		(*Job)(nil),                   // 12: rowel.v1.Job
-		(*Usage)(nil),                 // 13: rowel.v1.Usage
-		(*Node)(nil),                  // 14: rowel.v1.Node
-		(*Objection)(nil),             // 15: rowel.v1.Objection
-		(*Claim)(nil),                 // 16: rowel.v1.Claim
-		(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
-		(*Member)(nil),                // 18: rowel.v1.Member
-		(*JobRef)(nil),                // 19: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 20: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 21: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 22: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 23: rowel.v1.JobChanges
-		nil,                           // 24: rowel.v1.Node.LabelsEntry
-		(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
-	}
-)
-
+var file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_core_wire_types_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_core_wire_types_proto_goTypes = []any{
+	(JobState)(0),                 // 0: rowel.v1.JobState
+	(*Resources)(nil),             // 1: rowel.v1.Resources
+	(*IndexRange)(nil),            // 2: rowel.v1.IndexRange
+	(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
+	(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
+	(*Terms)(nil),                 // 5: rowel.v1.Terms
+	(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
+	(*Dependency)(nil),            // 7: rowel.v1.Dependency
+	(*Awaits)(nil),                // 8: rowel.v1.Awaits
+	(*Awaited)(nil),               // 9: rowel.v1.Awaited
+	(*Payload)(nil),               // 10: rowel.v1.Payload
+	(*Placement)(nil),             // 11: rowel.v1.Placement
+	(*Job)(nil),                   // 12: rowel.v1.Job
+	(*Usage)(nil),                 // 13: rowel.v1.Usage
+	(*Node)(nil),                  // 14: rowel.v1.Node
+	(*Objection)(nil),             // 15: rowel.v1.Objection
+	(*Claim)(nil),                 // 16: rowel.v1.Claim
+	(*CheckReport)(nil),           // 17: rowel.v1.CheckReport
+	(*CheckValues)(nil),           // 18: rowel.v1.CheckValues
+	(*JobValues)(nil),             // 19: rowel.v1.JobValues
+	(*Member)(nil),                // 20: rowel.v1.Member
+	(*JobRef)(nil),                // 21: rowel.v1.JobRef
+	(*JobFilter)(nil),             // 22: rowel.v1.JobFilter
+	(*JobSelection)(nil),          // 23: rowel.v1.JobSelection
+	(*Dependencies)(nil),          // 24: rowel.v1.Dependencies
+	(*JobChanges)(nil),            // 25: rowel.v1.JobChanges
+	nil,                           // 26: rowel.v1.Node.LabelsEntry
+	nil,                           // 27: rowel.v1.CheckValues.NodeEntry
+	nil,                           // 28: rowel.v1.JobValues.ValuesEntry
+	(*timestamppb.Timestamp)(nil), // 29: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 30: google.protobuf.Duration
+}
 var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	25, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	25, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	29, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	29, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	7,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	6,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
-	19, // 7: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	21, // 7: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	9,  // 8: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	7,  // 9: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	25, // 10: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	29, // 10: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 11: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	13, // 12: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	4,  // 13: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 14: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 15: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	11, // 16: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	25, // 17: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	25, // 18: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	25, // 19: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	29, // 17: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	29, // 18: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	29, // 19: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	8,  // 20: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	13, // 21: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	25, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	29, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 23: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	25, // 24: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	24, // 25: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	29, // 24: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	26, // 25: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
 	1,  // 26: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
 	1,  // 27: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	25, // 28: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	25, // 29: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	29, // 28: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	29, // 29: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
 	15, // 30: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
 	16, // 31: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	25, // 32: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	25, // 33: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	26, // 34: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	26, // 35: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	0,  // 36: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	19, // 37: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	20, // 38: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	7,  // 39: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	22, // 40: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	29, // 32: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	29, // 33: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	30, // 34: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	30, // 35: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	18, // 36: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	27, // 37: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	19, // 38: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	28, // 39: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 40: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	21, // 41: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	22, // 42: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	7,  // 43: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	24, // 44: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -3060,16 +3199,16 @@ func file_core_wire_types_proto_init() {
 	if File_core_wire_types_proto != nil {
 		return
 	}
-	file_core_wire_types_proto_msgTypes[18].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[20].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[22].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -31,6 +31,7 @@ const (
 	ExportCheck       = "rowel_check"        // (size i32) -> i64, JSON in: a CheckRequest; Result: a CheckAnswer
 	ExportAdmit       = "rowel_admit"        // (size i32) -> i64, JSON in: an AdmissionRequest; Result: an AdmissionAnswer
 	ExportReact       = "rowel_react"        // (size i32) -> i64, JSON in: an AutomationRequest; Result: an AutomationAnswer
+	ExportGate        = "rowel_gate"         // (size i32) -> i64, JSON in: a GateRequest; Result: a GateAnswer
 )
 
 // The host functions that a guest can import.

@@ -9,7 +9,7 @@ type CheckRequest struct {
 	// Commands has the results of the granted commands that this node defines. It requires InputCommands.
 	Commands []CommandResult `json:"commands,omitempty"`
 
-	Data *Data `json:"-"` // the feeds
+	Data *Data `json:"-"` // the feeds, and the check's state on this node
 }
 
 // Facts holds the agent's measurements of its node. Unavailable measurements are omitted.
@@ -34,6 +34,17 @@ type Facts struct {
 	Filesystems   []Filesystem `json:"filesystems,omitempty"`
 
 	Labels map[string]string `json:"labels,omitempty"`
+
+	Running []NodeJob `json:"running,omitempty"` // the jobs that have processes on this node, by ID
+}
+
+// NodeJob is a job on the node of a health check.
+type NodeJob struct {
+	ID      uint64 `json:"id"`
+	Attempt uint32 `json:"attempt"`
+
+	// GPUs names its GPUs as the vendor's tools do: by their index on the node, or by UUID.
+	GPUs []string `json:"gpus,omitempty"`
 }
 
 // PCIDevice is a PCI device as the kernel reports it.
@@ -66,6 +77,40 @@ const (
 type CheckAnswer struct {
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"` // why the node is unhealthy: one sentence, at most MaxSentence bytes
+
+	Values *CheckValues `json:"values,omitempty"`
+}
+
+// The limits of CheckValues. A name consists of a-z, 0-9 and '_'.
+const (
+	MaxValues      = 32   // of the node, and of each job
+	MaxTotalValues = 2048 // in one answer
+	MaxValueName   = 63   // bytes
+)
+
+// CheckValues holds the finite numbers that a health check publishes, by name. They replace those of its last run.
+type CheckValues struct {
+	Node map[string]float64            `json:"node,omitempty"`
+	Jobs map[uint64]map[string]float64 `json:"jobs,omitempty"` // only of jobs in Facts.Running
+}
+
+// SetNode publishes a value of the node.
+func (v *CheckValues) SetNode(name string, value float64) {
+	if v.Node == nil {
+		v.Node = map[string]float64{}
+	}
+	v.Node[name] = value
+}
+
+// SetJob publishes a value of a job on the node.
+func (v *CheckValues) SetJob(job uint64, name string, value float64) {
+	if v.Jobs == nil {
+		v.Jobs = map[uint64]map[string]float64{}
+	}
+	if v.Jobs[job] == nil {
+		v.Jobs[job] = map[string]float64{}
+	}
+	v.Jobs[job][name] = value
 }
 
 // MaxSentence is the size limit of a one-sentence reason from a health check or an admission rule, in bytes.

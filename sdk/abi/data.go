@@ -1,11 +1,18 @@
 package abi
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // The inputs that give a plugin access to Data.
 const (
-	InputState = "state" // the plugin's own keys and values; for policies and admission rules
+	InputState = "state" // the plugin's own keys and values
 	InputFeed  = "feed:" // followed by a feed's name, or by a prefix and "*"
+
+	// InputStateOf, followed by another plugin's name, gives read access to that plugin's state through Data.StateOf.
+	// The operator must give the grant of the same name. Since ABI 1.4.
+	InputStateOf = "state:"
 )
 
 // The host functions behind Data. docs/plugins/data.md has their signatures.
@@ -72,6 +79,9 @@ func MatchFeed(pattern, name string) bool {
 
 // DeclaresFeed reports whether the inputs of a manifest give access to a feed.
 func DeclaresFeed(inputs []string, name string) bool {
+	if strings.HasPrefix(name, InputStateOf) { // no pattern matches another plugin's state
+		return slices.Contains(inputs, name)
+	}
 	for _, input := range inputs {
 		if pattern, isFeed := strings.CutPrefix(input, InputFeed); isFeed && MatchFeed(pattern, name) {
 			return true
@@ -82,6 +92,16 @@ func DeclaresFeed(inputs []string, name string) bool {
 
 // Delete removes a key from the state.
 func (d *Data) Delete(key string) { d.Set(key, nil) }
+
+// StateOf returns a copy of another plugin's state. It requires InputStateOf. The host passes that state as the feed
+// "state:NAME", encoded by State.Encode.
+func (d *Data) StateOf(plugin string) State {
+	state, err := DecodeState(d.ReadFeed(InputStateOf + plugin))
+	if err != nil {
+		panic("read the state of plugin " + plugin + ": " + err.Error())
+	}
+	return state
+}
 
 // Feed is a data feed with its content. It is immutable.
 type Feed struct {

@@ -15,7 +15,7 @@ import (
 // only if the call succeeds. Using an undeclared input or exceeding a limit panics with a DataError, which fails the
 // call. A nil or zero Data is empty. It is not safe for concurrent use.
 //
-// Plugins use Feed, ReadFeed, Get, Set, Delete, Keys and Free. The other methods are for hosts and tests.
+// Plugins use Feed, ReadFeed, StateOf, Get, Set, Delete, Keys and Free. The other methods are for hosts and tests.
 type Data struct {
 	base    State
 	changes map[string][]byte // the values that differ from base
@@ -58,6 +58,9 @@ func (d *Data) ReadFeed(name string) []byte {
 
 func (d *Data) feed(name string) *Feed {
 	if d != nil && d.restricted && !DeclaresFeed(d.inputs, name) {
+		if strings.HasPrefix(name, InputStateOf) {
+			panic(undeclared(name))
+		}
 		panic(undeclared(InputFeed + name))
 	}
 	for _, feed := range d.Feeds() {

@@ -7,14 +7,15 @@ const (
 	KindAdmission = "admission" // exports ExportAdmit
 
 	KindAutomation = "automation" // exports ExportReact; since ABI 1.4
+	KindGate       = "gate"       // exports ExportGate; since ABI 1.4
 )
 
 // The fallbacks for a health check or an admission rule that fails. The manifest must choose one.
 const (
 	OnFailureKeep  = "keep"  // health check: the node keeps its state
 	OnFailureDrain = "drain" // health check: the node counts as unhealthy
-	OnFailureAllow = "allow" // admission rule: the submission is accepted unchanged
-	OnFailureDeny  = "deny"  // admission rule: the submission is rejected
+	OnFailureAllow = "allow" // admission rule: the submission is accepted unchanged; gate: the jobs pass
+	OnFailureDeny  = "deny"  // admission rule: the submission is rejected; gate: the jobs wait
 )
 
 // GrantReadPrefix begins the grant that lets a health check read a directory tree: "read:/proc". The path
@@ -31,6 +32,6 @@ type Manifest struct {
 	Description  string   `json:"description,omitempty"`
 	ConfigSchema string   `json:"config_schema,omitempty"` // a JSON Schema, as text; empty: takes no configuration
 	Grants       []string `json:"grants,omitempty"`        // required permissions, such as "read:/proc"; for health checks and automations
-	OnFailure    string   `json:"on_failure,omitempty"`    // health check: keep or drain; admission rule: allow or deny
+	OnFailure    string   `json:"on_failure,omitempty"`    // health check: keep or drain; admission rule or gate: allow or deny
 	Inputs       []string `json:"inputs,omitempty"`        // the optional inputs that it reads, such as InputLabels
 }

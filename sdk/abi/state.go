@@ -43,6 +43,35 @@ func (s State) With(changes []Entry) (State, error) {
 	return next, nil
 }
 
+// Encode returns the entries in order, each as a u8 size and its key, then a little-endian u32 size and its value.
+func (s State) Encode() []byte {
+	out := make([]byte, 0, s.size)
+	for _, entry := range s.entries {
+		n := len(entry.Value)
+		out = append(append(out, byte(len(entry.Key))), entry.Key...)
+		out = append(append(out, byte(n), byte(n>>8), byte(n>>16), byte(n>>24)), entry.Value...)
+	}
+	return out
+}
+
+// DecodeState is the inverse of State.Encode. The state keeps src.
+func DecodeState(src []byte) (State, error) {
+	var entries []Entry
+	for len(src) > 0 {
+		end := 1 + int(src[0])
+		if len(src) < end+4 {
+			return State{}, malformed("state entry # is truncated", len(entries))
+		}
+		size, rest := src[end:end+4], src[end+4:]
+		n := uint64(size[0]) | uint64(size[1])<<8 | uint64(size[2])<<16 | uint64(size[3])<<24
+		if n == 0 || n > uint64(len(rest)) {
+			return State{}, malformed("state entry # has an invalid size", len(entries))
+		}
+		entries, src = append(entries, Entry{string(src[1:end]), rest[:n:n]}), rest[n:]
+	}
+	return State{}.With(entries)
+}
+
 func (s State) merge(changes []Entry) State {
 	if len(changes) == 0 {
 		return s

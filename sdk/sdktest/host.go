@@ -67,6 +67,9 @@ func answerNatively(t testing.TB, p sdk.Plugin, request []byte, data *abi.Data) 
 		encoded := make([]byte, plan.Size())
 		plan.Encode(encoded)
 		return encoded, plan.State
+	case sdk.Gate:
+		data = data.Select(plugin.Inputs)
+		p = nativeGate(plugin, data)
 	case sdk.Check:
 		plugin.Judge = before(plugin.Judge, func(r *abi.CheckRequest) { r.Data = data })
 		p, data = plugin, data.Select(plugin.Inputs)

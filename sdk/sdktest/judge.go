@@ -10,11 +10,11 @@ import (
 )
 
 // Judge configures a health check, with "" for no configuration, and calls it for one node. The request and
-// the answer are encoded and decoded as in a real cluster.
+// the answer are encoded and decoded as in a real cluster. State changes are committed to its Data.
 func Judge(t testing.TB, check sdk.Check, config string, node abi.CheckRequest) abi.CheckAnswer {
 	t.Helper()
 	var answer abi.CheckAnswer
-	ask(t, check, config, node, node.Data, &answer)
+	node.Data.Commit(ask(t, check, config, node, node.Data, &answer))
 	return answer
 }
 

@@ -173,17 +173,25 @@ func (e *examiner) ask(ctx context.Context, guest *plugin.Plugin, order *Order) 
 		e.note(report, order)
 		return
 	}
+	data, err := e.store.loadData(guest.Manifest(), e.feeds.data)
+	if err != nil { // no verdict: without its state, a check could resume a bad node
+		e.note(core.CheckReport{Check: order.Name, Index: order.Index, Fault: err.Error(), At: time.Now(), Claim: order.Claim}, order)
+		return
+	}
 	if e.take(ctx) != nil {
 		return
 	}
 	defer e.leave()
 	began := time.Now()
-	found, err := guest.Check(ctx, &abi.CheckRequest{Node: e.config.Node, Now: began.UnixMilli(), Facts: facts, Commands: results, Data: e.feeds.data})
+	found, err := guest.Check(ctx, &abi.CheckRequest{Node: e.config.Node, Now: began.UnixMilli(), Facts: facts, Commands: results, Data: data})
 	if err != nil {
 		return // it is about to be stopped
 	}
 	report := found.Report(&order.Activation, began)
 	report.Claim, report.Fault = order.Claim, cmp.Or(report.Fault, undefined)
+	if err := e.store.saveState(guest.Manifest().Name, data); err != nil {
+		report.Fault = err.Error()
+	}
 	var fault *plugin.Fault
 	if errors.As(found.Fault, &fault) && fault.Kind != plugin.FaultOpen {
 		e.config.Logger.Warn("health check failed, applying its on_failure", "plugin", order.Name, "plugin_version", order.Version,

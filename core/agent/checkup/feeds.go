@@ -3,6 +3,8 @@ package checkup
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -27,7 +29,8 @@ type feedCache struct {
 
 // refresh downloads the declared feeds whose content has changed. After an error, data is unchanged.
 func (c *feedCache) refresh(ctx context.Context, source FeedSource, inputs []string) error {
-	if source == nil || !plugindata.Declared(inputs) {
+	isFeed := func(input string) bool { return strings.HasPrefix(input, abi.InputFeed) }
+	if source == nil || !slices.ContainsFunc(inputs, isFeed) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, feedTimeout)

@@ -72,7 +72,7 @@ func digest(module []byte) string {
 
 // prune removes what no order needs.
 func (s *store) prune(orders []Order) {
-	needed := map[string]bool{codeDir: true}
+	needed := map[string]bool{codeDir: true, stateDir: true}
 	for i := range orders {
 		needed[orders[i].SHA256] = true
 	}

@@ -24,15 +24,22 @@ type View interface {
 // Declared reports whether the inputs of a manifest include state or a feed.
 func Declared(inputs []string) bool {
 	return slices.ContainsFunc(inputs, func(input string) bool {
-		return input == abi.InputState || strings.HasPrefix(input, abi.InputFeed)
+		return input == abi.InputState || strings.HasPrefix(input, abi.InputFeed) || strings.HasPrefix(input, abi.InputStateOf)
 	})
 }
 
 // Reader reads the data of one plugin, and caches its state. The zero value is ready, and safe for concurrent use.
 type Reader struct {
 	mu     sync.Mutex
-	cached core.StateInfo // guarded by mu
-	state  abi.State      // guarded by mu
+	cached core.StateInfo        // guarded by mu
+	state  abi.State             // guarded by mu
+	others map[string]otherState // guarded by mu; by plugin
+}
+
+// otherState is another plugin's state as a feed.
+type otherState struct {
+	info core.StateInfo
+	feed *abi.Feed
 }
 
 // Read returns the state and the feeds that the inputs declare, or nil if they declare neither. It copies no content.
@@ -51,7 +58,26 @@ func (r *Reader) Read(view View, plugin string, inputs []string) *abi.Data {
 			feeds = append(feeds, Feed(feed))
 		}
 	}
+	for _, input := range inputs {
+		if other, reads := strings.CutPrefix(input, abi.InputStateOf); reads && view.PluginState(other).Version != 0 {
+			feeds = append(feeds, r.readOther(view, other))
+		}
+	}
 	return abi.NewData(state, feeds...)
+}
+
+// readOther returns another plugin's state. No plugin with that input can be configured without its grant.
+func (r *Reader) readOther(view View, plugin string) *abi.Feed {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if current := view.PluginState(plugin); r.others[plugin].info != current {
+		if r.others == nil {
+			r.others = map[string]otherState{}
+		}
+		content := new(Reader).readState(view, plugin).Encode()
+		r.others[plugin] = otherState{current, abi.NewFeed(abi.InputStateOf+plugin, content, current.UpdatedAt.UnixMilli())}
+	}
+	return r.others[plugin].feed
 }
 
 func (r *Reader) readState(view View, plugin string) abi.State {

@@ -20,11 +20,11 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "gpu", Version: "0.1.0", ConfigSchema: schema,
+		Name: "gpu", Version: "0.2.0", ConfigSchema: schema,
 		Description: "Drains nodes whose GPUs have ECC, Xid, link or throttling faults.",
 	},
 	Inputs:    []string{abi.InputCommands},
-	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
+	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge, Measure: measure,
 }
 
 func init() { sdk.Register(check) }
@@ -69,6 +69,10 @@ type device struct {
 	uncorrectable uint64   // ECC errors since the driver was loaded
 	throttling    []string // active causes, as in the configuration
 	faults        []string
+
+	index, uuid string  // the names by which a job may have it
+	utilization float64 // percent
+	measured    bool
 }
 
 func deviceFaults(command string, devices []device) (problems []string) {

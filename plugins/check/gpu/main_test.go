@@ -95,3 +95,22 @@ func FuzzOutput(f *testing.F) {
 		}
 	})
 }
+
+func TestUtilizationIsTheMeanOfAJobsGPUs(t *testing.T) {
+	gpu := func(uuid, percent string) string {
+		return `<gpu id="x">` + tag("uuid", uuid) + tag("utilization", tag("gpu_util", percent)) + "</gpu>"
+	}
+	for _, output := range []string{
+		gpu("GPU-a", "10 %") + gpu("GPU-b", "50 %") + gpu("GPU-c", "N/A") + "</nvidia_smi_log>",
+		`[{"gpu":0,"ecc":{},"usage":{"gfx_activity":10}},{"gpu":1,"ecc":{},"usage":{"gfx_activity":{"value":50}}},{"gpu":2,"ecc":{}}]`,
+	} {
+		node := abi.CheckRequest{Commands: []abi.CommandResult{{Name: "tool", Stdout: output}}, Facts: abi.Facts{Running: []abi.NodeJob{
+			{ID: 1, GPUs: []string{"0", "1"}}, {ID: 2, GPUs: []string{"1", "2"}}, {ID: 3}, {ID: 4, GPUs: []string{"GPU-b"}},
+		}}}
+		got := sdktest.Judge(t, check, "{}", node).Values
+		if got.Node["gpu_utilization"] != 30 || got.Jobs[1]["gpu_utilization"] != 30 || got.Jobs[2] != nil || got.Jobs[3] != nil ||
+			output[0] == '<' && got.Jobs[4]["gpu_utilization"] != 50 {
+			t.Errorf("%s: got %+v", output, got)
+		}
+	}
+}

@@ -13,6 +13,8 @@ func parseNVIDIA(output string) (devices []device) {
 		var d device
 		d.id, text, _ = strings.Cut(text, `"`)
 		text, _, _ = strings.Cut(text, "<processes>")
+		d.index, d.uuid = strconv.Itoa(len(devices)), element(text, "uuid")
+		d.utilization, d.measured = parsePercent(element(text, "gpu_util"))
 		volatile := element(element(text, "ecc_errors"), "volatile")
 		d.uncorrectable = count(element(element(volatile, "double_bit"), "total")) // before Turing
 		for _, name := range []string{"dram_uncorrectable", "sram_uncorrectable", "sram_uncorrectable_parity", "sram_uncorrectable_secded"} {

@@ -3,6 +3,9 @@ package clustercmd
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -33,6 +36,9 @@ type checkOutput struct {
 	InARow   uint32  `json:"in_a_row"`         // number of consecutive results with this verdict
 	Age      int64   `json:"age_seconds"`      // time since the result
 	Duration float64 `json:"duration_seconds"` // run time of the check
+
+	Values    map[string]float64            `json:"values,omitempty"`     // published for the node, by name
+	JobValues map[string]map[string]float64 `json:"job_values,omitempty"` // published for its jobs, by job ID and name
 }
 
 func toChecksOutput(reports []core.CheckReport) []checkOutput {
@@ -43,6 +49,12 @@ func toChecksOutput(reports []core.CheckReport) []checkOutput {
 			Fault: view.OrNull(r.Fault), InARow: r.InARow,
 			Age: int64(checkAge(r).Seconds()), Duration: r.Took.Seconds(),
 		})
+		if last := &out[len(out)-1]; r.Values != nil {
+			last.Values, last.JobValues = r.Values.Node, map[string]map[string]float64{}
+			for _, job := range r.Values.Jobs {
+				last.JobValues[job.Job.String()] = job.Values
+			}
+		}
 	}
 	return out
 }
@@ -54,6 +66,9 @@ func checkAge(r core.CheckReport) time.Duration { return time.Since(r.At).Trunca
 func checkText(r core.CheckReport) string {
 	text := fmt.Sprintf("Check=%s Verdict=%s InARow=%d Age=%s Took=%s", r.Check, cmp.Or(string(r.Verdict), "none"),
 		r.InARow, checkAge(r), view.Seconds(r.Took.Seconds()))
+	if values := valuesText(r.Values); values != "" {
+		text += " Values=" + values
+	}
 	if r.Reason != "" {
 		text += " Reason=" + r.Reason
 	}
@@ -61,4 +76,22 @@ func checkText(r core.CheckReport) string {
 		text += " Fault=" + r.Fault
 	}
 	return text
+}
+
+// valuesText formats the values of a health check, such as "gpu_utilization=40,job7:gpu_utilization=80".
+func valuesText(published *core.CheckValues) string {
+	if published == nil {
+		return ""
+	}
+	var items []string
+	add := func(prefix string, values map[string]float64) {
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			items = append(items, fmt.Sprintf("%s%s=%.6g", prefix, name, values[name]))
+		}
+	}
+	add("", published.Node)
+	for _, job := range published.Jobs {
+		add("job"+job.Job.String()+":", job.Values)
+	}
+	return strings.Join(items, ",")
 }

@@ -22,7 +22,7 @@ func pluginNewCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "new",
 		Usage:     "create the source code of a new plugin",
-		ArgsUsage: "policy|check|admission NAME",
+		ArgsUsage: "policy|check|admission|gate NAME",
 		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
 test. The SDK is copied into rowel-sdk, so the plugin builds offline.`,
 			`rowel plugin new policy patience

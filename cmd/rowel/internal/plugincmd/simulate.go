@@ -55,6 +55,7 @@ same trace.`,
 				Name:  "against-config",
 				Usage: "`FILE.json` configuration of the --against policy (default: its active configuration, if any)",
 			},
+			gateFlag(),
 			feedFlag(),
 			&cli.StringFlag{
 				Name:  "trace",

@@ -40,6 +40,11 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 		if configs[i].Fallback, err = l.load(plugin.DefaultPolicy, ""); err != nil {
 			return nil, err
 		}
+		var ofGates []string
+		if configs[i].Gates, ofGates, err = l.loadGates(); err != nil {
+			return nil, err
+		}
+		inputs = append(inputs, ofGates...)
 		configs[i].Feeds, inputs = feeds, append(inputs, configs[i].Policy.Manifest().Inputs...)
 	}
 	for name := range feeds {
@@ -58,20 +63,25 @@ func (l *policyLoader) close() {
 
 // load loads the named policy and configures it, from the file config if given.
 func (l *policyLoader) load(name, config string) (*plugin.Plugin, error) {
+	return l.loadKind(abi.KindPolicy, name, config)
+}
+
+// loadKind is load for a plugin of any kind.
+func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, error) {
 	p, settings, err := l.open(name)
 	if err != nil {
 		return nil, err
 	}
 	l.loaded = append(l.loaded, p)
-	if kind := p.Manifest().Kind; kind != abi.KindPolicy {
-		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not a policy", name, kind)
+	if kind := p.Manifest().Kind; kind != want {
+		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not a %s", name, kind, want)
 	}
 	if config != "" {
 		if settings, err = readPluginConfig(config); err != nil {
 			return nil, err
 		}
 	}
-	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings)}); err != nil {
+	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings), Grants: plugin.StateGrants(p.Manifest())}); err != nil {
 		return nil, core.Errorf(core.Invalid, "%w", err)
 	}
 	return p, nil

@@ -106,7 +106,7 @@ func (q *Queue) collect() {
 		if c.update != q.Updates {
 			q.refresh(c)
 		}
-		if r.eligible = c.eligible; r.eligible {
+		if r.eligible, r.withheld = c.eligible, false; r.eligible {
 			e := c.entry
 			e.Record = uint32(len(q.records.list) - 1)
 			e.Priority = q.Priorities.At(r.weight, q.associations.all[c.association].priority)

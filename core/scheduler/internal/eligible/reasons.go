@@ -27,13 +27,16 @@ func HasQueueReason(job *core.Job) bool {
 		job.Reason == core.ReasonResources && !strings.HasPrefix(job.Message, match.NoNodes)
 }
 
+// Withhold notes that a gate keeps the job of a record pending in this cycle, so that it keeps the gate's reason.
+func (q *Queue) Withhold(record uint32) { q.records.list[record].withheld = true }
+
 // SetBacklogReasons sets the reasons of ready jobs outside the window, newest first, and reports whether it stopped
 // early. inWindow is indexed by Entry.Record and 0 for these jobs. usage includes the cycle's starts.
 func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
 	end := len(q.Waits) + maxBacklogReasons
 	for i := len(q.records.list) - 1; i >= 0; i-- {
 		r := &q.records.list[i]
-		if r.starts == 0 || r.eligible && r.queued || inWindow[i] != 0 {
+		if r.starts == 0 || r.withheld || r.eligible && r.queued || inWindow[i] != 0 {
 			continue
 		}
 		if len(q.Waits) >= end {

@@ -22,6 +22,7 @@ type record struct {
 	queued      bool // see HasQueueReason
 	unexplained bool // the job has no reason
 	eligible    bool // in this cycle; only set if starts is not 0
+	withheld    bool // likewise; see Queue.Withhold
 }
 
 // records holds those of all pending jobs, by ID. A pass merges the pending jobs into the list, in place if it can.

@@ -1,0 +1,33 @@
+package checkup
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+func TestStateOutlastsItsAgentAndActivation(t *testing.T) {
+	dir, m := t.TempDir(), abi.Manifest{Name: "links", Inputs: []string{abi.InputState}}
+	first, second := &store{dir: dir}, &store{dir: dir}
+	data, err := first.loadData(m, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data.Set("errors", []byte("12"))
+	if err := first.saveState(m.Name, data); err != nil {
+		t.Fatal(err)
+	}
+	second.prune(nil)
+	if data, err = second.loadData(m, nil); err != nil || string(data.Get("errors")) != "12" {
+		t.Errorf("got %q, %v", data.Get("errors"), err)
+	}
+	if err := os.Truncate(filepath.Join(dir, stateDir, m.Name), 3); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := second.loadData(m, nil); err == nil || !strings.Contains(err.Error(), "remove it") {
+		t.Errorf("a corrupt file gives %v", err)
+	}
+}

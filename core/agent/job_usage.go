@@ -1,0 +1,101 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// usageMeter follows the processes of one attempt. It reads /proc, so it needs neither cgroups nor the shim's help.
+type usageMeter struct {
+	shim     int           // the parent of all its processes; 0: it has none yet
+	last     time.Duration // the CPU time of the processes in the last sample
+	measured core.JobMeasurement
+}
+
+// add counts a sample. The CPU time of an orphan leaves the sum when it exits, which must not lower the total.
+func (m *usageMeter) add(sample procfs.Usage) {
+	cpu := sample.User + sample.System
+	m.measured.CPUTime += max(cpu-m.last, 0)
+	m.last, m.measured.MemoryBytes = cpu, max(m.measured.MemoryBytes, sample.RSS)
+}
+
+// keepUsageMeasured samples the jobs for the next heartbeat while the leader wants that, until ctx is done.
+func (a *Agent) keepUsageMeasured(ctx context.Context) {
+	var meters map[spool.Attempt]*usageMeter
+	v := &a.vitals
+	for {
+		var due <-chan time.Time
+		if v.usageWanted.Load() {
+			meters, due = a.measureUsage(meters), time.After(a.pace.usage)
+		} else {
+			meters = nil
+			v.usage.Store(nil)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-v.usageNews:
+		case <-due:
+		}
+	}
+}
+
+// measureUsage publishes one sample of every job, and returns the meters for the next.
+func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter) map[spool.Attempt]*usageMeter {
+	measured, meters := &core.Measurements{At: time.Now()}, map[spool.Attempt]*usageMeter{}
+	var started []*usageMeter
+	var shims []int
+	for _, j := range a.registry.jobs() {
+		m := before[j.attempt]
+		if m == nil {
+			m = &usageMeter{measured: core.JobMeasurement{Job: j.attempt.Job, Attempt: j.attempt.Number}}
+		}
+		if meters[j.attempt] = m; m.shim == 0 {
+			m.shim = a.shimOf(j.attempt)
+		}
+		if m.shim != 0 {
+			started, shims = append(started, m), append(shims, m.shim)
+		}
+	}
+	for i, tree := range procfs.Trees(shims) {
+		started[i].add(procfs.Measure(tree[1:])) // the shim's own figures include its earlier jobs
+		measured.Jobs = append(measured.Jobs, started[i].measured)
+	}
+	a.vitals.usage.Store(measured)
+	return meters
+}
+
+// shimOf returns the process ID of an attempt's shim, or 0 unless the attempt's first process exists.
+func (a *Agent) shimOf(attempt spool.Attempt) int {
+	record, err := a.spool.Read(attempt)
+	if err != nil || record.Process == nil {
+		return 0
+	}
+	if stat, err := procfs.Read(record.Process.PID); err == nil && stat.Start == record.Process.Start && stat.Parent > 1 {
+		return stat.Parent
+	}
+	return 0
+}
+
+// runningJobs lists the node's jobs for health checks.
+func (a *Agent) runningJobs() (jobs []abi.NodeJob) {
+	for _, j := range a.registry.jobs() {
+		job := abi.NodeJob{ID: uint64(j.attempt.Job), Attempt: j.attempt.Number}
+		for _, device := range a.shares.of(j.attempt).GetDevices() {
+			if device.GetName() == "gpu" {
+				job.GPUs = append(job.GPUs, cmp.Or(device.GetVisibleId(), strconv.Itoa(int(device.GetIndex()))))
+			}
+		}
+		jobs = append(jobs, job)
+	}
+	slices.SortFunc(jobs, func(a, b abi.NodeJob) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Attempt, a.Attempt)) })
+	return slices.CompactFunc(jobs, func(a, b abi.NodeJob) bool { return a.ID == b.ID }) // an older attempt is ending
+}

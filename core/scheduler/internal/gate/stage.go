@@ -1,0 +1,242 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/window"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// refillInterval is how soon the next cycle follows if the gates have changed which jobs belong in a full window.
+const refillInterval = 50 * time.Millisecond
+
+// rotateInterval is how long the same parked jobs have their turn, so that frequent cycles can reuse the verdicts.
+const rotateInterval = time.Second
+
+// Cycle is the input of one run of the stage.
+type Cycle struct {
+	Gates  []Gate
+	View   *state.View
+	Values func(node string) map[string]float64 // nil: there are none
+}
+
+// Stage holds the verdicts for one policy's queue. The zero value is ready for Select.
+//
+// In a queue longer than the window, deferred jobs are parked outside it, so that they hide no others. The gates see
+// them again in turns, and a job that passes returns to the window in the next cycle.
+type Stage struct {
+	Restricts bool // the last Select deferred a job or excluded a node
+
+	memories map[memoryKey]*memory
+	parked   map[core.JobID]*parkedJob
+	turn     uint64
+	rotated  time.Time         // when the parked jobs last took turns
+	sets     map[setKey]uint32 // valid for one Select
+}
+
+type memoryKey struct {
+	name   string
+	shadow bool
+}
+
+// parkedJob is a job that was deferred when the gates last saw it.
+type parkedJob struct {
+	asked uint64 // the turn in which they saw it
+	seen  uint64 // the last turn in which it was eligible
+}
+
+type setKey struct {
+	set     uint32
+	without *exclusion
+}
+
+// Select fills the window from an updated queue with jobs that pass the gates. It returns the gates' state changes,
+// sorted by plugin. An error means that ctx is done.
+func (s *Stage) Select(
+	ctx context.Context, c Cycle, q *eligible.Queue, w *window.Window, options window.Options,
+) (changes []core.StateChange, _ error) {
+	s.turn, s.sets, s.Restricts = s.turn+1, map[setKey]uint32{}, false
+	long := len(q.Entries) > options.Size
+	again := s.park(q, long, options.Size)
+	w.Select(q, options)
+	jobs := slices.Concat(w.Jobs, again)
+	if len(again) > 0 {
+		slices.SortFunc(jobs, func(a, b *eligible.Candidate) int {
+			return cmp.Or(cmp.Compare(b.Tier, a.Tier), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.ID, b.ID))
+		})
+	}
+	deferred, memories := map[core.JobID]string{}, make(map[memoryKey]*memory, len(c.Gates))
+	for i := range c.Gates {
+		g := &c.Gates[i]
+		key := memoryKey{g.Name, g.Shadow != nil}
+		m := cmp.Or(s.memories[key], &memory{})
+		memories[key] = m
+		written, err := ask(ctx, c, g, m, q, jobs)
+		if err != nil {
+			s.Forget()
+			return nil, err
+		}
+		if g.Shadow == nil {
+			changes = append(changes, written...)
+			jobs = s.apply(m, q, jobs, deferred)
+		}
+	}
+	s.memories = memories
+	s.settle(q, w, again, deferred, long)
+	slices.SortFunc(changes, func(a, b core.StateChange) int { return strings.Compare(a.Plugin, b.Plugin) })
+	return changes, nil
+}
+
+// Forget drops the verdicts, because the state changes that came with them were not committed.
+func (s *Stage) Forget() { s.memories = nil }
+
+// park removes the parked jobs from a long queue, and returns those whose turn has come, at most limit.
+func (s *Stage) park(q *eligible.Queue, long bool, limit int) (again []*eligible.Candidate) {
+	if !long || s.parked == nil {
+		s.parked = map[core.JobID]*parkedJob{}
+		return nil
+	}
+	type waiting struct {
+		entry eligible.Entry
+		asked uint64
+	}
+	var all []waiting
+	q.Entries = slices.DeleteFunc(q.Entries, func(e eligible.Entry) bool {
+		p := s.parked[q.ID(&e)]
+		if p != nil {
+			p.seen, all = s.turn, append(all, waiting{e, p.asked})
+			q.Withhold(e.Record)
+		}
+		return p != nil
+	})
+	if len(all) < len(s.parked) {
+		maps.DeleteFunc(s.parked, func(_ core.JobID, p *parkedJob) bool { return p.seen != s.turn })
+	}
+	if len(all) > limit {
+		slices.SortStableFunc(all, func(a, b waiting) int { return cmp.Compare(a.asked, b.asked) })
+		all = all[:limit]
+	}
+	store := make([]eligible.Candidate, len(all))
+	for i := range all {
+		q.Expand(&all[i].entry, &store[i])
+		again = append(again, &store[i])
+	}
+	return again
+}
+
+// ask brings a gate's verdicts on the jobs up to date, and returns its writes.
+func ask(ctx context.Context, c Cycle, g *Gate, m *memory, q *eligible.Queue, jobs []*eligible.Candidate) ([]core.StateChange, error) {
+	if len(jobs) == 0 {
+		return nil, nil
+	}
+	data := m.data.Read(c.View, g.Name, g.Inputs)
+	m.refresh(hashInputs(g, q, data), q.Now)
+	stale := m.stale(g, jobs)
+	if len(stale) == 0 {
+		return nil, nil
+	}
+	answer, fault := g.Call(ctx, newRequest(c, g, q, stale, data))
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	verdicts := m.verdictsOf(g, stale, &q.Nodes, answer, fault)
+	if g.Shadow != nil && fault != nil {
+		g.Shadow(core.ShadowFinding{Outcome: "fault", Subject: "job " + stale[0].Job.DisplayID(), Reason: fault.Error()})
+	} else if g.Shadow != nil {
+		m.report(g, stale, verdicts)
+	}
+	if m.keep(verdicts, jobs); fault != nil {
+		return nil, nil
+	}
+	return plugindata.Changes(c.View, g.Name, data.Changes()), nil
+}
+
+// apply restricts the jobs by one gate's verdicts. It returns those that pass, and adds the others to deferred.
+func (s *Stage) apply(m *memory, q *eligible.Queue, jobs []*eligible.Candidate, deferred map[core.JobID]string) []*eligible.Candidate {
+	return slices.DeleteFunc(jobs, func(c *eligible.Candidate) bool {
+		v := m.verdicts[c.ID]
+		if v.deferred == "" && len(v.exclusions) == 0 {
+			return false
+		}
+		s.Restricts = true
+		q.WakeAt(m.since.Add(verdictLife))
+		if v.deferred != "" {
+			if c.Count = min(c.Count, v.allow); c.Count == 0 {
+				deferred[c.ID] = v.deferred
+				return true
+			}
+		}
+		for _, e := range v.exclusions {
+			if !s.exclude(q, c, e) {
+				deferred[c.ID] = e.reason
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// exclude removes nodes from a job's set, and reports whether enough are left.
+func (s *Stage) exclude(q *eligible.Queue, c *eligible.Candidate, e *exclusion) bool {
+	sets, key := &q.Match.Sets, setKey{c.Set, e}
+	if !sets.Nodes(c.Set).Overlaps(e.nodes) {
+		return true
+	}
+	if _, known := s.sets[key]; !known {
+		left := q.Nodes.NewSet()
+		left.AddExcept(sets.Nodes(c.Set), e.nodes)
+		s.sets[key] = sets.AddRows(slices.Collect(left.All()))
+	}
+	needed := c.Nodes
+	if c.Set = s.sets[key]; c.Split != nil {
+		needed = c.Split.MinNodes
+	}
+	return sets.Nodes(c.Set).Len() >= needed
+}
+
+// settle removes the deferred jobs from the window, sets their reasons, and updates the parked jobs.
+func (s *Stage) settle(q *eligible.Queue, w *window.Window, again []*eligible.Candidate, deferred map[core.JobID]string, long bool) {
+	refill, rotate := false, q.Now.Sub(s.rotated).Abs() >= rotateInterval
+	if rotate {
+		s.rotated = q.Now
+	}
+	for _, c := range again {
+		if reason, still := deferred[c.ID]; still {
+			if rotate {
+				s.parked[c.ID].asked = s.turn
+			}
+			q.SetReason(c.Job, because(reason))
+		} else {
+			delete(s.parked, c.ID)
+			refill = true
+		}
+	}
+	if len(deferred) > 0 {
+		w.Drop(func(c *eligible.Candidate) bool {
+			reason, drop := deferred[c.ID]
+			if drop {
+				q.Withhold(c.Record)
+				q.SetReason(c.Job, because(reason))
+			}
+			if drop && long {
+				s.parked[c.ID], refill = &parkedJob{s.turn, s.turn}, true
+			}
+			return drop
+		})
+	}
+	if len(s.parked) > 0 {
+		s.Restricts = true
+		q.WakeAt(q.Now.Add(verdictLife))
+	}
+	if refill {
+		q.WakeAt(q.Now.Add(refillInterval))
+	}
+}

@@ -1,0 +1,81 @@
+package trial
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/synthetic"
+)
+
+// queues returns the questions for a gate.
+func (t *trial) queues() []question {
+	return []question{
+		t.gateQuestion("one job", t.gateRequest(1, 1, 0)),
+		t.gateQuestion("an idle cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, 0)),
+		t.gateQuestion("a busy cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, t.config.Nodes)),
+	}
+}
+
+// gateRequest returns a synthetic request with the inputs that the gate declares.
+func (t *trial) gateRequest(pending, nodes, running int) abi.GateRequest {
+	r, inputs := abi.GateRequest{Now: synthetic.Now}, t.report.Manifest.Inputs
+	job := func(i int) abi.GateJob {
+		return abi.GateJob{
+			ID: uint64(i + 1), Name: "job", User: fmt.Sprint("user", i%20), Account: fmt.Sprint("account", i%5), Partition: "main",
+			NodeCount: 1, CPUs: 1 << (i % 7), MemoryMiB: 1024 << (i % 5), GPUs: uint64(i % 3), TimeSeconds: uint64(i%6) * 7200,
+			Submitted: r.Now - 3_600_000,
+		}
+	}
+	name := func(i int) string { return fmt.Sprintf("n%06d", i+1) }
+	for i := range pending {
+		r.Jobs = append(r.Jobs, job(running+i))
+		r.Jobs[i].Elements = 1 + uint32(i%10/9)*99 // every tenth is an array
+	}
+	for i := 0; i < running && slices.Contains(inputs, abi.InputRunning); i++ {
+		r.Running = append(r.Running, job(i))
+		r.Running[i].Start, r.Running[i].Nodes = r.Now-60_000, []string{name(i)}
+	}
+	for i := 0; i < nodes && slices.Contains(inputs, abi.InputNodes); i++ {
+		labels := map[string]string{"rack": fmt.Sprint("r", i/32)}
+		r.Nodes = append(r.Nodes, abi.GateNode{Name: name(i), CPUs: 64, GPUs: 4, Labels: labels})
+	}
+	return r
+}
+
+func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
+	return question{name, func(ctx context.Context) ([]byte, string, error) {
+		request.Data = t.data.Clone()
+		answer, fault, err := t.plugin.Gate(ctx, &request)
+		if err != nil || fault != nil {
+			return nil, "", orFault(err, fault)
+		}
+		deferred, excluded := map[uint64]bool{}, map[uint64]bool{}
+		for _, d := range answer.Deferred {
+			for _, job := range d.Jobs {
+				deferred[job] = true
+			}
+		}
+		for _, e := range answer.Excluded {
+			for _, job := range e.Jobs {
+				excluded[job] = true
+			}
+		}
+		text, err := json.Marshal([]any{answer, request.Data.Changes()})
+		return text, fmt.Sprintf("defers %d of %d, excludes nodes for %d", len(deferred), len(request.Jobs), len(excluded)), err
+	}}
+}
+
+func (s *Subject) gate(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
+	about := abi.GateRequest{Data: data}
+	if err := json.Unmarshal(request, &about); err != nil {
+		return nil, err
+	}
+	answer, fault, err := s.trial.plugin.Gate(ctx, &about)
+	if err != nil || fault != nil {
+		return nil, orFault(err, fault)
+	}
+	return json.Marshal(answer)
+}

@@ -1,0 +1,33 @@
+package sdk
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/json"
+)
+
+// appendCheckValues appends the field "values" of a check's answer, unless there are none.
+func appendCheckValues(out []byte, v *abi.CheckValues) []byte {
+	if len(v.Node)+len(v.Jobs) == 0 {
+		return out
+	}
+	out = append(appendValues(append(out, `,"values":{"node":`...), v.Node), `,"jobs":{`...)
+	for _, job := range slices.Sorted(maps.Keys(v.Jobs)) {
+		out = appendValues(json.AppendField(out, strconv.FormatUint(job, 10)), v.Jobs[job])
+	}
+	return append(out, "}}"...)
+}
+
+// appendValues leaves out NaN and the infinities, which JSON cannot hold.
+func appendValues(out []byte, values map[string]float64) []byte {
+	out = append(out, '{')
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if value := values[name]; value-value == 0 {
+			out = strconv.AppendFloat(json.AppendField(out, name), value, 'g', -1, 64)
+		}
+	}
+	return append(out, '}')
+}
