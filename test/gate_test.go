@@ -24,7 +24,7 @@ func TestPluginsCombine(t *testing.T) {
 	c.rowel("plugin", "activate", "turnstile@1.0.0", "--grant", "state:quota")
 	waits := func(id core.JobID, reason string) {
 		t.Helper()
-		eventually(t, hangTimeout, reason, func() bool { return strings.Contains(c.rowel("job", id.String()), reason) })
+		eventually(t, hangTimeout, reason, func() bool { return strings.Contains(c.rowel("job", "show", id.String()), reason) })
 	}
 
 	job := c.script("first", "")
@@ -40,8 +40,9 @@ func TestPluginsCombine(t *testing.T) {
 		return strings.Contains(c.rowel("node", "show", "n1"), "job"+second.String()+":runs=")
 	})
 
+	agent.kill()
 	c.rowel("plugin", "activate", "counter@1.0.0", "--interval", "1h")
-	c.restartAgent(agent, c)
+	agent.start()
 	var shown string
 	eventually(t, hangTimeout, "the check has run again", func() bool {
 		shown = c.rowel("node", "show", "n1")
