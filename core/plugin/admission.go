@@ -39,13 +39,13 @@ func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruli
 
 // amendmentRoom returns the bytes by which an answer may exceed Limits.Verdict, so that a rule can amend a long script.
 func amendmentRoom(request any, size int) int64 {
-	switch request.(type) {
+	switch r := request.(type) {
 	case *abi.AutomationRequest:
 		return abi.MaxAnswerBytes
 	case *abi.GateRequest:
 		return abi.MaxGateAnswerBytes
-	case *abi.CheckRequest:
-		return abi.MaxTotalValues * valueBytes
+	case *abi.CheckRequest: // for the values of jobs
+		return int64(min(len(r.Facts.Running)*abi.MaxValues, abi.MaxTotalValues)) * valueBytes
 	}
 	if r, ok := request.(*abi.AdmissionRequest); ok && (r.Job.Script != "" || len(r.Job.Argv) > 0) {
 		return 6 * int64(size) // a guest may escape any byte as \u00XX
