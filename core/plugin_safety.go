@@ -55,5 +55,6 @@ func (c *specChecker) checkDrainLimit(l DrainLimit) {
 
 // DrainedByPlugin reports whether a health check or an automation keeps the node out of service.
 func (n *Node) DrainedByPlugin() bool {
-	return len(n.Objections) > 0 || strings.HasPrefix(n.DrainedBy, "plugin:")
+	return len(n.Objections) > 0 || strings.HasPrefix(n.DrainedBy, "plugin:") ||
+		strings.HasPrefix(n.Power.Reboot.By, PluginUserPrefix)
 }

@@ -89,7 +89,7 @@ func urgency(slot *core.PluginSlot) int {
 		return 3
 	case slot.Kind == core.PluginAdmission:
 		return 0
-	case slot.Kind == core.PluginPolicy:
+	case slot.Kind == core.PluginPolicy || slot.Kind == core.PluginGate:
 		return 1
 	}
 	return 2

@@ -17,7 +17,7 @@ type automations struct {
 func (c *Controller) openAutomations() {
 	log := c.log.Named("automation")
 	c.automations.supervisor = &automation.Supervisor{
-		Plugins: c.room, View: c.store.View, Proposer: c.door(), Clock: c.clocks.cluster.Now,
+		Plugins: c.room, View: c.store.View, Proposer: c.door(), Measurements: c.health, Clock: c.clocks.cluster.Now,
 		React: c.audience.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log,
 	}
 	c.automations.executor = &automation.Executor{

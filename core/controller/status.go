@@ -110,6 +110,8 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 			warnings = append(warnings, fmt.Sprintf("policy %s has failed and its on_failure is wait, so its jobs do not start: %s; fix it, then run rowel plugin reset %s", s.PluginRef, s.Fault, s.Name))
 		case s.Kind == core.PluginAutomation && (s.State == activation.StandingFailed || s.State == activation.StandingOpen):
 			warnings = append(warnings, automationWarning(&s))
+		case s.Kind == core.PluginGate && s.Slot != core.ShadowSlot:
+			warnings = append(warnings, gateWarnings(s, leading)...)
 		case s.State == activation.StandingFailed && rule:
 			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so submissions are refused unless its previous version is loaded: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:

@@ -227,6 +227,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		return nil
 	case *wire.AgentMessage_Outcome:
 		s.calls.finish(wire.ToCommandOutcome(kind.Outcome))
+		return nil
 	case *wire.AgentMessage_StepAnswer:
 		s.takeStepAnswer(kind.StepAnswer)
 		return nil
@@ -252,7 +253,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 func vitals(beat *wire.Heartbeat) core.Vitals {
 	v := core.Vitals{
 		Load: beat.GetLoadAverage(), Lacks: beat.GetLacks(), Checks: wire.ToCheckReports(beat.GetChecks(), time.Now()), Facts: beat.GetFacts(),
-		FreeMemoryMiB: beat.GetFreeMemoryMib(),
+		FreeMemoryMiB: beat.GetFreeMemoryMib(), Measured: wire.ToMeasurements(beat.GetMeasured(), time.Now()),
 	}
 	if sent := beat.GetSentAt(); sent != nil {
 		v.ClockSkew = time.Until(sent.AsTime())

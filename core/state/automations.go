@@ -72,7 +72,8 @@ func granted(txn *memdb.Txn, action string) bool {
 type actor struct {
 	*core.Activation
 	user         string
-	calls, bytes int // of its unfinished commands
+	calls, bytes int     // of its unfinished commands
+	drains       *Drains // nil until needed
 }
 
 func (e *entry) applyActions(c core.ApplyActions) error {
@@ -122,8 +123,12 @@ func (e *entry) audit(by *actor, a *core.Action, refusal error) {
 	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}
 	if event.Automatic = true; refusal != nil {
 		event.Refused = e.storedError(refusal)
+		nodes := core.FoldHosts(a.Nodes)
+		if len(nodes) > maxMessageBytes { // events are kept in great numbers
+			nodes = ""
+		}
 		e.events = append(e.events, core.AutomationEvent{
-			Kind: core.EventRefused, Slot: by.Name, Tag: a.Tag, Job: a.Job, Attempt: a.Attempt, Nodes: core.FoldHosts(a.Nodes),
+			Kind: core.EventRefused, Slot: by.Name, Tag: a.Tag, Job: a.Job, Attempt: a.Attempt, Nodes: nodes,
 			Reason: shorten(event.Refused, maxMessageBytes),
 		})
 	}
@@ -153,6 +158,14 @@ func (e *entry) actOnNodes(by *actor, a *core.Action) (refusal error) {
 	return refusal
 }
 
+// mayDrain counts a node against the drain limit. A node that the same call resumes still counts.
+func (e *entry) mayDrain(by *actor, node *core.Node) bool {
+	if by.drains == nil {
+		by.drains = new(e.drains())
+	}
+	return by.drains.Add(node)
+}
+
 func (e *entry) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 	switch {
 	case a.Kind == core.ActionPower:
@@ -163,7 +176,7 @@ func (e *entry) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 		return e.drainNode(core.DrainNode{Name: node.Name})
 	case a.Kind == core.ActionDrain && node.Drain && node.DrainedBy != by.user:
 		return core.Errorf(core.Conflict, "node %s is already drained by %s", node.Name, node.DrainedBy)
-	case !e.mayDrain(node):
+	case !e.mayDrain(by, node):
 		return core.Errorf(core.Exhausted, "node %s stays in service: plugins have drained as many nodes as they may", node.Name)
 	case a.Kind == core.ActionDrain:
 		return e.drainNode(core.DrainNode{Name: node.Name, Drain: true, Reason: a.Reason, By: by.user})

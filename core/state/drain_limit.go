@@ -65,9 +65,3 @@ func (e *entry) drains() (d Drains) {
 	d.Limit = drainLimit(e.rules.Spec(), total, e.level)
 	return d
 }
-
-// mayDrain reports whether a plugin may take the node out of service. It reads every node: for many, use drains.
-func (e *entry) mayDrain(node *core.Node) bool {
-	drains := e.drains()
-	return drains.Add(node)
-}

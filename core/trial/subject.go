@@ -67,6 +67,8 @@ func (s *Subject) answer(ctx context.Context, q testRequest, data *abi.Data) ([]
 	switch s.trial.report.Manifest.Kind {
 	case abi.KindAutomation:
 		return s.react(ctx, q.Request, data)
+	case abi.KindGate:
+		return s.gate(ctx, q.Request, data)
 	case abi.KindCheck:
 		return s.judge(ctx, q.Request, data)
 	case abi.KindAdmission:
@@ -101,6 +103,14 @@ func (s *Subject) judge(ctx context.Context, request []byte, data *abi.Data) ([]
 		return nil, orFault(err, found.Fault)
 	}
 	answer := abi.CheckAnswer{Verdict: abi.VerdictFit, Reason: found.Reason}
+	if found.Values != nil {
+		answer.Values = &abi.CheckValues{Node: found.Values.Node}
+		for _, job := range found.Values.Jobs {
+			for name, value := range job.Values {
+				answer.Values.SetJob(uint64(job.Job), name, value)
+			}
+		}
+	}
 	if found.Standing == plugin.StandingUnfit {
 		answer.Verdict = abi.VerdictUnfit
 	}

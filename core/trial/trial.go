@@ -98,7 +98,8 @@ func open(ctx context.Context, name string, module []byte, config Config) (*tria
 
 // renew makes the next call find a fresh instance that has its configuration.
 func (t *trial) renew(ctx context.Context) error {
-	return t.plugin.Configure(ctx, plugin.Settings{Config: t.config.Config, Grants: t.grants()})
+	grants := slices.Concat(t.grants(), plugin.StateGrants(t.report.Manifest)) // no real state is here
+	return t.plugin.Configure(ctx, plugin.Settings{Config: t.config.Config, Grants: slices.Compact(slices.Sorted(slices.Values(grants)))})
 }
 
 func (t *trial) close(ctx context.Context) {
@@ -194,6 +195,8 @@ func (t *trial) questions() []question {
 	switch t.report.Manifest.Kind {
 	case abi.KindAutomation:
 		return t.reactions()
+	case abi.KindGate:
+		return t.queues()
 	case abi.KindCheck:
 		return t.nodes()
 	case abi.KindAdmission:

@@ -16,6 +16,7 @@ import (
 
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
@@ -580,6 +581,7 @@ type Heartbeat struct {
 	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // latest results of the active health checks on this node
 	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts as JSON, if Checks requested them
 	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
+	Measured      *Measurements          `protobuf:"bytes,80,opt,name=measured,proto3" json:"measured,omitempty"`                                  // if Checks requested them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -663,6 +665,134 @@ func (x *Heartbeat) GetAskTime() bool {
 	return false
 }
 
+func (x *Heartbeat) GetMeasured() *Measurements {
+	if x != nil {
+		return x.Measured
+	}
+	return nil
+}
+
+// The usage of the jobs that have processes on a node.
+type Measurements struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Age           *durationpb.Duration   `protobuf:"bytes,1,opt,name=age,proto3" json:"age,omitempty"`
+	Jobs          []*JobMeasurement      `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Measurements) Reset() {
+	*x = Measurements{}
+	mi := &file_core_wire_agent_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Measurements) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Measurements) ProtoMessage() {}
+
+func (x *Measurements) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Measurements.ProtoReflect.Descriptor instead.
+func (*Measurements) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Measurements) GetAge() *durationpb.Duration {
+	if x != nil {
+		return x.Age
+	}
+	return nil
+}
+
+func (x *Measurements) GetJobs() []*JobMeasurement {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+type JobMeasurement struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Job             uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt         uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	CpuMilliseconds int64                  `protobuf:"varint,3,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`
+	MemoryBytes     uint64                 `protobuf:"varint,4,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"` // the highest sample
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *JobMeasurement) Reset() {
+	*x = JobMeasurement{}
+	mi := &file_core_wire_agent_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobMeasurement) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobMeasurement) ProtoMessage() {}
+
+func (x *JobMeasurement) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobMeasurement.ProtoReflect.Descriptor instead.
+func (*JobMeasurement) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *JobMeasurement) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *JobMeasurement) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *JobMeasurement) GetCpuMilliseconds() int64 {
+	if x != nil {
+		return x.CpuMilliseconds
+	}
+	return 0
+}
+
+func (x *JobMeasurement) GetMemoryBytes() uint64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
 type JobReports struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
@@ -675,7 +805,7 @@ type JobReports struct {
 
 func (x *JobReports) Reset() {
 	*x = JobReports{}
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -687,7 +817,7 @@ func (x *JobReports) String() string {
 func (*JobReports) ProtoMessage() {}
 
 func (x *JobReports) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -700,7 +830,7 @@ func (x *JobReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReports.ProtoReflect.Descriptor instead.
 func (*JobReports) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JobReports) GetReports() []*JobReport {
@@ -757,7 +887,7 @@ type ControllerMessage struct {
 
 func (x *ControllerMessage) Reset() {
 	*x = ControllerMessage{}
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +899,7 @@ func (x *ControllerMessage) String() string {
 func (*ControllerMessage) ProtoMessage() {}
 
 func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +912,7 @@ func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerMessage.ProtoReflect.Descriptor instead.
 func (*ControllerMessage) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ControllerMessage) GetKind() isControllerMessage_Kind {
@@ -1034,7 +1164,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1176,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1189,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1102,13 +1232,15 @@ type Checks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*ActiveCheck         `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
 	FactsSeconds  uint32                 `protobuf:"varint,2,opt,name=facts_seconds,json=factsSeconds,proto3" json:"facts_seconds,omitempty"` // interval at which to send measurements to the leader; 0: never
+	Shadow        *ActiveCheck           `protobuf:"bytes,70,opt,name=shadow,proto3" json:"shadow,omitempty"`                                 // runs like the others, and is reported as "~shadow"
+	MeasureJobs   bool                   `protobuf:"varint,80,opt,name=measure_jobs,json=measureJobs,proto3" json:"measure_jobs,omitempty"`   // send the usage of jobs with each heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1252,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1265,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1150,6 +1282,20 @@ func (x *Checks) GetFactsSeconds() uint32 {
 	return 0
 }
 
+func (x *Checks) GetShadow() *ActiveCheck {
+	if x != nil {
+		return x.Shadow
+	}
+	return nil
+}
+
+func (x *Checks) GetMeasureJobs() bool {
+	if x != nil {
+		return x.MeasureJobs
+	}
+	return false
+}
+
 type ActiveCheck struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activation    *Activation            `protobuf:"bytes,1,opt,name=activation,proto3" json:"activation,omitempty"`                    // the agent fetches its module from a controller by name
@@ -1162,7 +1308,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1320,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1333,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1229,7 +1375,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1241,7 +1387,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1254,7 +1400,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1285,7 +1431,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1443,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1456,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1367,7 +1513,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1525,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1538,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -1431,7 +1577,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1589,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1602,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1506,7 +1652,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1664,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1677,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -1565,7 +1711,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1723,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1736,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -1612,7 +1758,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1770,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1783,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1674,7 +1820,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1832,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1845,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1741,7 +1887,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1899,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1912,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -1797,7 +1943,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1955,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1968,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -1869,7 +2015,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1881,7 +2027,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1894,7 +2040,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -1917,7 +2063,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2075,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2088,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -1984,7 +2130,7 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xad\x03\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xad\x03\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -2016,7 +2162,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x81\x02\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xb5\x02\n" +
 	"\tHeartbeat\x123\n" +
 	"\asent_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12!\n" +
 	"\fload_average\x18\x02 \x01(\x01R\vloadAverage\x12\x14\n" +
@@ -2025,7 +2171,16 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12\x14\n" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
-	"\bask_time\x18\f \x01(\bR\aaskTime\"\xc2\x01\n" +
+	"\bask_time\x18\f \x01(\bR\aaskTime\x122\n" +
+	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\"i\n" +
+	"\fMeasurements\x12+\n" +
+	"\x03age\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12,\n" +
+	"\x04jobs\x18\x02 \x03(\v2\x18.rowel.v1.JobMeasurementR\x04jobs\"\x8a\x01\n" +
+	"\x0eJobMeasurement\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12)\n" +
+	"\x10cpu_milliseconds\x18\x03 \x01(\x03R\x0fcpuMilliseconds\x12!\n" +
+	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\"\xc2\x01\n" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
@@ -2061,10 +2216,12 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12\x1b\n" +
 	"\tstep_jobs\x18\x04 \x01(\bR\bstepJobs\x12(\n" +
 	"\x06checks\x18\n" +
-	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"X\n" +
+	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"\xaa\x01\n" +
 	"\x06Checks\x12)\n" +
 	"\x04list\x18\x01 \x03(\v2\x15.rowel.v1.ActiveCheckR\x04list\x12#\n" +
-	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\"\x98\x01\n" +
+	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\x12-\n" +
+	"\x06shadow\x18F \x01(\v2\x15.rowel.v1.ActiveCheckR\x06shadow\x12!\n" +
+	"\fmeasure_jobs\x18P \x01(\bR\vmeasureJobs\"\x98\x01\n" +
 	"\vActiveCheck\x124\n" +
 	"\n" +
 	"activation\x18\x01 \x01(\v2\x14.rowel.v1.ActivationR\n" +
@@ -2162,7 +2319,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 22)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -2172,100 +2329,107 @@ var (
 		(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
 		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
 		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
-		(*JobReports)(nil),            // 8: rowel.v1.JobReports
-		(*ControllerMessage)(nil),     // 9: rowel.v1.ControllerMessage
-		(*Welcome)(nil),               // 10: rowel.v1.Welcome
-		(*Checks)(nil),                // 11: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 12: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 13: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 14: rowel.v1.Launch
-		(*SlurmSettings)(nil),         // 15: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 16: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 17: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 18: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 19: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 20: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 21: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 22: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 23: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 24: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 25: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 26: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 27: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 28: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 29: rowel.v1.RegisterNode
-		(*StepSupport)(nil),           // 30: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 31: rowel.v1.CheckReport
-		(*JobReport)(nil),             // 32: rowel.v1.JobReport
-		(*StepReport)(nil),            // 33: rowel.v1.StepReport
-		(*StepJob)(nil),               // 34: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 35: rowel.v1.StepQuery
-		(*CommandCall)(nil),           // 36: rowel.v1.CommandCall
-		(*Activation)(nil),            // 37: rowel.v1.Activation
-		(*Job)(nil),                   // 38: rowel.v1.Job
-		(*Payload)(nil),               // 39: rowel.v1.Payload
-		(*StepRange)(nil),             // 40: rowel.v1.StepRange
+		(*Measurements)(nil),          // 8: rowel.v1.Measurements
+		(*JobMeasurement)(nil),        // 9: rowel.v1.JobMeasurement
+		(*JobReports)(nil),            // 10: rowel.v1.JobReports
+		(*ControllerMessage)(nil),     // 11: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 12: rowel.v1.Welcome
+		(*Checks)(nil),                // 13: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 14: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 15: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 16: rowel.v1.Launch
+		(*SlurmSettings)(nil),         // 17: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 18: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 19: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 20: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 21: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 22: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 23: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 24: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 25: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 26: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 27: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 28: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 29: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
+		(*StepSupport)(nil),           // 32: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 33: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
+		(*JobReport)(nil),             // 35: rowel.v1.JobReport
+		(*StepReport)(nil),            // 36: rowel.v1.StepReport
+		(*StepJob)(nil),               // 37: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 38: rowel.v1.StepQuery
+		(*CommandCall)(nil),           // 39: rowel.v1.CommandCall
+		(*Activation)(nil),            // 40: rowel.v1.Activation
+		(*Job)(nil),                   // 41: rowel.v1.Job
+		(*Payload)(nil),               // 42: rowel.v1.Payload
+		(*StepRange)(nil),             // 43: rowel.v1.StepRange
 	}
 )
 
 var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
-	8,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	24, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	25, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	26, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	27, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	28, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	29, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
+	26, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	27, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	28, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	29, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	30, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	31, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	18, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	30, // 12: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	28, // 13: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	31, // 14: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	32, // 15: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	33, // 16: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	32, // 17: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 18: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	10, // 19: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	14, // 20: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	16, // 21: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	21, // 22: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	22, // 23: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	23, // 24: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	19, // 25: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	20, // 26: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	25, // 27: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	34, // 28: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	11, // 29: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	13, // 30: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	35, // 31: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	17, // 32: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	36, // 33: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	5,  // 34: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	11, // 35: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	12, // 36: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	37, // 37: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	28, // 38: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	28, // 39: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	38, // 40: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	39, // 41: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	15, // 42: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 43: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 44: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 45: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 46: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	40, // 47: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	38, // 48: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 49: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 50: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	9,  // 51: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	51, // [51:52] is the sub-list for method output_type
-	50, // [50:51] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	20, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	32, // 12: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	30, // 13: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	33, // 14: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	8,  // 15: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	34, // 16: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	9,  // 17: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	35, // 18: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	36, // 19: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	35, // 20: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 21: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	12, // 22: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	16, // 23: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	18, // 24: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	23, // 25: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	24, // 26: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	25, // 27: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	21, // 28: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	22, // 29: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	27, // 30: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	37, // 31: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	13, // 32: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	15, // 33: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	38, // 34: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	19, // 35: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	39, // 36: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	5,  // 37: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	13, // 38: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	14, // 39: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	14, // 40: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	40, // 41: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	30, // 42: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	30, // 43: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	41, // 44: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	42, // 45: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	17, // 46: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 47: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 48: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 49: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 50: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	43, // 51: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	41, // 52: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 53: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 54: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	11, // 55: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	55, // [55:56] is the sub-list for method output_type
+	54, // [54:55] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2289,7 +2453,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_StepAnswer)(nil),
 		(*AgentMessage_Outcome)(nil),
 	}
-	file_core_wire_agent_proto_msgTypes[6].OneofWrappers = []any{
+	file_core_wire_agent_proto_msgTypes[8].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
 		(*ControllerMessage_Launch)(nil),
 		(*ControllerMessage_Terminate)(nil),
@@ -2312,7 +2476,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

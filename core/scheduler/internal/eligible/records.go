@@ -23,6 +23,7 @@ type record struct {
 	unexplained bool // the job has no reason
 	recovering  bool // the job may keep the nodes of its last attempt
 	eligible    bool // in this cycle; only set if starts is not 0
+	withheld    bool // likewise; see Queue.Withhold
 }
 
 // records holds those of all pending jobs, by ID. A pass merges the pending jobs into the list, in place if it can.
