@@ -18,9 +18,9 @@ var parts = []part{
 	{"Plugin host", map[string]int{
 		"sdk":                      1,
 		"plugins":                  2,
-		"core/internal/plugindata": 2,
-		"core/plugin":              3,
-		"core/activation":          4, "core/recording": 4, "core/shadow": 4,
+		"core/internal/plugindata": 2, "core/internal/program": 1,
+		"core/plugin":     3,
+		"core/activation": 4, "core/recording": 4, "core/shadow": 4,
 	}},
 	{"Node", map[string]int{
 		"core/agent": 4,
@@ -30,7 +30,7 @@ var parts = []part{
 		"core/config":    1, "core/oidc": 1, "core/pki": 1,
 		"core/api/internal/rpc": 2,
 		"core/api/client":       3,
-		"core/dispatch":         4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/scheduler": 4,
+		"core/dispatch":         4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/internal/automation": 4, "core/scheduler": 4,
 		"core/api":        5,
 		"core/controller": 6,
 	}},

@@ -13,7 +13,7 @@ import (
 	api "github.com/rowelhq/rowel/core/api/client"
 )
 
-// nodeNamesOutput is the JSON output of node drain, node resume and node remove.
+// nodeNamesOutput is the JSON output of node drain, node reboot, node resume and node remove.
 type nodeNamesOutput struct {
 	Nodes []string `json:"nodes"` // names of the nodes
 }
