@@ -66,5 +66,6 @@ func busyAtLevel5(t *testing.T) *replica {
 	}})
 	r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: ids[0], Attempt: 1, State: core.JobFailed, Completing: true}}})
 	wantState(r, ids[0], core.JobCompleting)
+	r.addAutomationRecords()
 	return r
 }

@@ -1,0 +1,152 @@
+package state
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+var (
+	automationNames = []string{"first", "second"}
+	actionKinds     = []string{
+		core.ActionCancel, core.ActionRequeue, core.ActionHold, core.ActionRelease, core.ActionNotify, core.ActionAnnotate,
+		core.ActionDrain, core.ActionResume, core.ActionPower, core.ActionReboot, core.ActionAllow, core.ActionRun,
+	}
+)
+
+// activation returns the command that activates an automation with every grant.
+func activation(name string) core.ActivatePlugin {
+	c := core.ActivatePlugin{
+		Plugin: core.PluginRef{Name: name, Version: "1.0.0"}, Grants: []string{"command:site", "node-command:site"}, By: "ann",
+	}
+	for _, kind := range actionKinds {
+		c.Grants = append(c.Grants, "action:"+kind)
+	}
+	return c
+}
+
+func (r *replica) automate(name string) {
+	r.install(plugin(core.PluginAutomation, name, "1.0.0"), name)
+	r.activate(activation(name))
+}
+
+// actions returns a call of an active automation that consumes no event.
+func actions(v *View, name string, list ...core.Action) core.ApplyActions {
+	at := v.EventCursor(name).Next
+	return core.ApplyActions{
+		Slot: name, Activation: v.PluginSlot(core.PluginAutomation, name).Active.Index, From: at, To: at, Actions: list,
+	}
+}
+
+// addAutomationRecords adds a record of each kind that automations bring.
+func (r *replica) addAutomationRecords() {
+	r.automate("mender")
+	r.addNode("faulty", 1, 0)
+	id := r.run("faulty")
+	r.specify(func(s *core.ClusterSpec) {
+		s.Accounts = append(s.Accounts, core.Account{Name: "budgeted"})
+		s.Nodes = append(s.Nodes, core.NodeSpec{Nodes: "cloud1", Cloud: core.CloudNode{CPUs: 2, MemoryMiB: 100}})
+	})
+	r.accepted(actions(r.View(), "mender",
+		core.Action{Kind: core.ActionRequeue, Job: id, Ahead: true, KeepSeconds: 60},
+		core.Action{Kind: core.ActionReboot, Nodes: []string{"faulty"}, Reason: "memory errors"},
+		core.Action{Kind: core.ActionAllow, Account: "budgeted", Resource: "cpu", Seconds: 3600},
+		core.Action{Kind: core.ActionRun, Command: "site", Stdin: "{}", Tag: "told", Retry: true},
+	))
+	r.accepted(core.WantNodes{Names: []string{"cloud1"}})
+	v := r.View()
+	if v.Job(id).Paused().Recovery.Nodes != "faulty" || v.Node("faulty").Power.Reboot.By == "" || !v.Node("cloud1").Power.Wanted ||
+		len(slices.Collect(v.Allowances())) != 1 || len(slices.Collect(v.CommandCalls())) != 1 || v.NextEvent() == 0 {
+		r.t.Fatal("a record of automations is missing")
+	}
+}
+
+func (r *random) automationCommand(v *View) core.Command {
+	name, node := pick(r, automationNames), pick(r, nodeNames)
+	switch n := r.IntN(100); {
+	case v.EventCursor(name) == nil:
+		return activation(name)
+	case n < 1:
+		return core.DeactivatePlugin{Name: name, By: "ann"}
+	case n < 5:
+		next := pick(r, []string{"", core.RebootThenResume, core.RebootThenDrain})
+		return core.RebootNodes{Names: []string{node}, Cancel: n < 3, Reboot: core.Reboot{By: "ann", Next: next}}
+	case n < 10:
+		return core.WantNodes{Names: []string{node}}
+	case n < 25:
+		return core.RegisterNode{Name: node, Agent: fmt.Sprint(r.IntN(9)), Capacity: core.Resources{CPUs: 30, MemoryMiB: 3000}}
+	case n < 40:
+		var c core.FinishCalls
+		for call := range v.CommandCalls() {
+			if r.IntN(2) == 0 {
+				c.Outcomes = append(c.Outcomes, core.CommandOutcome{ID: call.ID, Error: pick(r, []string{"", "failed"})})
+			}
+		}
+		return c
+	}
+	c := actions(v, name)
+	c.To += r.Uint64N(v.NextEvent() - c.From + 1)
+	for range r.IntN(4) {
+		c.Actions = append(c.Actions, r.action(v))
+	}
+	return c
+}
+
+func (r *random) action(v *View) core.Action {
+	a := core.Action{
+		Kind: pick(r, actionKinds), Reason: "because", Tag: pick(r, []string{"", "tag"}), Job: r.jobID(v), Key: "key",
+		Value: pick(r, []string{"", "1"}), Ahead: r.IntN(2) == 0, KeepSeconds: uint32(r.IntN(9)), Nodes: []string{pick(r, nodeNames)},
+		Power:   pick(r, []core.PowerState{core.PoweringDown, core.PoweredDown, core.PoweringUp, core.PoweringUp}),
+		Account: pick(r, []string{"top", "low"}), Resource: "cpu", Seconds: r.Int64N(1e6) - 1e5, Remove: r.IntN(3) == 0,
+	}
+	if allocated := slices.Collect(v.Allocated()); len(allocated) > 0 && r.IntN(2) == 0 {
+		a.Job = pick(r, allocated).ID
+	}
+	if a.Kind == core.ActionRun || a.Kind == core.ActionPower {
+		a.Command, a.OnNode = "site", r.IntN(2) == 0
+	}
+	return a
+}
+
+// TestRandomActionsKeepTheStateSound applies a random log to a leader, and to a follower that is often replaced by its
+// own snapshot.
+func TestRandomActionsKeepTheStateSound(t *testing.T) {
+	source, r := newRandom(t), atLevel(wire.FeatureLevel, newReplica(t))
+	source.limits = true
+	r.specify(specifyLimits)
+	for _, name := range automationNames {
+		r.automate(name)
+	}
+	follower := r.Store
+	for entry := range 1000 {
+		if entry%100 == 0 {
+			saved := snapshot(t, follower)
+			follower = New()
+			follower.Reach(wire.FeatureLevel)
+			must(follower.Restore(bytes.NewReader(saved)))
+		}
+		commands := append(source.entry(t, r.View()), source.automationCommand(r.View()))
+		source.Shuffle(len(commands), func(i, j int) { commands[i], commands[j] = commands[j], commands[i] })
+		r.apply(commands...)
+		if _, err := follower.Apply(r.index, r.now, encode(t, commands...)); err != nil {
+			t.Fatal(err)
+		}
+		if r.View().Digest() != follower.View().Digest() {
+			want(t, "the follower's state", snapshotRecords(t, follower), snapshotRecords(t, r.Store))
+			t.Fatalf("the digests differ after entry %d", r.index)
+		}
+		for _, name := range nodeNames {
+			if node := r.View().Node(name); node != nil && node.Power.State != "" && node.Jobs > 0 {
+				t.Fatalf("entry %d: node %s is %s and has jobs", r.index, name, node.Power.State)
+			}
+		}
+		if entry%10 == 0 {
+			checkInvariants(t, r.View())
+			want(t, "sum", r.View().tally, recount(r.View()))
+		}
+	}
+}
