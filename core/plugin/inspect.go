@@ -104,8 +104,8 @@ func inspectWork(exports map[string]api.FunctionDefinition) error {
 			return inspectExports(exports, exportsOfWork)
 		}
 	}
-	return fmt.Errorf("the module exports none of the functions %s (a policy), %s (a check) and %s (an admission rule)",
-		abi.ExportPolicyCycle, abi.ExportCheck, abi.ExportAdmit)
+	return fmt.Errorf("the module exports none of the functions %s (a policy), %s (a check), %s (an admission rule), "+
+		"%s (a gate) and %s (an automation)", abi.ExportPolicyCycle, abi.ExportCheck, abi.ExportAdmit, abi.ExportGate, abi.ExportReact)
 }
 
 func inspectExports(exports map[string]api.FunctionDefinition, wanted []signature) error {

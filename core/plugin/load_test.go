@@ -49,7 +49,7 @@ func TestModuleIsRefusedInASentenceBeforeItRuns(t *testing.T) {
 		"too large":      {make([]byte, MaxModuleSize+1), "the limit is 33554432"},
 		"no plugin":      {(&asm{pages: 1, exports: []asmFunction{{name: "run"}}}).bytes(), "not a Rowel plugin: it exports no function rowel_abi_v1"},
 		"future ABI":     {minimal().rename(abi.ExportVersion, "rowel_abi_v2").bytes(), "built for ABI 2, this controller supports ABI 1"},
-		"no cycle":       {minimal().rename(abi.ExportPolicyCycle, "").bytes(), "exports none of the functions rowel_policy_cycle (a policy), rowel_check (a check) and rowel_admit"},
+		"no cycle":       {minimal().rename(abi.ExportPolicyCycle, "").bytes(), "exports none of the functions rowel_policy_cycle (a policy), rowel_check (a check), rowel_admit"},
 		"wrong type":     {wrongType.bytes(), "rowel_alloc has type () -> (), it must have (i32) -> (i32)"},
 		"foreign import": {withImport(asmImport{"env", "abort", 4}), `imports "abort" from "env"`},
 		"not in WASI":    {withImport(asmImport{wasiModule, "sock_open", 9}), `imports "sock_open" from "wasi_snapshot_preview1"`},
