@@ -331,11 +331,11 @@ func TestExclusiveJobPreemptsBesideAnIdleNodeThatIsTooSmall(t *testing.T) {
 
 func TestUnequalSharesOnOneAlternativeOfAConstraint(t *testing.T) {
 	c := newCluster(t, size(8, 1000), size(4, 1000), size(8, 1000))
-	c.feature("n[0-1]", "new")
-	c.feature("n2", "old")
+	c.feature("n[1-2]", "new")
+	c.feature("n3", "old")
 	id := c.submit(1, tasks(10, 0), func(s *core.JobSpec) { s.Terms = &core.Terms{Constraint: "[old|new]"} })
 	c.runCycles(c.sharing(backfill.Options{}))
-	c.onNodes(id, "n0", "n1")
+	c.onNodes(id, "n1", "n2")
 }
 
 func TestUnequalSharesAtALimitOnNodes(t *testing.T) {
@@ -344,8 +344,21 @@ func TestUnequalSharesAtALimitOnNodes(t *testing.T) {
 		s.QOS = []core.QOS{{Name: "normal", Limits: core.Limits{Group: core.Bounds{Nodes: new(uint32(2))}}}}
 	})
 	normal := func(s *core.JobSpec) { s.QOS = "normal" }
-	c.occupy("n0", 2, normal)
+	c.occupy("n1", 2, normal)
 	id := c.submit(2, tasks(3, 0), normal)
 	c.runCycles(c.sharing(backfill.Options{}))
 	c.wants(id, core.JobRunning)
+}
+
+func TestUnequalSharesAtALimitOnNodesAddTheNodeWithMostRoom(t *testing.T) {
+	c := newCluster(t, size(4, 1000), size(8, 1000), size(4, 1000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.QOS = []core.QOS{{Name: "normal", Limits: core.Limits{Group: core.Bounds{Nodes: new(uint32(2))}}}}
+	})
+	normal := func(s *core.JobSpec) { s.QOS = "normal" }
+	c.occupy("n1", 2, func(s *core.JobSpec) { s.TimeLimit = time.Hour })
+	c.occupy("n2", 2, normal)
+	id := c.submit(1, tasks(9, 0), normal)
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.onNodes(id, "n2", "n3")
 }

@@ -11,15 +11,15 @@ import (
 // many others as the limit leaves: those with room first. The result is the same request if these are too few.
 func (a *Assessor) onSharedNodes(r Request) Request {
 	a.volatile = true
-	least := r.Allocation()
+	least, need := r.Allocation(), r.Need
 	if r.Split != nil {
-		least = r.Split.Least
+		least, need = r.Split.Least, r.Split.Least
 	}
 	rows := slices.DeleteFunc(slices.Collect(a.Match.Sets.Nodes(r.Set).All()), func(row int) bool {
 		return !least.FitsIn(a.Nodes.List[row].Capacity)
 	})
 	slices.SortStableFunc(rows, func(x, y int) int {
-		return cmp.Or(cmp.Compare(a.Nodes.AvailableAt(x, r.Need, r.Whole), a.Nodes.AvailableAt(y, r.Need, r.Whole)),
+		return cmp.Or(cmp.Compare(a.Nodes.AvailableAt(x, need, r.Whole), a.Nodes.AvailableAt(y, need, r.Whole)),
 			cmp.Compare(a.Nodes.Free[y].CPUs, a.Nodes.Free[x].CPUs))
 	})
 	var takes []cluster.Take
