@@ -2,6 +2,7 @@ package controller
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/automation"
@@ -44,6 +45,13 @@ func automationWarning(s *core.PluginStatus) string {
 // automationActions is the metric rowel_automation_actions_total.
 func automationActions(c *Controller) map[string]float64 {
 	values := map[string]float64{}
+	for _, slot := range c.store.View().ActiveSlots(core.PluginAutomation) { // from zero, so that a rate shows the first action
+		for _, grant := range slot.Active.Grants {
+			if action, is := strings.CutPrefix(grant, "action:"); is {
+				values[slot.Name+labelSeparator+action] = 0
+			}
+		}
+	}
 	for labels, count := range c.automations.supervisor.Actions() {
 		values[labels[0]+labelSeparator+labels[1]] = float64(count)
 	}

@@ -100,7 +100,12 @@ func TestMetricsAreThoseOfTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	check := core.Plugin{Name: "disk", Version: "1.0.0", Kind: core.PluginCheck, SHA256: strings.Repeat("0", 64), Size: 1}
-	for _, command := range []core.Command{ // no controller runs it
+	automation := core.Plugin{Name: "idle", Version: "1.0.0", Kind: core.PluginAutomation, SHA256: strings.Repeat("1", 64), Size: 1}
+	for _, command := range []core.Command{ // no controller runs them
+		core.BeginUpload{Upload: "a", SHA256: automation.SHA256, Packed: 1},
+		core.UploadPiece{Upload: "a", Data: []byte("x")},
+		core.InstallPlugin{Upload: "a", Plugin: automation},
+		core.ActivatePlugin{Plugin: automation.Ref(), Grants: []string{"action:cancel"}},
 		core.BeginUpload{Upload: "u", SHA256: check.SHA256, Packed: 1},
 		core.UploadPiece{Upload: "u", Data: []byte("x")},
 		core.InstallPlugin{Upload: "u", Plugin: check},

@@ -6,7 +6,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 func nodeRebootCommand() *cli.Command {
@@ -19,7 +19,7 @@ job. If the agent lacks one or is unreachable, the leader runs its own with the 
 			"rowel node reboot 'n[1-2]' --asap --reason 'new kernel'",
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "reason", Aliases: []string{"r"}, Usage: "`TEXT` reason for the reboot"},
+			&cli.StringFlag{Name: "reason", Aliases: []string{"r"}, Usage: "`TEXT` reason for the reboot (default: none)"},
 			&cli.BoolFlag{Name: "asap", Usage: "start no jobs on the nodes until they have rebooted"},
 			&cli.StringFlag{Name: "then", Usage: "`resume|drain` the nodes afterwards (default: a drained node stays drained)"},
 			&cli.BoolFlag{Name: "cancel", Usage: "withdraw reboots that have not begun"},
