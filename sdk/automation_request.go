@@ -155,8 +155,6 @@ func readNodeInfo(d *json.Decoder, n *abi.NodeInfo) {
 			n.Unhealthy = d.Texts()
 		case "reason":
 			n.Reason = d.Text()
-		case "passing":
-			n.Passing = d.Int()
 		case "power":
 			n.Power = d.Text()
 		case "power_since":

@@ -1,14 +1,11 @@
 package controller
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/automation"
 	"github.com/rowelhq/rowel/core/internal/program"
-	"github.com/rowelhq/rowel/core/plugin"
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // automations is the leader's two tasks for them.
@@ -21,10 +18,7 @@ func (c *Controller) openAutomations() {
 	log := c.log.Named("automation")
 	c.automations.supervisor = &automation.Supervisor{
 		Plugins: c.room, View: c.store.View, Proposer: c.door(), Clock: c.clocks.cluster.Now,
-		PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log,
-		React: func(ctx context.Context, p *plugin.Plugin, r *abi.AutomationRequest) (abi.AutomationAnswer, error, error) {
-			return p.React(ctx, r)
-		},
+		React: c.audience.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log,
 	}
 	c.automations.executor = &automation.Executor{
 		RunOnNode: c.dispatch.RunOnNode, Mail: c.mail.Notify, View: c.store.View, Proposer: c.automations.supervisor, Logger: log,

@@ -63,7 +63,7 @@ func streamSteps(nodeCount, jobCount int) (steps []streamStep) {
 	send("a node goes down", node(abi.EventNodeDown, abi.NodeInfo{Name: "n1", Down: true, Reason: "not responding"}),
 		job(abi.EventRequeued, 1, "NODE_FAIL"))
 	send("the node returns", node(abi.EventNodeUp, abi.NodeInfo{Name: "n1", IdleSince: now}),
-		node(abi.EventHealthy, abi.NodeInfo{Name: "n1", IdleSince: now, Passing: now}))
+		node(abi.EventHealthy, abi.NodeInfo{Name: "n1", IdleSince: now}))
 	send("an operator drains a node", node(abi.EventDrained, abi.NodeInfo{Name: "n2", DrainedBy: "root", Reason: "repair"}),
 		node(abi.EventResumed, abi.NodeInfo{Name: "n3", IdleSince: now}))
 	send("a job waits for a node", node(abi.EventPower, abi.NodeInfo{Name: "n4", Power: abi.PoweredDown, PowerSince: now}),
@@ -109,7 +109,7 @@ func syntheticCluster(nodeCount, jobCount int, now int64) (nodes []abi.NodeInfo,
 	for i := range max(nodeCount, 1) {
 		nodes = append(nodes, abi.NodeInfo{
 			Name: fmt.Sprint("n", i+1), Partitions: []string{"default"}, CPUs: 64, GPUs: 4,
-			IdleSince: synthetic.Now, Passing: synthetic.Now,
+			IdleSince: synthetic.Now,
 		})
 	}
 	for i := range jobCount {

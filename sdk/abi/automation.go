@@ -140,7 +140,6 @@ type NodeInfo struct {
 	DrainedBy string   `json:"drained_by,omitempty"` // a user, "agent" or "plugin:NAME"; empty: not drained
 	Unhealthy []string `json:"unhealthy,omitempty"`  // the health checks that keep it out of service
 	Reason    string   `json:"reason,omitempty"`     // why it accepts no jobs
-	Passing   int64    `json:"passing,omitempty"`    // since when all its checks have reported it healthy; 0: they have not
 
 	Power      string `json:"power,omitempty"`
 	PowerSince int64  `json:"power_since,omitempty"`
