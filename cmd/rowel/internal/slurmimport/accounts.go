@@ -25,6 +25,7 @@ type association struct {
 	partition       *setting // of a user; nil: all
 	shares          uint32
 	group, max      limits
+	budget          limits // of an account, in minutes
 	qos, defaultQOS *setting
 	coordinators    []string
 }
@@ -135,6 +136,9 @@ func (im *importer) readAssociation(a, parent *association, line settings) *asso
 	}
 	a.qos, a.defaultQOS = im.take(line, "qos", "qoslevel"), im.take(line, "defaultqos", "defqos")
 	a.group, a.max = im.groupLimits(line), im.jobLimits(line)
+	if !a.isUser {
+		a.budget = im.readBudget(line)
+	}
 	im.count(a.max, limitJobs, im.take(line, "maxjobs"))
 	im.count(a.max, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
 	return a
@@ -184,7 +188,7 @@ func (im *importer) convertAccounts() map[*association]accountWalk {
 			account.DefaultQOS = to.defaultQOS
 		}
 		account.Limits.Group = im.bounds(a.group)
-		if a.parent == nil && len(a.group)+len(a.coordinators) == 0 {
+		if a.parent == nil && len(a.group)+len(a.budget)+len(a.coordinators) == 0 {
 			to.parent = ""
 		} else {
 			account.Limits.PerUser, account.Limits.PerJob = im.splitBounds(to.max.takeEnforceable(a))

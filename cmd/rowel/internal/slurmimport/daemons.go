@@ -19,12 +19,16 @@ type daemons struct {
 
 	retention, downAfter time.Duration
 	mail                 string
+	rebootTimeout        time.Duration
+	commands             []command
+	user                 string // of those commands
 
 	killWait             *time.Duration
 	unkillable           time.Duration
 	hooks                map[string]string // programs by the key in config.hcl
 	hookTimeout          time.Duration
 	health               string
+	reboot               []string
 	cgroups, isolateGPUs bool
 }
 

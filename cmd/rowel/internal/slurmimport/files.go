@@ -114,11 +114,16 @@ func (im *importer) controllerConfig() []byte {
 	if d.retention > 0 {
 		top.block("jobs").duration("retention", d.retention)
 	}
-	if d.downAfter > 0 {
-		top.block("health").duration("down_after", d.downAfter)
+	if d.downAfter > 0 || d.rebootTimeout > 0 {
+		health := top.block("health")
+		health.duration("down_after", d.downAfter)
+		health.duration("reboot_timeout", d.rebootTimeout)
 	}
 	if d.mail != "" {
 		top.block("mail").text("program", d.mail)
+	}
+	for _, c := range d.commands {
+		top.command(c)
 	}
 	return file.Bytes()
 }
@@ -148,7 +153,10 @@ func (im *importer) agentConfig(h *hardware) []byte {
 		hooks.duration("timeout", d.hookTimeout)
 	}
 	if d.health != "" {
-		top.block("command", healthCommand).SetAttributeValue("argv", cty.TupleVal([]cty.Value{cty.StringVal(d.health)}))
+		top.command(command{name: healthCommand, argv: []string{d.health}})
+	}
+	if d.reboot != nil {
+		top.command(command{name: core.RebootCommand, argv: d.reboot})
 	}
 	return file.Bytes()
 }

@@ -63,6 +63,8 @@ type importer struct {
 	memoryLimit *setting // the first limit of an account or QOS on memory
 	daemons     daemons
 	topology    []byte // a data feed, if the topology is too large for a plugin's configuration
+
+	partitionPower []powerTimes
 }
 
 // Import converts a cluster. Syntax errors and invalid values give an error with a line for each.

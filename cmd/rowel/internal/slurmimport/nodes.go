@@ -17,6 +17,8 @@ type node struct {
 	name string
 	hardware
 	features   []string
+	weight     uint32
+	cloudLine  *setting // its NodeName, if it has State=CLOUD
 	gresAt     *setting // Gres in slurm.conf
 	devices    []device // from gres.conf
 	autoDetect string
@@ -46,7 +48,11 @@ func (im *importer) convertNodes() {
 		shared := node{hardware: im.hardware(line), gresAt: im.take(line, "gres")}
 		shared.gres = im.nodeGres(shared.gresAt)
 		shared.features = im.features(im.take(line, "features"))
-		weight := im.number(im.take(line, "weight"))
+		shared.weight = im.number(im.take(line, "weight"))
+		if lower(line["state"]) == "cloud" {
+			im.take(line, "state")
+			shared.cloudLine = first
+		}
 		im.rest(line, nodeRules(), Unsupported)
 
 		names = slices.DeleteFunc(names, func(name string) bool {
@@ -58,9 +64,9 @@ func (im *importer) convertNodes() {
 			n.name, im.nodeNamed[name], im.nodes = name, &n, append(im.nodes, &n)
 			return false
 		})
-		if len(names) > 0 && (len(shared.features) > 0 || weight > 1) {
+		if len(names) > 0 && shared.cloudLine == nil && (len(shared.features) > 0 || shared.weight > 1) {
 			im.spec.Nodes = append(im.spec.Nodes,
-				core.NodeSpec{Nodes: core.FoldHosts(names), Features: shared.features, Weight: weight})
+				core.NodeSpec{Nodes: core.FoldHosts(names), Features: shared.features, Weight: shared.weight})
 		}
 	}
 	for _, record := range im.records["downnodes"] {

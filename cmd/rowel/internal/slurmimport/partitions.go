@@ -60,6 +60,7 @@ func (im *importer) convertPartitions() {
 		} else if mode != nil && lower(mode) != "off" {
 			im.note(Unneeded, mode, "has no effect without PreemptType=%s", preemptByPartition)
 		}
+		im.partitionPower = append(im.partitionPower, im.takePowerTimes(p.Name, line))
 		im.rest(line, partitionRules(), Restriction)
 		all = append(all, p)
 	}

@@ -5,7 +5,6 @@ package slurmimport
 const (
 	unset           = "0 no false none unlimited infinite -1"
 	nodeStateReason = `the nodes take jobs once their agents run: keep them out with "rowel node drain"`
-	powerReason     = "Rowel does not suspend, resume or reboot nodes"
 	admissionReason = "not enforced: check it in an admission rule (docs/plugins/admissions.md)"
 )
 
@@ -13,7 +12,8 @@ const (
 func jobRules() []rule {
 	return []rule{
 		{Unsupported, "overtimelimit", "0", "jobs end at their time limit"},
-		{Unsupported, "suspend* resume* powerdownonidle rebootprogram power*", unset, powerReason},
+		{Unsupported, "suspendrate resumerate", unset, "the automation power starts and stops all due nodes at once"},
+		{Unsupported, "suspend* resume* rebootprogram power*", unset, "the automation power has no such setting"},
 	}
 }
 
@@ -39,9 +39,11 @@ func globalRules() []rule {
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
 			"size, partition and QOS factors, and decays continuously"},
 		{Unsupported, "preemptparameters", unset, "Rowel preempts as few jobs as it needs, lowest priority first"},
+		{Unsupported, "jobcomp*", "jobcomp/none 0", "the automation export hands each finished job to a command as JSON; see " +
+			"docs/plugins/automations.md"},
 		{Unsupported, "plugstackconfig", "", "Rowel does not load SPANK plugins"},
 		{
-			Unsupported, "jobcomp* acctgather* extsensors*", "jobcomp/none acct_gather_energy/none acct_gather_profile/none " +
+			Unsupported, "acctgather* extsensors*", "acct_gather_energy/none acct_gather_profile/none " +
 				"acct_gather_filesystem/none acct_gather_interconnect/none ext_sensors/none 0",
 			"Rowel records jobs and steps only in its history; see docs/accounting.md",
 		},
@@ -96,8 +98,11 @@ func partitionRules() []rule {
 // associationRules apply to accounts, users and QOS.
 func associationRules() []rule {
 	return []rule{
-		{Restriction, "grptresmins grptresrunmins grpwall grpcpumins grpcpurunmins maxtresmins* maxtresrunmins* " +
-			"maxcpumins* usagethres*", "-1", "not enforced: Rowel has no budgets or limits on usage over time"},
+		{Restriction, "grptresmins grpcpumins", "-1", "not enforced: only accounts have budgets, not users or QOS"},
+		{
+			Restriction, "grptresrunmins grpwall grpcpurunmins maxtresmins* maxtresrunmins* maxcpumins* usagethres*", "-1",
+			"not enforced: Rowel's only limit on usage over time is an account's budget, from GrpTRESMins",
+		},
 		{Restriction, "maxtrespernode maxtrespn mintres* mincpus*", "-1", admissionReason},
 		{Restriction, "maxtresperaccount maxtrespa maxjobsperaccount maxjobspa maxsubmitjobsperaccount maxsubmitjobspa " +
 			"maxsubmitpa", "-1", "not enforced: a QOS limits all its jobs, each user or each job, but not each account"},

@@ -1,0 +1,110 @@
+package slurmimport
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+func TestAutomationsAreSetUp(t *testing.T) {
+	const (
+		partition = "\nPartitionName=p Nodes=ALL Default=YES"
+		programs  = "SuspendProgram=/s/off\nResumeProgram=/s/on\n"
+		lab       = "Cluster - c\nParent - root\nAccount - lab:GrpTRESMins=cpu=90,gres/gpu=60,mem=5\nParent - lab\nUser - ann"
+	)
+	var large strings.Builder
+	for i := range 3000 {
+		fmt.Fprintf(&large, "Account - account%d:GrpCPUMins=60\n", i)
+	}
+	for _, test := range []struct {
+		conf, dump string
+		want       []string
+		without    string
+	}{
+		{
+			conf: programs + "SuspendTime=300 SlurmUser=slurm ResumeFailProgram=/s/fail" + partition,
+			want: []string{
+				`failure_command = "resume-fail" idle_seconds = 300 resume_seconds = 60 suspend_seconds = 30`, `"command:resume-fail"`,
+				`command "suspend" { argv = ["/s/off"] user = "slurm" timeout = "1h" }`, `command "resume-fail"`,
+			},
+		},
+		{
+			conf: programs + "SuspendExcParts=p SuspendExcNodes=n[1-2]:1,n3 ResumeTimeout=90" + partition +
+				"\nPartitionName=q Nodes=n4 SuspendTime=0 ResumeTimeout=7200",
+			want: []string{
+				`exclude_nodes = ["n3"] idle_seconds = -1 partition_idle_seconds = { p = -1 q = 0 } resume_seconds = 7200 spare_nodes = 1`,
+				`user = "root" timeout = "2h"`, `reboot_timeout = "2h"`, "changed ResumeTimeout: the longest",
+			},
+		},
+		{conf: programs + partition, want: []string{"unneeded SuspendProgram: has no effect"}, without: "plugin"},
+		{conf: programs + "SuspendTime=soon" + partition, want: []string{"unsupported SuspendTime: left out"}, without: "plugin"},
+		{conf: "SuspendProgram=off ResumeProgram=/on SuspendTime=1" + partition, want: []string{"absolute path"}, without: "plugin"},
+		{
+			conf: "NodeName=c[1-2] CPUs=4 ThreadsPerCore=2 RealMemory=900 Gres=gpu:1 Feature=spot State=CLOUD\nNodeName=d State=cloud" + partition,
+			want: []string{
+				`node "c[1-2]" { features = ["spot"] cloud { cpus = 4 memory_mib = 900 gres = "gpu:1" threads_per_core = 2 } }`,
+				"changed NodeName: has no RealMemory",
+			},
+			without: "restriction State",
+		},
+		{
+			conf:    `RebootProgram="/sbin/shutdown -r now" HealthCheckProgram=/nhc HealthCheckInterval=60` + partition,
+			want:    []string{`command "reboot" { argv = ["/sbin/shutdown", "-r", "now"] }`, `reboot_timeout = "1m"`, "plugin activate heal"},
+			without: `plugin "heal"`,
+		},
+		{conf: `RebootProgram="/bin/sync; reboot"` + partition, want: []string{`["/bin/sh", "-c", "/bin/sync; reboot"]`}},
+		{
+			conf: "RebootProgram=/s/ipmi SlurmctldParameters=reboot_from_controller" + partition,
+			want: []string{`command "reboot" { argv = ["/s/ipmi"] user = "root"`}, without: `["/s/ipmi"] }`,
+		},
+		{
+			conf: "PriorityUsageResetPeriod=QUARTERLY PriorityDecayHalfLife=0" + partition, dump: lab,
+			want:    []string{`lab = { cpu_hours = 1.5 gpu_hours = 1 } } period = "quarter"`, "restriction GrpTRESMins: mem=5 is not enforced"},
+			without: "does not decay",
+		},
+		{
+			conf: partition, dump: "Cluster - c:GrpCPUMins=60\nParent - root\nAccount - a\nParent - a\nUser - ann:GrpCPUMins=5",
+			want: []string{`account "a" { parent = "root" }`, `period = "never"`, "stays spent", "only accounts have budgets"},
+		},
+		{conf: partition, dump: large.String() + "User - ann", want: []string{"exceed the size"}, without: `plugin "budget"`},
+		{conf: "JobCompType=jobcomp/filetxt" + partition, want: []string{"plugin activate export"}, without: `plugin "export"`},
+	} {
+		result := must(importText(t, nodes+test.conf, test.dump))(t)
+		var all strings.Builder
+		for _, file := range result.Files {
+			all.Write(file.Contents)
+		}
+		for _, n := range result.Notes {
+			fmt.Fprintf(&all, "%s %s: %s\n", n.Kind, n.Key, n.Reason)
+		}
+		got := strings.Join(strings.Fields(all.String()), " ")
+		for _, want := range test.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("%q: want %s in\n%.3000s", test.conf, want, got)
+			}
+		}
+		if test.without != "" && strings.Contains(got, test.without) {
+			t.Errorf("%q: unwanted %s in\n%.3000s", test.conf, test.without, got)
+		}
+	}
+}
+
+func TestJobCompletionScriptGetsSlurmsVariables(t *testing.T) {
+	testenv.Program(t, "jq", "jq")
+	script := filepath.Join(t.TempDir(), "done")
+	text := "#!/bin/sh\necho \"$CLUSTER $JOBID $JOBNAME $EXITCODE $NODES $NODECNT $END\"; exit 1"
+	must(0, os.WriteFile(script, []byte(text), 0o755))(t)
+	conf := "ClusterName=alps JobCompType=jobcomp/script JobCompLoc=" + script + "\nPartitionName=p Nodes=ALL"
+	argv := must(config.Parse(controllerFile, must(importText(t, nodes+conf, ""))(t).Files[1].Contents))(t).Commands[0].Argv
+	cmd := exec.Command("/bin/sh", append([]string{"-c", `exec "$0" "$@"`}, argv...)...)
+	cmd.Stdin = strings.NewReader(`{"id":7,"name":"it's $(id)","exit_code":2,"nodes":["a","b"],"submitted":1,"end":1800000000500}`)
+	if got, err := cmd.CombinedOutput(); err != nil || string(got) != "alps 7 it's $(id) 2:0 a,b 2 1800000000\n" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

@@ -1,0 +1,237 @@
+package slurmimport
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Slurm's defaults, in seconds.
+const (
+	defaultSuspendTimeout = 30
+	defaultResumeTimeout  = 60
+)
+
+const (
+	never           = -1          // as a SuspendTime
+	maxPowerSeconds = 365 * 86400 // of the schema of "power"
+	maxSpareNodes   = 100_000     // likewise
+
+	resumeFailCommand = "resume-fail"
+)
+
+// powerConfig is the configuration of the automation "power".
+type powerConfig struct {
+	Idle      int64            `json:"idle_seconds"`
+	IdleIn    map[string]int64 `json:"partition_idle_seconds,omitempty"`
+	Suspend   int64            `json:"suspend_seconds"`
+	Resume    int64            `json:"resume_seconds"`
+	Exclude   []string         `json:"exclude_nodes,omitempty"`
+	Spare     int64            `json:"spare_nodes,omitempty"`
+	OnFailure string           `json:"failure_command,omitempty"`
+}
+
+// powerTimes are the times of the cluster or of a partition.
+type powerTimes struct {
+	partition             string
+	idle, suspend, resume *setting
+}
+
+func (im *importer) takePowerTimes(partition string, line settings) powerTimes {
+	return powerTimes{partition, im.take(line, "suspendtime"), im.take(line, "suspendtimeout"), im.take(line, "resumetimeout")}
+}
+
+// powerSeconds returns a time, or never. Slurm accepts any text as a SuspendTime, so none stops the import.
+func (im *importer) powerSeconds(s *setting, fallback int64) int64 {
+	if s == nil {
+		return fallback
+	}
+	n, err := strconv.ParseInt(s.Value, 10, 64)
+	switch {
+	case isUnlimited(s.Value) || lower(s) == "none" || err == nil && n < 0:
+		return never
+	case err != nil:
+		im.note(Unsupported, s, "left out: expected a number of seconds, or INFINITE")
+		return fallback
+	case n > maxPowerSeconds:
+		im.note(Changed, s, "shortened to a year")
+	}
+	return min(n, maxPowerSeconds)
+}
+
+// timeout returns the longest value of a time-out, because Rowel has one for all partitions.
+func (im *importer) timeout(global *setting, fallback int64, of func(powerTimes) *setting) int64 {
+	seconds := func(s *setting) int64 {
+		if n := im.powerSeconds(s, fallback); n != never {
+			return cmp.Or(n, fallback)
+		}
+		return maxPowerSeconds
+	}
+	longest := seconds(global)
+	for _, p := range im.partitionPower {
+		if s := of(p); s != nil {
+			longest = max(longest, seconds(s))
+			im.note(Changed, s, "the longest %s of the cluster and its partitions applies to all nodes", s.Key)
+		}
+	}
+	return longest
+}
+
+// convertPower converts power saving and reboots.
+func (im *importer) convertPower() {
+	times := im.takePowerTimes("", im.global)
+	config := powerConfig{
+		Idle: im.powerSeconds(times.idle, never), IdleIn: map[string]int64{},
+		Suspend: im.timeout(times.suspend, defaultSuspendTimeout, func(p powerTimes) *setting { return p.suspend }),
+		Resume:  im.timeout(times.resume, defaultResumeTimeout, func(p powerTimes) *setting { return p.resume }),
+	}
+	if im.convertReboot() || times.resume != nil {
+		im.daemons.rebootTimeout = time.Duration(config.Resume) * time.Second
+	}
+	suspend, resume := im.take(im.global, "suspendprogram"), im.take(im.global, "resumeprogram")
+	failure := im.take(im.global, "resumefailprogram")
+	nodes, partitions := im.take(im.global, "suspendexcnodes"), im.take(im.global, "suspendexcparts")
+	all, enabled := []*setting{suspend, resume, failure, nodes, partitions, times.suspend}, false
+	for _, p := range append(im.partitionPower, times) {
+		if im.powerSeconds(p.idle, never) != never {
+			all, enabled = append(all, p.idle), true
+		}
+	}
+	leaveOut := func(kind Kind, reason string) {
+		im.noteAll(kind, slices.DeleteFunc(all, func(s *setting) bool { return s == nil }), "%s", reason)
+	}
+	if !enabled || suspend == nil || resume == nil {
+		leaveOut(Unneeded, "has no effect: power saving requires SuspendTime, SuspendProgram and ResumeProgram")
+		return
+	}
+	if im.program(suspend) == "" || im.program(resume) == "" {
+		leaveOut(Unsupported, "power saving is left out, because Rowel cannot run SuspendProgram or ResumeProgram")
+		return
+	}
+	grants := []string{"action:power", "action:drain", "action:resume", "command:suspend", "command:resume"}
+	if im.program(failure) != "" {
+		config.OnFailure, grants = resumeFailCommand, append(grants, "command:"+resumeFailCommand)
+	}
+	im.excludePartitions(&config, partitions)
+	im.excludeNodes(&config, nodes)
+	if !im.useIfSmall(core.PluginUse{Name: "power", Version: powerVersion, Grants: grants}, config) {
+		leaveOut(Unsupported, "power saving is left out: too many nodes are excluded; exclude their partitions instead")
+		return
+	}
+	limit := time.Duration(max(config.Suspend, config.Resume)) * time.Second
+	im.addCommand("suspend", suspend, limit, suspend.Value)
+	im.addCommand("resume", resume, limit, resume.Value)
+	if config.OnFailure != "" {
+		im.addCommand(resumeFailCommand, failure, limit, failure.Value)
+	}
+	im.note(Changed, suspend, "the automation power suspends idle nodes, but not those that are down or drained")
+	im.note(Changed, resume, "gets no SLURM_RESUME_FILE. A job stays pending until its nodes are up, and a node that misses "+
+		"ResumeTimeout is drained")
+}
+
+func (im *importer) excludePartitions(config *powerConfig, s *setting) {
+	for _, p := range im.partitionPower {
+		if p.idle != nil {
+			config.IdleIn[p.partition] = im.powerSeconds(p.idle, config.Idle)
+		}
+	}
+	if s == nil {
+		return
+	}
+	for _, name := range split(s.Value) {
+		if slices.ContainsFunc(im.partitionPower, func(p powerTimes) bool { return p.partition == name }) {
+			config.IdleIn[name] = never
+		} else {
+			im.note(Unneeded, s, "%s is not an imported partition", name)
+		}
+	}
+}
+
+// excludeNodes converts SuspendExcNodes, in which a count applies to all the nodes since the last one.
+func (im *importer) excludeNodes(config *powerConfig, s *setting) {
+	if s == nil {
+		return
+	}
+	parts := strings.Split(s.Value, ":")
+	list := parts[0]
+	for _, part := range parts[1:] {
+		count, rest, _ := strings.Cut(part, ",")
+		n, _ := strconv.ParseUint(count, 10, 32)
+		config.Spare, list = min(config.Spare+int64(n), maxSpareNodes), rest
+	}
+	if len(parts) > 1 {
+		im.note(Changed, s, "the counts keep %d idle nodes up anywhere in the cluster, not in their own sets", config.Spare)
+	}
+	if list == "" {
+		return
+	}
+	names, err := core.ExpandHosts(strings.Join(split(list), ","))
+	if err != nil {
+		im.note(Restriction, s, "its nodes are not excluded from power saving: %v", err)
+	}
+	sets := im.nodeSets()
+	for _, name := range names {
+		if members, isSet := sets[name]; isSet {
+			config.Exclude = append(config.Exclude, members...)
+		} else {
+			config.Exclude = append(config.Exclude, name)
+		}
+	}
+}
+
+// convertReboot converts RebootProgram, which slurmd runs through the shell, and reports whether there is one.
+func (im *importer) convertReboot() bool {
+	s := im.take(im.global, "rebootprogram")
+	if s == nil {
+		return false
+	}
+	argv, parameters := strings.Fields(s.Value), im.global["slurmctldparameters"]
+	switch options := split(lower(parameters)); {
+	case !path.IsAbs(s.Value):
+		im.note(Unsupported, s, "Rowel requires an absolute path")
+		return false
+	case slices.Contains(options, "reboot_from_controller"):
+		if im.take(im.global, "slurmctldparameters"); len(options) > 1 {
+			im.note(Unneeded, parameters, "all but reboot_from_controller concern Slurm's own daemons")
+		}
+		im.addCommand(core.RebootCommand, s, 0, argv...)
+		im.note(Changed, s, "runs once for each node, and gets no features as a second argument")
+	case strings.ContainsAny(s.Value, "|&;<>()$`\\\"'*?[#~"):
+		im.daemons.reboot = []string{"/bin/sh", "-c", s.Value}
+	default:
+		im.daemons.reboot = argv
+	}
+	if im.daemons.health != "" {
+		im.note(Changed, s, `as in Slurm, a node that fails its health check is only drained. To requeue its jobs and reboot it, `+
+			`run "rowel plugin activate heal --grant action:drain --grant action:resume --grant action:reboot --grant `+
+			`action:requeue", then "rowel export" to keep it in the specification`)
+	}
+	return true
+}
+
+// convertCloudNodes declares the nodes with State=CLOUD. It follows gres.conf, which can make a line's nodes differ.
+func (im *importer) convertCloudNodes() {
+	for rest := im.nodes; len(rest) > 0; {
+		n, names := rest[0], []string(nil)
+		for ; len(rest) > 0 && rest[0].cloudLine == n.cloudLine && rest[0].hardware == n.hardware; rest = rest[1:] {
+			names = append(names, rest[0].name)
+		}
+		if n.cloudLine == nil {
+			continue
+		}
+		cloud := core.CloudNode{CPUs: n.cpus, MemoryMiB: max(n.memory-n.reservedMemory, 1), Gres: string(n.gres)}
+		if n.threads > 1 && n.threads <= core.MaxThreadsPerCore && n.cpus%n.threads == 0 {
+			cloud.Threads = n.threads
+		}
+		if n.memory == 0 {
+			im.note(Changed, n.cloudLine, "has no RealMemory, so each node offers 1 MiB until it first registers: set cloud.memory_mib")
+		}
+		im.spec.Nodes = append(im.spec.Nodes,
+			core.NodeSpec{Nodes: core.FoldHosts(names), Features: n.features, Weight: n.weight, Cloud: cloud})
+	}
+}
