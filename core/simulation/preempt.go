@@ -20,7 +20,8 @@ func (s *simulation) allowPeerPreemption() error {
 func (s *simulation) requeuePreempted() error {
 	var report core.ReportJobs
 	for _, id := range s.preempted {
-		heap.Remove(&s.ends, slices.IndexFunc(s.ends, func(e end) bool { return e.job == id }))
+		heap.Remove(&s.ends, s.ends.find(id))
+		s.ops.interrupt(id)
 		report.Reports = append(report.Reports, s.report(id, core.JobCancelled))
 		s.account.busy -= s.account.started[id].cpus
 		s.account.preemptions++

@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"math"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -30,6 +31,8 @@ type Result struct {
 	Curve      Curve
 
 	Preemptions int // the lost work does not count toward Busy, and a job waits until its last start
+
+	Operations *OperationsResult // nil without Config.Operations
 }
 
 // Utilisation returns which part of the CPUs was in use over the makespan.
@@ -61,6 +64,7 @@ type account struct {
 	waits      []time.Duration // of the jobs that are over
 	slowdowns  float64
 	users      map[string]*User
+	userWaits  map[string]durationSum
 	busy       uint64 // CPUs now
 	busyTotal  float64
 	last       time.Duration // the end of the last job
@@ -70,6 +74,19 @@ type account struct {
 	preemptions int
 }
 
+// durationSum adds durations that are not negative. A Duration itself holds only 292 years.
+type durationSum struct{ high, low uint64 }
+
+func (s durationSum) plus(d time.Duration) durationSum {
+	low, carry := bits.Add64(s.low, uint64(max(d, 0)), 0)
+	return durationSum{s.high + carry, low}
+}
+
+func (s durationSum) mean(count int) time.Duration {
+	mean, _ := bits.Div64(s.high, s.low, uint64(count))
+	return time.Duration(mean)
+}
+
 // share is what a job that runs has.
 type share struct {
 	cpus      uint64
@@ -77,7 +94,7 @@ type share struct {
 }
 
 func (a *account) begin(*simulation) {
-	a.started, a.users = map[core.JobID]share{}, map[string]*User{}
+	a.started, a.users, a.userWaits = map[core.JobID]share{}, map[string]*User{}, map[string]durationSum{}
 }
 
 // start notes a job that has its nodes.
@@ -108,7 +125,7 @@ func (a *account) end(s *simulation, id core.JobID) {
 	}
 	user.Jobs++
 	user.CPUSeconds += float64(job.cpus) * job.run.Seconds()
-	user.Wait += job.wait // the sum, until the result
+	a.userWaits[name] = a.userWaits[name].plus(job.wait)
 	user.Slowdown += slowdown
 }
 
@@ -127,14 +144,14 @@ func (a *account) result(s *simulation, policy *observed, stats scheduler.Stats)
 		r.CPUs += uint64(nodes.Count) * uint64(nodes.Capacity.CPUs)
 	}
 	for _, user := range a.users {
-		user.Wait /= time.Duration(user.Jobs)
+		user.Wait = a.userWaits[user.Name].mean(user.Jobs)
 		user.Slowdown /= float64(user.Jobs)
 		r.Users = append(r.Users, *user)
 	}
 	slices.SortFunc(r.Users, func(a, b User) int {
 		return cmp.Or(cmp.Compare(b.CPUSeconds, a.CPUSeconds), cmp.Compare(a.Name, b.Name))
 	})
-	r.Fairness = Jain(r.Users)
+	r.Fairness, r.Operations = Jain(r.Users), s.ops.outcome()
 	return r
 }
 

@@ -33,6 +33,8 @@ type Identity struct {
 type Config struct {
 	Identities []Identity // optional, one for each node in order
 
+	Operations *Operations // nil: nodes never fail, and no automation runs
+
 	Nodes    []Nodes
 	Policy   *plugin.Plugin
 	Fallback *plugin.Plugin // decides a cycle in which the policy fails
@@ -61,6 +63,7 @@ type simulation struct {
 	ends      ends
 	forgotten int // jobs that were over when the state last forgot
 	account   account
+	ops       *operations // nil without Config.Operations
 
 	preempted []core.JobID  // by the last plan
 	retry     time.Duration // the time until the policy is called without an event; 0: it is not
@@ -74,11 +77,11 @@ func Run(ctx context.Context, trace *Trace, config Config) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	for s.submitted < len(trace.Jobs) || len(s.ends) > 0 || s.retry > 0 {
+	for s.unfinished() {
 		if err := s.advance(); err != nil {
 			return nil, err
 		}
-		if err := s.schedule(ctx, sched, policy); err != nil {
+		if err := s.settle(ctx, sched, policy); err != nil {
 			return nil, fmt.Errorf("at %v of the trace: %w", s.now.Sub(epoch), err)
 		}
 		s.account.note(s)
@@ -149,7 +152,10 @@ func (s *simulation) register() error {
 			}
 		}
 	}
-	return s.allowPeerPreemption()
+	if err := s.allowPeerPreemption(); err != nil {
+		return err
+	}
+	return s.beginOperations()
 }
 
 // advance moves the clock to the next event and applies all events of that second.
@@ -160,6 +166,9 @@ func (s *simulation) advance() error {
 	}
 	if len(s.ends) > 0 && (next < 0 || s.ends[0].at < next) {
 		next = s.ends[0].at
+	}
+	if s.ops != nil {
+		next = earlier(next, s.ops.next)
 	}
 	if at := s.now.Sub(epoch) + s.retry; s.retry > 0 && (next < 0 || at < next) {
 		next = at
@@ -184,6 +193,7 @@ func (s *simulation) end(now time.Duration) error {
 	for len(s.ends) > 0 && s.ends[0].at <= now {
 		over := heap.Pop(&s.ends).(end)
 		report.Reports = append(report.Reports, s.report(over.job, core.JobCompleted))
+		s.ops.finish(over.job)
 		s.account.end(s, over.job)
 		delete(s.indices, over.job)
 	}
@@ -198,7 +208,7 @@ func (s *simulation) end(now time.Duration) error {
 	}
 	if over := len(s.account.waits); over-s.forgotten >= forgetEvery {
 		s.forgotten = over
-		_, err := s.apply(core.Forget{EndedBefore: s.now, HistoryIndex: s.store.View().Index()})
+		_, err := s.apply(core.Forget{EndedBefore: s.now, HistoryIndex: s.store.View().ConsumedIndex()})
 		return err
 	}
 	return nil
@@ -214,7 +224,7 @@ func (s *simulation) submit(now time.Duration) error {
 	submission := core.SubmitJobs{RequestKey: fmt.Sprint(first)}
 	for ; s.submitted < len(s.trace.Jobs) && s.trace.Jobs[s.submitted].Submit <= now && len(submission.Jobs) < core.MaxSubmissions; s.submitted++ {
 		job := &s.trace.Jobs[s.submitted]
-		submission.Jobs = append(submission.Jobs, core.Submission{Spec: job.spec(s.widest), Payload: core.Payload{Argv: []string{"true"}}})
+		submission.Jobs = append(submission.Jobs, core.Submission{Spec: s.specOf(job), Payload: core.Payload{Argv: []string{"true"}}})
 	}
 	result, err := s.apply(submission)
 	if err != nil {
@@ -247,9 +257,12 @@ func (s *simulation) Propose(_ context.Context, command core.Command) (core.Resu
 			if job.Limit != core.Unlimited {
 				run = min(run, job.Limit)
 			}
-			now := s.now.Sub(epoch)
-			s.account.start(s, id, now-job.Submit, run)
-			heap.Push(&s.ends, end{now + run, id})
+			at := s.now.Sub(epoch) + run
+			if s.ops != nil {
+				at = s.ops.start(id, run)
+			}
+			s.account.start(s, id, at-run-job.Submit, run)
+			heap.Push(&s.ends, end{at, id})
 		}
 	}
 	return result, nil

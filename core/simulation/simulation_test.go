@@ -28,7 +28,7 @@ func loadPolicy(t testing.TB, module []byte, config string) *plugin.Plugin {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = p.Close(context.Background()) })
-	if err := p.Configure(t.Context(), plugin.Settings{Config: []byte(config)}); err != nil {
+	if err := p.Configure(t.Context(), plugin.Settings{Config: []byte(config), Grants: p.Manifest().Grants}); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -85,5 +85,16 @@ func BenchmarkSimulation(b *testing.B) {
 		result := simulate(b, trace, 1000, 64, "")
 		b.ReportMetric(float64(result.Jobs)/time.Since(began).Hours(), "jobs/h")
 		b.ReportMetric(result.PolicyTime.Seconds()/time.Since(began).Seconds(), "policy")
+	}
+}
+
+func TestMeanWaitOfAUserDoesNotOverflow(t *testing.T) {
+	const century = 100 * 8760 * time.Hour
+	var sum durationSum
+	for range 10 {
+		sum = sum.plus(century)
+	}
+	if got := sum.mean(10); got != century {
+		t.Errorf("got %v, want %v", got, century)
 	}
 }

@@ -34,14 +34,14 @@ func Simulate() *cli.Command {
 		Description: command.Manual(`Runs a job trace through the controller's scheduler on a simulated clock, and prints wait times,
 utilisation and fairness. --trace reads the output of Slurm's "sacct -P" or the Standard Workload Format, and --from-history
 takes the jobs and nodes of a Rowel cluster. Without either, the workload is synthetic. --against runs a second policy on the
-same trace.`,
+same trace. --automation and --faults add automations and node faults, and report useful work and powered node-hours.`,
 			`rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
 			rowel simulate --trace sacct.txt --slurm-conf /etc/slurm/slurm.conf
 			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
 			command.ExitDone, command.ExitUsage,
 			"65 an input file is invalid, or a policy refuses its configuration",
 			command.ExitUnavailable, command.ExitCannotCreate),
-		Flags: remote.Flags(
+		Flags: remote.Flags(append([]cli.Flag{
 			&cli.StringFlag{
 				Name: "policy", Value: plugin.DefaultPolicy,
 				Usage: "`POLICY` .wasm file, installed NAME[@VERSION], or shipped policy (default: backfill)",
@@ -81,7 +81,7 @@ same trace.`,
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload (default: 1)"},
 			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` write a plot of utilisation and queue length over time (default: none)"},
 			command.JSONFlag(),
-		),
+		}, operationsFlags()...)...),
 		Before: command.Args(0, 0),
 		Action: simulate,
 	}

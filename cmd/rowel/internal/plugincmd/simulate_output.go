@@ -39,6 +39,8 @@ type simulatedOutput struct {
 	PolicySeconds      float64               `json:"policy_seconds"`       // total time in the policy
 	Fuel               int64                 `json:"fuel"`                 // total fuel
 	Users              []simulatedUserOutput `json:"users"`                // results by user, highest usage first
+
+	Operations *operationsOutput `json:"operations,omitempty"` // with automations, faults, checkpoints or preempting users
 }
 
 type simulatedUserOutput struct {
@@ -63,7 +65,7 @@ func (s *workload) output(results []*simulation.Result) simulateOutput {
 			WaitP99Seconds: r.Wait.P99.Seconds(), WaitLongestSeconds: r.Wait.Most.Seconds(),
 			BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled, Preemptions: r.Preemptions,
 			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(),
-			Fuel: r.Fuel, Users: []simulatedUserOutput{},
+			Fuel: r.Fuel, Users: []simulatedUserOutput{}, Operations: operationsOf(r),
 		}
 		for _, user := range r.Users {
 			item.Users = append(item.Users,
@@ -122,6 +124,9 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 		figures.Add(cells...)
 	}
 	if err := figures.Write(w, true); err != nil {
+		return err
+	}
+	if err := writeOperations(w, results); err != nil {
 		return err
 	}
 	return writeUsers(w, results)

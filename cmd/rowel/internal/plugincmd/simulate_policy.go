@@ -34,6 +34,11 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 	var inputs []string
 	configs = make([]simulation.Config, len(policies))
 	for i, policy := range policies {
+		var ofAutomations []string
+		if configs[i].Operations, ofAutomations, err = l.loadOperations(); err != nil {
+			return nil, err
+		}
+		inputs = append(inputs, ofAutomations...)
 		if configs[i].Policy, err = l.load(policy[0], policy[1]); err != nil {
 			return nil, err
 		}
@@ -116,7 +121,7 @@ func findPolicy(c *cli.Context, name string) (module []byte, config string, err 
 		return module, config, err
 	}
 	if kind == core.Unavailable {
-		command.Warn(c.App.ErrWriter, "no controller is reachable: using the shipped policy "+name)
+		command.Warn(c.App.ErrWriter, "no controller is reachable: using the shipped plugin "+name)
 	}
 	module, err = shipped.Module(c, name)
 	return module, "", err

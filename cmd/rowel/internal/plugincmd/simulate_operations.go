@@ -1,0 +1,143 @@
+package plugincmd
+
+import (
+	"bufio"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/simulation"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// operationsFlags returns the flags of simulate that describe a simulation.Operations.
+func operationsFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{
+			Name:  "automation",
+			Usage: "`NAME|FILE[=CONFIG.json]` automation to run, with the grants that it requests; repeatable (default: none)",
+		},
+		&cli.StringFlag{Name: "faults", Usage: "`FILE` JSON trace of node faults to replay; may be compressed with gzip (default: none)"},
+		&cli.StringFlag{
+			Name: "fault-effect", Value: "hang",
+			Usage: "`EFFECT` hang: a faulty node fails a health check and its jobs hang; crash: it goes down (default: hang)",
+		},
+		&cli.StringFlag{
+			Name: "checkpoint-interval", Value: "0s",
+			Usage: "`DURATION` how often jobs save their work, such as 30m (default: never)",
+		},
+		&cli.StringFlag{
+			Name: "restart-time", Value: "0s",
+			Usage: "`DURATION` time that a restarted job takes to resume its work (default: 0s)",
+		},
+		&cli.StringFlag{
+			Name: "boot-time", Value: "5m",
+			Usage: "`DURATION` time that a node takes to power up or reboot (default: 5m)",
+		},
+		&cli.StringFlag{
+			Name:  "preempting-users",
+			Usage: "`USERS` comma-separated users whose jobs preempt all others (default: none)",
+		},
+	}
+}
+
+// loadOperations reads operationsFlags, and returns the inputs of the automations. It returns nil if no flag is set.
+func (l *policyLoader) loadOperations() (ops *simulation.Operations, inputs []string, err error) {
+	c := l.c
+	if !slices.ContainsFunc(operationsFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
+		return nil, nil, nil
+	}
+	if ops, err = parseOperations(c); err != nil {
+		return nil, nil, err
+	}
+	for _, value := range c.StringSlice("automation") {
+		name, config, _ := strings.Cut(value, "=")
+		p, err := l.loadAutomation(name, config)
+		if err != nil {
+			return nil, nil, err
+		}
+		m := p.Manifest()
+		if slices.ContainsFunc(ops.Automations, func(other simulation.Automation) bool { return other.Manifest().Name == m.Name }) {
+			return nil, nil, command.UsageErrorf("%s: duplicate --automation %s: give each plugin once", command.Name(c), m.Name)
+		}
+		if slices.Contains(m.Inputs, abi.InputMeasured) {
+			command.Warn(c.App.ErrWriter, "automation "+m.Name+" reads the measured usage of jobs, which a simulation does not have")
+		}
+		ops.Automations, inputs = append(ops.Automations, p), append(inputs, m.Inputs...)
+	}
+	return ops, inputs, nil
+}
+
+func parseOperations(c *cli.Context) (ops *simulation.Operations, err error) {
+	effect := c.String("fault-effect")
+	ops = &simulation.Operations{Crash: effect == "crash", PreemptingUsers: command.SplitList(c.String("preempting-users"))}
+	for _, flag := range []struct {
+		name string
+		to   *time.Duration
+	}{{"checkpoint-interval", &ops.Checkpoint}, {"restart-time", &ops.Restart}, {"boot-time", &ops.Boot}} {
+		text := c.String(flag.name)
+		if *flag.to, err = time.ParseDuration(text); err != nil || *flag.to < 0 || *flag.to > 8760*time.Hour {
+			return nil, command.UsageErrorf("%s: invalid --%s %.40q: expected a duration from 0s to 8760h, such as 5m",
+				command.Name(c), flag.name, text)
+		}
+	}
+	switch {
+	case effect != "hang" && effect != "crash":
+		return nil, command.UsageErrorf("%s: invalid --fault-effect %.40q: expected hang or crash", command.Name(c), effect)
+	case c.IsSet("faults"):
+		ops.Faults, err = readFaults(c.String("faults"))
+	case c.IsSet("fault-effect"):
+		return nil, command.UsageErrorf("%s: --fault-effect requires --faults", command.Name(c))
+	}
+	return ops, err
+}
+
+func readFaults(path string) ([]simulation.Fault, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "read the faults: %w", command.TrimPathError(err))
+	}
+	defer file.Close()
+	buffered := bufio.NewReader(file)
+	plain := io.Reader(buffered)
+	if magic, _ := buffered.Peek(2); string(magic) == "\x1f\x8b" {
+		if plain, err = gzip.NewReader(buffered); err != nil {
+			return nil, core.Errorf(core.Invalid, "%s: %w", path, err)
+		}
+	}
+	faults, err := simulation.ReadFaults(plain)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return faults, nil
+}
+
+// loadAutomation loads an automation and configures it, from the file config if given.
+func (l *policyLoader) loadAutomation(name, config string) (*plugin.Plugin, error) {
+	p, settings, err := l.open(name)
+	if err != nil {
+		return nil, err
+	}
+	l.loaded = append(l.loaded, p)
+	if kind := p.Manifest().Kind; kind != abi.KindAutomation {
+		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not an automation", name, kind)
+	}
+	if config != "" {
+		if settings, err = readPluginConfig(config); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings), Grants: p.Manifest().Grants}); err != nil {
+		return nil, core.Errorf(core.Invalid, "%w", err)
+	}
+	return p, nil
+}

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
+)
+
+func TestSimulateRunsAnAutomationOnFaults(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	file := func(name, text string) string { return writeFile(t, filepath.Join(t.TempDir(), name), text) }
+	heal := file("heal.wasm", string(testguest.Module(t, "plugins/automation/heal")))
+	faults := file("faults.json", `[{"node_id": "a", "event_time": 0.125, "event_type": "fault_start"},
+		{"node_id": "a", "event_time": 1, "event_type": "fault_end"}]`)
+	out := rowel(t, "simulate", "--trace", file("job.swf", "1 0 0 21600 1 0 0 1 -1 0 1 3\n"), "--nodes", "2x1", "--faults", faults,
+		"--automation", heal+"="+file("heal.json", `{"max_reboots": 0}`), "--checkpoint-interval", "2h", "--restart-time", "1h", "--json").ok(t)
+	var told struct {
+		Policies []struct{ Operations map[string]any }
+	}
+	if err := json.Unmarshal([]byte(out), &told); err != nil {
+		t.Fatal(err)
+	}
+	for key, want := range map[string]float64{"useful_cpu_hours": 6, "lost_cpu_hours": 2, "powered_node_hours": 16, "boots": 0} {
+		if got := told.Policies[0].Operations[key]; got != want {
+			t.Errorf("%s is %v, want %v", key, got, want)
+		}
+	}
+}
+
+func TestSimulateRefusesInvalidOperations(t *testing.T) {
+	t.Parallel()
+	for flags, want := range map[string]string{
+		"--boot-time 5":        "invalid --boot-time",
+		"--fault-effect melt":  "expected hang or crash",
+		"--fault-effect crash": "requires --faults",
+	} {
+		rowel(t, append([]string{"simulate"}, strings.Fields(flags)...)...).fails(t, core.ExitUsage, want)
+	}
+	empty := writeFile(t, filepath.Join(t.TempDir(), "faults.json"), "[]")
+	rowel(t, "simulate", "--faults", empty).fails(t, core.ExitBadInput, "the file has no fault")
+}

@@ -1,0 +1,138 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/internal/automation"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// Automation is a configured automation, such as a *plugin.Plugin.
+type Automation interface {
+	Manifest() abi.Manifest
+	React(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error)
+}
+
+type runner struct {
+	*automation.Runner
+	due time.Duration // of its next step if nothing happens, or none
+}
+
+func setsAllowances(a Automation) bool {
+	return slices.Contains(a.Manifest().Grants, abi.GrantActionPrefix+abi.ActionAllow)
+}
+
+func (o *operations) beginAutomations() error {
+	for _, a := range o.Automations {
+		m := a.Manifest()
+		activation, err := o.activate(core.Plugin{Name: m.Name, Version: m.Version, Kind: core.PluginAutomation, Grants: m.Grants})
+		if err != nil {
+			return fmt.Errorf("activate automation %s: %w", m.Name, err)
+		}
+		o.runners = append(o.runners, runner{Runner: &automation.Runner{
+			Slot: m.Name, Activation: activation, Inputs: m.Inputs, React: o.caller(a), View: o.s.store.View, Proposer: o,
+			PerMinute: config.Default().Plugins.ActionsPerMinute,
+		}})
+	}
+	return nil
+}
+
+// caller calls an automation. Its failure ends the simulation, whose result would not be the automation's.
+func (o *operations) caller(a Automation) func(context.Context, *abi.AutomationRequest) (abi.AutomationAnswer, error, error) {
+	return func(ctx context.Context, request *abi.AutomationRequest) (abi.AutomationAnswer, error, error) {
+		for i := range request.Events {
+			if request.Events[i].Kind == abi.EventRefused {
+				o.totals.Refused++
+			}
+		}
+		answer, fault, err := a.React(ctx, request)
+		return answer, nil, cmp.Or(err, fault)
+	}
+}
+
+// activate installs a plugin without its module, and activates it with the grants that it requests.
+func (o *operations) activate(p core.Plugin) (core.Activation, error) {
+	p.SHA256, p.Size = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Name))), 1
+	for _, command := range []core.Command{
+		core.BeginUpload{Upload: p.Name, SHA256: p.SHA256, Packed: 1},
+		core.UploadPiece{Upload: p.Name, Data: []byte{0}},
+		core.InstallPlugin{Upload: p.Name, Plugin: p},
+	} {
+		if _, err := o.s.apply(command); err != nil {
+			return core.Activation{}, err
+		}
+	}
+	result, err := o.s.apply(core.ActivatePlugin{Plugin: p.Ref(), Grants: p.Grants, By: "simulation"})
+	if err != nil {
+		return core.Activation{}, err
+	}
+	return result.(core.Activated).Activation, nil
+}
+
+// react steps each automation once, and lets the nodes do what follows.
+func (o *operations) react(ctx context.Context) error {
+	if err := o.boot(); err != nil {
+		return err
+	}
+	for i := range o.runners {
+		r := &o.runners[i]
+		again, err := r.Step(ctx, o.s.now)
+		if err != nil {
+			return fmt.Errorf("automation %s failed: %w", r.Slot, err)
+		}
+		if r.due = none; !again.IsZero() {
+			r.due = max(again.Sub(epoch), o.now())
+		}
+	}
+	if err := o.finishCalls(); err != nil {
+		return err
+	}
+	return o.resumeRepaired()
+}
+
+func (o *operations) runnerDue() bool {
+	return slices.ContainsFunc(o.runners, func(r runner) bool { return r.due == o.now() })
+}
+
+// Propose implements automation.Proposer.
+func (o *operations) Propose(_ context.Context, command core.Command) (core.Result, error) {
+	c, index := command.(core.ApplyActions), o.s.store.View().Index()
+	result, err := o.s.apply(c)
+	if err != nil {
+		return nil, err
+	}
+	if len(c.Actions)+len(c.State) == 0 && o.scheduled == index { // only its position has moved
+		o.scheduled = o.s.store.View().Index()
+	}
+	var jobs []core.JobID
+	for i := range c.Actions {
+		if o.totals.Actions++; c.Actions[i].Job != 0 {
+			jobs = append(jobs, c.Actions[i].Job)
+		}
+	}
+	return result, o.follow(jobs)
+}
+
+// finishCalls ends the queued commands without running them. They succeed, except for an automation's on a faulty node.
+func (o *operations) finishCalls() error {
+	var command core.FinishCalls
+	for call := range o.s.store.View().CommandCalls() {
+		outcome := core.CommandOutcome{ID: call.ID}
+		if call.OnNode && call.Slot != "" && o.nodes.open[call.Nodes] > 0 {
+			outcome.ExitCode, outcome.Error = 1, "exit status 1"
+		}
+		command.Outcomes = append(command.Outcomes, outcome)
+	}
+	if len(command.Outcomes) == 0 {
+		return nil
+	}
+	_, err := o.s.apply(command)
+	return err
+}

@@ -1,0 +1,157 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// faultCheck is the health check that a faulty node fails.
+const faultCheck = "fault"
+
+// nodeFaults is the state of the hardware.
+type nodeFaults struct {
+	events   []faultEvent   // those to come, by time
+	open     map[string]int // present faults by node
+	repaired []string       // the nodes whose last fault has just ended
+}
+
+type faultEvent struct {
+	at     time.Duration
+	node   string
+	change int // of the node's number of faults
+}
+
+// beginFaults spreads the nodes that the faults name evenly over the cluster, because a fault trace omits the nodes that
+// never failed.
+func (o *operations) beginFaults() error {
+	if len(o.Faults) == 0 {
+		return nil
+	}
+	nodes, numbers := slices.Collect(o.s.store.View().Nodes()), map[string]int{}
+	named := true // by the cluster's own names
+	for _, f := range o.Faults {
+		if f.Start < 0 || f.End < f.Start {
+			return core.Errorf(core.Invalid, "a fault of node %.80q lasts from %v to %v", f.Node, f.Start, f.End)
+		}
+		if _, known := numbers[f.Node]; !known {
+			numbers[f.Node], named = len(numbers), named && o.s.store.View().Node(f.Node) != nil
+		}
+	}
+	if len(numbers) > len(nodes) {
+		return core.Errorf(core.Invalid, "the faults name %d nodes, and the cluster has %d: simulate more nodes", len(numbers), len(nodes))
+	}
+	for _, f := range o.Faults {
+		if !named {
+			f.Node = nodes[numbers[f.Node]*len(nodes)/len(numbers)].Name
+		}
+		o.nodes.events = append(o.nodes.events, faultEvent{f.Start, f.Node, 1}, faultEvent{f.End, f.Node, -1})
+	}
+	slices.SortStableFunc(o.nodes.events, func(a, b faultEvent) int { return cmp.Compare(a.at, b.at) })
+	o.nodes.open = map[string]int{}
+	_, err := o.activate(core.Plugin{Name: faultCheck, Version: "1.0.0", Kind: core.PluginCheck})
+	return err
+}
+
+// replayFaults starts and ends the faults that are due.
+func (o *operations) replayFaults() (err error) {
+	for n := &o.nodes; err == nil && len(n.events) > 0 && n.events[0].at <= o.now(); n.events = n.events[1:] {
+		e := n.events[0]
+		n.open[e.node] += e.change
+		o.totals.Faults += max(e.change, 0)
+		switch o.active = o.now(); {
+		case n.open[e.node] == 0:
+			err = o.repair(e.node)
+		case n.open[e.node] == e.change:
+			err = o.fail(e.node)
+		}
+	}
+	return err
+}
+
+func (o *operations) jobsOn(node string) (ids []core.JobID) {
+	for job := range o.s.store.View().JobsOn(node) {
+		ids = append(ids, job.ID)
+	}
+	return ids
+}
+
+func (o *operations) fail(node string) error {
+	jobs := o.jobsOn(node)
+	if !o.Crash {
+		for _, id := range jobs {
+			o.hang(id)
+		}
+		return o.judge(node, core.VerdictUnfit)
+	}
+	if _, err := o.s.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: node, Down: true, Reason: "simulated fault"}}}); err != nil {
+		return err
+	}
+	return o.follow(jobs)
+}
+
+func (o *operations) repair(name string) error {
+	o.nodes.repaired = append(o.nodes.repaired, name)
+	if err := o.requeue(o.jobsOn(name)); err != nil {
+		return err
+	}
+	if node := o.s.store.View().Node(name); node.Down {
+		return o.register(node)
+	}
+	return o.judge(name, core.VerdictFit)
+}
+
+func (o *operations) judge(node string, verdict core.Verdict) error {
+	_, err := o.s.apply(core.JudgeNodes{Judgements: []core.Judgement{
+		{Node: node, Check: faultCheck, Verdict: verdict, Reason: "simulated fault"},
+	}})
+	return err
+}
+
+// resumeRepaired does what the operator does after a repair: resume a node that an automation has given up on.
+func (o *operations) resumeRepaired() error {
+	for _, name := range o.nodes.repaired {
+		if node := o.s.store.View().Node(name); node.Drain && o.nodes.open[name] == 0 && node.Power.State != core.Rebooting {
+			if _, err := o.s.apply(core.DrainNode{Name: name}); err != nil {
+				return err
+			}
+		}
+	}
+	o.nodes.repaired = nil
+	return nil
+}
+
+// bootEnd returns when a node's agent will register, or none. A node that has crashed does not boot until its repair.
+func (o *operations) bootEnd(node *core.Node) time.Duration {
+	if state := node.Power.State; state != core.PoweringUp && state != core.Rebooting || o.Crash && o.nodes.open[node.Name] > 0 {
+		return none
+	}
+	return max(node.Power.Since.Sub(epoch)+o.Boot, o.now())
+}
+
+// boot registers the nodes that have booted.
+func (o *operations) boot() error {
+	var booted []*core.Node
+	for node := range o.s.store.View().Nodes() {
+		if o.bootEnd(node) == o.now() {
+			booted = append(booted, node)
+		}
+	}
+	for _, node := range booted {
+		o.totals.Boots++
+		if err := o.register(node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// register starts a new agent on a node.
+func (o *operations) register(node *core.Node) error {
+	agent := fmt.Sprint("simulated-", o.s.store.View().Index())
+	_, err := o.s.apply(core.RegisterNode{Name: node.Name, Agent: agent, Capacity: node.Capacity, Labels: node.Labels})
+	return err
+}

@@ -1,0 +1,230 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler"
+)
+
+// Operations adds automations, node faults and restarts to a simulation.
+type Operations struct {
+	Automations []Automation // with the grants that they request
+
+	Faults []Fault
+	// Crash takes a faulty node down, and requeues its jobs. Otherwise the node fails a health check, and its jobs hang
+	// until they are requeued: by an automation, at their time limit, or at the end of the fault.
+	Crash bool
+
+	Checkpoint time.Duration // a job saves its work at this interval; 0: it restarts from the beginning
+	Restart    time.Duration // without progress at the start of each attempt but the first
+	Boot       time.Duration // of a node that is powered up or rebooted
+
+	// PreemptingUsers have their jobs in a partition of a higher tier, which preempts all other jobs.
+	PreemptingUsers []string
+}
+
+// OperationsResult is the outcome of Operations, up to the end of the last job.
+type OperationsResult struct {
+	Allocated float64 // CPU seconds; Result.Busy is the useful part
+	Powered   float64 // node seconds in any state but powered down
+	Idle      float64 // the part of Powered without a job
+
+	Faults, Boots       int
+	Restarts, Cancelled int // of jobs; restarts include those after a preemption
+	Actions, Refused    int // of automations
+
+	// UsefulTime is, by user, the fraction of the time from submission to end in which jobs did work that they kept.
+	// Jobs are weighted by their CPUs.
+	UsefulTime map[string]float64
+}
+
+const (
+	// none is a time that is not set.
+	none = time.Duration(-1)
+
+	// giveUpAfter ends a simulation in which only timers of automations are left, and no pending job starts.
+	giveUpAfter = 35 * 24 * time.Hour
+
+	// maxRounds bounds the calls of an automation at one instant.
+	maxRounds = 10_000
+
+	highPartition = "high"
+)
+
+// operations is the part of a simulation that Operations describes.
+type operations struct {
+	*Operations
+	s *simulation
+
+	runners []runner
+	nodes   nodeFaults
+	jobs    map[core.JobID]*progress // of those that have started and are not over
+	users   map[string]*userTime
+
+	next      time.Duration // of the next event here, or none
+	recovery  time.Duration // when a requeued job next stops keeping its nodes, or none
+	active    time.Duration // when a job or a fault last came, started or ended
+	scheduled uint64        // the state's index after the last cycle
+
+	measured            time.Duration // totals is complete up to here
+	busy, powered, idle float64       // CPUs and nodes since then
+	totals, result      OperationsResult
+}
+
+// beginOperations sets up Config.Operations, if there are any.
+func (s *simulation) beginOperations() error {
+	if s.config.Operations == nil {
+		return nil
+	}
+	o := &operations{
+		Operations: s.config.Operations, s: s, jobs: map[core.JobID]*progress{}, users: map[string]*userTime{}, recovery: none,
+	}
+	if s.ops = o; min(o.Checkpoint, o.Restart, o.Boot) < 0 {
+		return core.Errorf(core.Invalid, "the checkpoint interval, the restart time and the boot time must not be negative")
+	}
+	if err := o.specify(); err != nil {
+		return err
+	}
+	if err := o.beginFaults(); err != nil {
+		return err
+	}
+	return o.beginAutomations()
+}
+
+// specify adds the partition of the preempting users, and the trace's accounts if an automation can give them budgets.
+func (o *operations) specify() error {
+	spec, index := o.s.store.View().Spec()
+	if len(o.PreemptingUsers) > 0 {
+		spec.Partitions = append([]core.Partition{{Name: highPartition, Tier: 1}}, spec.Partitions...)
+	}
+	for _, user := range o.PreemptingUsers {
+		if !slices.ContainsFunc(o.s.trace.Jobs, func(j Job) bool { return j.User == user }) {
+			return core.Errorf(core.Invalid, "the preempting user %.80q has no job in the workload", user)
+		}
+	}
+	if slices.ContainsFunc(o.Automations, setsAllowances) {
+		seen := map[string]bool{"": true}
+		for i := range o.s.trace.Jobs {
+			if name := o.s.trace.Jobs[i].Account; !seen[name] {
+				spec.Accounts, seen[name] = append(spec.Accounts, core.Account{Name: name}), true
+			}
+		}
+	}
+	spec.Normalize()
+	_, err := o.s.apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "simulation"})
+	return err
+}
+
+// specOf returns what a job of the trace asks for.
+func (s *simulation) specOf(job *Job) core.JobSpec {
+	spec := job.spec(s.widest)
+	if o := s.ops; o != nil {
+		if spec.Requeue, o.active = true, o.now(); slices.Contains(o.PreemptingUsers, job.User) {
+			spec.Partition = highPartition
+		}
+	}
+	return spec
+}
+
+// unfinished reports whether an event is left that matters.
+func (s *simulation) unfinished() bool {
+	switch o := s.ops; {
+	case s.submitted < len(s.trace.Jobs) || len(s.ends) > 0:
+		return true
+	case o == nil || o.next == none:
+		return s.retry > 0
+	default:
+		return s.waiting() > 0 && (len(o.nodes.events) > 0 || o.now() < o.active+giveUpAfter)
+	}
+}
+
+// settle lets the nodes, the automations and the scheduler react to each other until they have no more to do now.
+func (s *simulation) settle(ctx context.Context, sched *scheduler.Scheduler, policy *observed) error {
+	o := s.ops
+	if o == nil {
+		return s.schedule(ctx, sched, policy)
+	}
+	o.measure()
+	due := policy.deferred || o.recovery != none && o.recovery <= o.now() // time alone can change the plan
+	if err := errors.Join(o.replayFaults(), o.expireHung()); err != nil {
+		return err
+	}
+	for range maxRounds {
+		index := s.store.View().Index()
+		if err := o.react(ctx); err != nil {
+			return err
+		}
+		if due || s.store.View().Index() != o.scheduled {
+			if err := s.schedule(ctx, sched, policy); err != nil {
+				return err
+			}
+			due, o.scheduled = false, s.store.View().Index()
+		}
+		if s.store.View().Index() == index && !o.runnerDue() {
+			o.survey()
+			return nil
+		}
+	}
+	return fmt.Errorf("the automations are still acting after %d calls at the same instant", maxRounds)
+}
+
+func (o *operations) now() time.Duration { return o.s.now.Sub(epoch) }
+
+// measure adds the time since the last event to the totals.
+func (o *operations) measure() {
+	seconds := (o.now() - o.measured).Seconds()
+	o.measured = o.now()
+	o.totals.Allocated += o.busy * seconds
+	o.totals.Powered += o.powered * seconds
+	o.totals.Idle += o.idle * seconds
+}
+
+// survey notes what holds until the next event, and finds that event.
+func (o *operations) survey() {
+	o.busy, o.powered, o.idle, o.next = float64(o.s.account.busy), 0, 0, none
+	for node := range o.s.store.View().Nodes() {
+		if o.next = earlier(o.next, o.bootEnd(node)); node.Power.State == core.PoweredDown {
+			continue
+		}
+		if o.powered++; node.Jobs == 0 {
+			o.idle++
+		}
+	}
+	if len(o.nodes.events) > 0 {
+		o.next = earlier(o.next, o.nodes.events[0].at)
+	}
+	for i := range o.runners {
+		o.next = earlier(o.next, o.runners[i].due)
+	}
+	o.surveyJobs()
+	if o.s.account.last == o.now() {
+		o.result = o.totals
+	}
+}
+
+// outcome returns the result, or nil for a simulation without Operations.
+func (o *operations) outcome() *OperationsResult {
+	if o == nil {
+		return nil
+	}
+	o.result.UsefulTime = map[string]float64{}
+	for name, user := range o.users {
+		if o.result.UsefulTime[name] = 1; user.total > 0 {
+			o.result.UsefulTime[name] = user.useful / user.total
+		}
+	}
+	return &o.result
+}
+
+// earlier returns the earlier of two times, each of which may be none.
+func earlier(a, b time.Duration) time.Duration {
+	if a == none || b != none && b < a {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,149 @@
+package simulation
+
+import (
+	"container/heap"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// hanging is the end of a job that makes no progress.
+const hanging = time.Duration(math.MaxInt64)
+
+// progress is the work of a job across its attempts.
+type progress struct {
+	saved    time.Duration // by the checkpoints of earlier attempts
+	began    time.Duration // when this attempt has restarted and works; none while the job is pending
+	stalled  time.Duration // since when it hangs, or none
+	deadline time.Duration // of this attempt, or none
+}
+
+// userTime sums up CPU seconds of a user's finished jobs.
+type userTime struct{ useful, total float64 }
+
+// start notes an attempt of a job that needs so much work in all, and returns when it will end.
+func (o *operations) start(id core.JobID, work time.Duration) time.Duration {
+	now, job, p := o.now(), o.s.store.View().Job(id), o.jobs[id]
+	if o.active = now; p == nil {
+		p = &progress{began: now}
+		o.jobs[id] = p
+	} else {
+		p.began = now + o.Restart
+		o.totals.Restarts++
+	}
+	if p.stalled, p.deadline = none, none; job.Spec.TimeLimit != core.Unlimited {
+		p.deadline = p.began + job.Spec.TimeLimit
+	}
+	// The drain limit can leave a faulty node in service.
+	if slices.ContainsFunc(job.Placements, func(on core.Placement) bool { return o.nodes.open[on.Node] > 0 }) {
+		p.stalled = now
+		return hanging
+	}
+	return p.began + work - p.saved
+}
+
+// finish notes a job that has done all its work.
+func (o *operations) finish(id core.JobID) {
+	if o == nil {
+		return
+	}
+	job, name := o.s.account.started[id], o.s.trace.Jobs[o.s.indices[id]].User
+	if o.users[name] == nil {
+		o.users[name] = &userTime{}
+	}
+	o.users[name].useful += float64(job.cpus) * job.run.Seconds()
+	o.users[name].total += float64(job.cpus) * (job.run + job.wait).Seconds()
+	o.active = o.now()
+	delete(o.jobs, id)
+}
+
+// interrupt ends an attempt early. The job keeps the work up to its last checkpoint.
+func (o *operations) interrupt(id core.JobID) {
+	if o == nil {
+		return
+	}
+	p := o.jobs[id]
+	if worked := earlier(p.stalled, o.now()) - p.began; worked > 0 && o.Checkpoint > 0 {
+		p.saved += worked.Truncate(o.Checkpoint)
+	}
+	p.began, p.stalled, o.active = none, none, o.now()
+}
+
+func (e ends) find(id core.JobID) int {
+	return slices.IndexFunc(e, func(e end) bool { return e.job == id })
+}
+
+// hang stops the progress of a running job.
+func (o *operations) hang(id core.JobID) {
+	at := o.s.ends.find(id)
+	o.jobs[id].stalled, o.s.ends[at].at = earlier(o.jobs[id].stalled, o.now()), hanging
+	heap.Fix(&o.s.ends, at)
+}
+
+// expireHung requeues the jobs that have hung until their time limit.
+func (o *operations) expireHung() error {
+	var expired []core.JobID
+	for id, p := range o.jobs {
+		if p.stalled != none && p.deadline != none && p.deadline <= o.now() {
+			expired = append(expired, id)
+		}
+	}
+	return o.requeue(slices.Sorted(slices.Values(expired)))
+}
+
+func (o *operations) requeue(ids []core.JobID) error {
+	for _, id := range ids {
+		selection := core.JobSelection{Refs: []core.JobRef{{ID: id}}}
+		if _, err := o.s.apply(core.RequeueJobs{JobSelection: selection, By: "simulation"}); err != nil {
+			return err
+		}
+	}
+	return o.follow(ids)
+}
+
+// follow catches up with jobs that may have been requeued or cancelled. Their processes exit at once.
+func (o *operations) follow(ids []core.JobID) error {
+	s := o.s
+	for _, id := range ids {
+		if _, known := s.indices[id]; !known {
+			continue
+		}
+		if s.store.View().Job(id).State == core.JobCompleting {
+			if _, err := s.apply(core.ReportJobs{Reports: []core.JobReport{s.report(id, core.JobCancelled)}}); err != nil {
+				return err
+			}
+		}
+		state := s.store.View().Job(id).State
+		if at := s.ends.find(id); at >= 0 && !state.Allocated() {
+			heap.Remove(&s.ends, at)
+			s.account.busy -= s.account.started[id].cpus
+			o.interrupt(id)
+		}
+		if state.Terminal() {
+			delete(s.indices, id)
+			delete(s.account.started, id)
+			delete(o.jobs, id)
+			s.account.last = o.now()
+			o.totals.Cancelled++
+		}
+	}
+	return nil
+}
+
+// surveyJobs finds when a hanging job next reaches its limit, and when a requeued one next gives up its nodes.
+func (o *operations) surveyJobs() {
+	o.recovery = none
+	for id, p := range o.jobs {
+		switch {
+		case p.stalled != none:
+			o.next = earlier(o.next, p.deadline)
+		case p.began == none:
+			if until := o.s.store.View().Job(id).Paused().Recovery.Until; until.After(o.s.now) {
+				o.recovery = earlier(o.recovery, until.Sub(epoch))
+			}
+		}
+	}
+	o.next = earlier(o.next, o.recovery)
+}
