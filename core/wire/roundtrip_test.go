@@ -132,6 +132,8 @@ func fill(r *rand.Rand, v reflect.Value) {
 		v.SetUint(r.Uint64() >> (64 - v.Type().Bits()) >> r.IntN(v.Type().Bits()))
 	case reflect.Int32:
 		v.SetInt(int64(int32(r.Uint32())))
+	case reflect.Int64:
+		v.SetInt(int64(r.Uint64()))
 	default:
 		panic("no random " + v.Type().String())
 	}
