@@ -59,7 +59,8 @@ const (
 // operations is the part of a simulation that Operations describes.
 type operations struct {
 	*Operations
-	s *simulation
+	s      *simulation
+	policy *observed
 
 	runners []runner
 	nodes   nodeFaults
@@ -74,6 +75,7 @@ type operations struct {
 	measured            time.Duration // totals is complete up to here
 	busy, powered, idle float64       // CPUs and nodes since then
 	totals, result      OperationsResult
+	backfilled          int // without the planned starts that wait for power, which are planned again
 }
 
 // beginOperations sets up Config.Operations, if there are any.
@@ -149,6 +151,7 @@ func (s *simulation) settle(ctx context.Context, sched *scheduler.Scheduler, pol
 	if o == nil {
 		return s.schedule(ctx, sched, policy)
 	}
+	o.policy = policy
 	o.measure()
 	due := policy.deferred || o.recovery != none && o.recovery <= o.now() // time alone can change the plan
 	if err := errors.Join(o.replayFaults(), o.expireHung()); err != nil {
@@ -207,11 +210,7 @@ func (o *operations) survey() {
 	}
 }
 
-// outcome returns the result, or nil for a simulation without Operations.
 func (o *operations) outcome() *OperationsResult {
-	if o == nil {
-		return nil
-	}
 	o.result.UsefulTime = map[string]float64{}
 	for name, user := range o.users {
 		if o.result.UsefulTime[name] = 1; user.total > 0 {

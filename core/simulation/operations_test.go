@@ -93,15 +93,17 @@ func TestPreemptedJobContinuesFromItsCheckpoint(t *testing.T) {
 	}
 }
 
-// Both nodes are idle for 10 minutes and take one to power down. One boots for the second job. The third never fits.
+// Both nodes are idle for 10 minutes and take one to power down. The second job waits for a third node, and one
+// boots for the third job.
 func TestPowerSavesNodeHoursAndDelaysAJob(t *testing.T) {
 	ops := Operations{Automations: shipped(t, "power", `{"suspend_seconds": 60}`), Boot: 5 * time.Minute}
-	got, err := operate(t, 2, ops, minutesJob("ada", 0, 10, 2), minutesJob("ada", 100, 10, 1), minutesJob("ada", 100, 1, 3))
+	got, err := operate(t, 2, ops, minutesJob("ada", 0, 10, 2), minutesJob("ada", 100, 1, 3), minutesJob("ada", 100, 10, 1))
 	if err != nil {
 		t.Fatal(err)
 	}
 	o := got.Operations
-	if got.Wait.Most != 5*time.Minute || got.Unfit != 1 || o.Powered != (2*21+15)*60 || o.Idle != (2*11+5)*60 || o.Boots != 1 {
+	if got.Wait.Most != 5*time.Minute || got.Unfit != 1 || got.Backfilled > 1 ||
+		o.Powered != (2*21+15)*60 || o.Idle != (2*11+5)*60 || o.Boots != 1 {
 		t.Errorf("waits %+v, %d never started, %+v", got.Wait, got.Unfit, o)
 	}
 }

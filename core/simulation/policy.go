@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -16,6 +17,8 @@ type observed struct {
 	fuel     int64
 	overtook int  // starts of the last plan past a job that stood further ahead and waits on
 	deferred bool // the last plan gave a pending reason in words
+
+	overtakers []core.JobID // the jobs that overtook counts
 }
 
 var _ scheduler.Policy = (*observed)(nil)
@@ -36,27 +39,30 @@ func (o *observed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, 
 	o.took += time.Since(began)
 	o.fuel += o.Stats().LastFuel
 	if err == nil {
-		o.overtook, o.deferred = overtakes(picture, plan), len(plan.Reasons) > 0
+		o.overtakers = overtakers(picture, plan)
+		o.overtook, o.deferred = len(o.overtakers), len(plan.Reasons) > 0
 	}
 	return plan, err
 }
 
-// overtakes counts the starts past the first job of the queue that is left waiting. Rows are in the order of the queue.
-func overtakes(picture *abi.Picture, plan *abi.Plan) int {
+// overtakers returns the starts past the first job of the queue that is left waiting. Rows are in the order of the queue.
+func overtakers(picture *abi.Picture, plan *abi.Plan) (jobs []core.JobID) {
 	starts := make([]uint32, picture.Jobs.Len())
 	for _, proposal := range plan.Proposals {
 		if proposal.Kind == abi.Start && int(proposal.Job) < len(starts) {
 			starts[proposal.Job]++
 		}
 	}
-	past, count := false, 0
+	past := false
 	for row, started := range starts {
 		if past {
-			count += int(started)
+			for range started {
+				jobs = append(jobs, core.JobID(picture.Jobs.ID[row]))
+			}
 		}
 		past = past || started < picture.Jobs.Count[row]
 	}
-	return count
+	return jobs
 }
 
 // seat has one policy for ever.

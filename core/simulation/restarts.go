@@ -33,6 +33,9 @@ func (o *operations) start(id core.JobID, work time.Duration) time.Duration {
 		p.began = now + o.Restart
 		o.totals.Restarts++
 	}
+	if slices.Contains(o.policy.overtakers, id) {
+		o.backfilled++
+	}
 	if p.stalled, p.deadline = none, none; job.Spec.TimeLimit != core.Unlimited {
 		p.deadline = p.began + job.Spec.TimeLimit
 	}

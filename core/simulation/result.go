@@ -151,7 +151,9 @@ func (a *account) result(s *simulation, policy *observed, stats scheduler.Stats)
 	slices.SortFunc(r.Users, func(a, b User) int {
 		return cmp.Or(cmp.Compare(b.CPUSeconds, a.CPUSeconds), cmp.Compare(a.Name, b.Name))
 	})
-	r.Fairness, r.Operations = Jain(r.Users), s.ops.outcome()
+	if r.Fairness = Jain(r.Users); s.ops != nil {
+		r.Backfilled, r.Operations = s.ops.backfilled, s.ops.outcome()
+	}
 	return r
 }
 
