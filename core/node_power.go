@@ -19,8 +19,8 @@ const ReasonPowerUp Reason = "PowerUp"
 // Power is a node's power state and its pending reboot, from feature level 5.
 type Power struct {
 	State  PowerState
-	Since  time.Time // of the last change of State
-	Wanted bool      // a job waits until the node is powered up
+	Since  time.Time // of the last change of State, or of the last WantNodes while the node was on
+	Wanted bool      // a job waits until the node is powered up; if it is on, until the job's other nodes are
 	Reboot Reboot
 }
 
@@ -65,7 +65,8 @@ type RebootNodes struct {
 	Cancel bool
 }
 
-// WantNodes records that a job waits for nodes that are powered down. It ignores other nodes. Result: nil.
+// WantNodes records that a job waits for nodes that are powered down, and for idle ones with them. It ignores other
+// nodes. Result: nil.
 type WantNodes struct{ Names []string }
 
 // CloudNode is the size of nodes that exist, powered down, before their agent has ever registered.

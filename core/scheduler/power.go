@@ -4,10 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 )
 
 // awaitPower takes the starts and preemptions that need powered-down nodes out of a plan, and asks for those nodes.
@@ -15,14 +17,12 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 	asleep, wanted := map[core.JobID][]string{}, []string(nil)
 	waits := func(start core.Start) (found bool) {
 		for _, name := range start.Nodes {
-			node := q.Nodes.Asleep(name)
-			if node == nil {
-				continue
+			if q.Nodes.Asleep(name) != nil {
+				found, asleep[start.Job] = true, append(asleep[start.Job], name)
 			}
-			found, asleep[start.Job] = true, append(asleep[start.Job], name)
-			if !node.Power.Wanted && node.Power.State != core.PoweringUp {
-				wanted = append(wanted, name)
-			}
+		}
+		if found {
+			wanted = append(wanted, toWant(&q.Nodes, start.Nodes)...)
 		}
 		return found
 	}
@@ -45,4 +45,30 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 	defer cancel()
 	_, err := s.committer.Proposer.Propose(ctx, core.WantNodes{Names: slices.Compact(slices.Sorted(slices.Values(wanted)))})
 	return err
+}
+
+// toWant returns the nodes of a waiting start that are yet to be asked for. Its idle nodes are asked for anew whenever
+// another begins to power up: if they powered down meanwhile, a wide job would never have all its nodes at once.
+func toWant(nodes *inventory.Table, names []string) (wanted []string) {
+	var latest time.Time
+	for _, name := range names {
+		node := nodes.Asleep(name)
+		if node == nil {
+			continue
+		}
+		if !node.Power.Wanted && node.Power.State != core.PoweringUp {
+			wanted = append(wanted, name)
+		}
+		if node.Power.Since.After(latest) {
+			latest = node.Power.Since
+		}
+	}
+	more := len(wanted) > 0
+	for _, name := range names {
+		node := nodes.List[nodes.Rows[name]]
+		if nodes.Asleep(name) == nil && node.Jobs == 0 && (more || !node.Power.Wanted || node.Power.Since.Before(latest)) {
+			wanted = append(wanted, name)
+		}
+	}
+	return wanted
 }

@@ -213,6 +213,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 		node := e.editNode(placement.Node)
 		node.Allocated = node.Allocated.Plus(placement.Resources)
 		node.Jobs++
+		node.Power.Wanted = false
 	}
 	e.countRunning(job, +1)
 	e.account.take(e.takesOf(job))

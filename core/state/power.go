@@ -34,8 +34,13 @@ func (e *entry) powerNode(node *core.Node, next core.PowerState) error {
 
 func (e *entry) wantNodes(c core.WantNodes) {
 	for _, name := range c.Names {
-		if node := e.node(name); node != nil && node.Power.Asleep() && node.Power.State != core.PoweringUp {
+		switch node := e.node(name); {
+		case node == nil:
+		case node.Power.State == core.PoweringDown || node.Power.State == core.PoweredDown:
 			e.editNode(name).Power.Wanted = true
+		case node.Power.State == "" && node.Jobs == 0:
+			power := &e.editNode(name).Power
+			power.Wanted, power.Since = true, e.at
 		}
 	}
 }

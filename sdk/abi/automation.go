@@ -29,7 +29,7 @@ const (
 	EventDrained  = "drained" // by an operator, an agent or an automation
 	EventResumed  = "resumed"
 	EventPower    = "power"  // NodeInfo.Power changed
-	EventWanted   = "wanted" // a job waits for this node, which is powered down
+	EventWanted   = "wanted" // a job waits for this node, which is powered down or idle
 
 	EventUnhealthy = "unhealthy"
 	EventHealthy   = "healthy"
@@ -143,7 +143,7 @@ type NodeInfo struct {
 
 	Power      string `json:"power,omitempty"`
 	PowerSince int64  `json:"power_since,omitempty"`
-	Wanted     bool   `json:"wanted,omitempty"`         // a job waits until it is powered up
+	Wanted     bool   `json:"wanted,omitempty"`         // a job waits until it, or the job's other nodes, are powered up
 	RebootDue  bool   `json:"reboot_pending,omitempty"` // it reboots once it is idle
 
 	Values map[string]float64 `json:"values,omitempty"` // published by health checks

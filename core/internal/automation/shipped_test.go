@@ -145,6 +145,33 @@ func TestPowerFollowsTheQueue(t *testing.T) {
 	}
 }
 
+func TestPowerKeepsAWaitingJobsNodesUp(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 1)
+	s.specify(func(spec *core.ClusterSpec) {
+		spec.Nodes = []core.NodeSpec{{Nodes: "c[0-1]", Cloud: core.CloudNode{CPUs: 4, MemoryMiB: 1000}}}
+	})
+	s.shipped("power", `{"idle_seconds": 60}`)
+	s.pass(0)
+	s.pass(50 * time.Second)
+	wide := s.submit(3)
+	s.pass(0)
+	s.wantCalls("", "resume c[0-1]")
+	s.pass(time.Minute)
+	s.boot("c0")
+	s.pass(0)
+	s.pass(8 * time.Minute)
+	s.wantCalls("")
+	s.boot("c1")
+	s.pass(0)
+	s.wants(wide, core.JobRunning)
+
+	s.end(wide, core.JobCompleted)
+	s.pass(0)
+	s.pass(time.Minute)
+	s.wantCalls("", "suspend c[0-1],n0")
+}
+
 func TestBudgetReservesAndSettles(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 4)

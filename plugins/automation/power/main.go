@@ -72,6 +72,9 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		limit := idleLimit(n)
+		if n.Wanted && limit >= 0 { // its job's other nodes need this long
+			limit = max(limit, settings.suspend+settings.resume)
+		}
 		switch isIdle := len(n.Jobs) == 0 && n.Reason == "" && !n.Down && n.DrainedBy == "" && !n.RebootDue; {
 		case n.Power != "":
 			c.advance(n)
