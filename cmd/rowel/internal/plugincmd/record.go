@@ -38,7 +38,7 @@ func pluginRecordCommand() *cli.Command {
 plugin replay. Recording never delays scheduling, continues across failovers, and stops at Ctrl-C, --duration or
 --size. FILE contains user names and job requests. With --automation, it holds the calls of that automation instead.`,
 			`rowel plugin record cycles.bin --duration 10m
-			rowel plugin record heal.bin --automation heal`,
+			rowel plugin record heal.bin --automation heal --duration 10m`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
 			&cli.DurationFlag{
