@@ -164,3 +164,7 @@ type Allowance struct {
 	Left     int64  `json:"left"`
 	Reserved int64  `json:"reserved"` // size times time limit of the jobs that run now
 }
+
+// PowerWeight is added to the weight that a policy sees of a node that is not on: once if it is powering up, and up to
+// four times the further it is from that.
+const PowerWeight = 1 << 29

@@ -22,6 +22,9 @@ const unbounded = ^room(0)
 // forecast finds where and when the job could start, if every job runs to its limit, on other nodes than those taken.
 // made is false if it never could; if it could now, there may be no nodes.
 func (s *scheduler) forecast(job uint32, r request, taken []uint64) (v reservation) {
+	if weights := s.reservingWeights(); weights != nil {
+		defer s.useWeights(s.useWeights(weights))
+	}
 	x := s.splitterOf(job, r)
 	if x == nil || s.selects(r) { // the search with Select is exhaustive only for equal shares
 		v = s.forecastEven(job, r, taken)

@@ -53,6 +53,16 @@ func TestGangStartsOnAllItsNodesOrNone(t *testing.T) {
 	easy(t, c).Reserves(2, time.Hour, 0, 1, 2).Starts(3, 1, 2)
 }
 
+func TestReservationLeavesNodesThatAreUpToTheJobsBehindIt(t *testing.T) {
+	for _, weight := range []uint32{1, abi.PowerWeight, 2 * abi.PowerWeight} { // up, powering up, asked for
+		c := sdktest.New().Nodes(4, 4, 0).Weigh(0, weight).Weigh(1, 3*abi.PowerWeight).Weigh(2, 3*abi.PowerWeight).
+			Run(job{ID: 1, CPUs: 4, Limit: time.Hour}, 3).
+			Nodes(1, 4, 0).Run(job{ID: 2, CPUs: 4, Limit: time.Hour}, 4).
+			Queue(job{ID: 3, Priority: 9, Nodes: 4, CPUs: 4, Limit: time.Hour}, job{ID: 4, CPUs: 4, Limit: 2 * time.Hour})
+		easy(t, c).Starts(4, 0)
+	}
+}
+
 func TestBackfillStartsWhatEndsBeforeTheReservation(t *testing.T) {
 	c := sdktest.New().Nodes(2, 8, 0).
 		Run(job{ID: 1, CPUs: 8, Limit: time.Hour}, 0).

@@ -1,6 +1,9 @@
 package inventory
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
 
 // While an automation can power nodes up, a policy sees those that are powered down as idle nodes of a higher weight.
 // A start on one is not committed: the job waits, and each cycle plans it again until its nodes are up.
@@ -36,7 +39,7 @@ func (t *Table) AnyAsleep() bool { return len(t.asleep) > 0 }
 
 // extraWeight orders nodes by how soon they can run a job.
 func extraWeight(node *core.Node) uint32 {
-	const step = 1 << 29
+	const step = abi.PowerWeight
 	switch {
 	case node == nil:
 		return 0
