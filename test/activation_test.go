@@ -21,7 +21,7 @@ func (c *cluster) installPolicy(t *testing.T, name string) core.PluginRef {
 	return c.install(t, buildPolicy(t, name))
 }
 
-func (c *cluster) install(t *testing.T, file string) core.PluginRef {
+func (c *cluster) install(t testing.TB, file string) core.PluginRef {
 	t.Helper()
 	module, err := os.ReadFile(file)
 	if err != nil {

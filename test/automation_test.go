@@ -17,7 +17,7 @@ func logCommand(dir, name string) string {
 }
 
 // automate activates a shipped automation with the grants that it requests.
-func (c *cluster) automate(t *testing.T, name, config string) {
+func (c *cluster) automate(t testing.TB, name, config string) {
 	t.Helper()
 	plugin, _, err := c.client.InstallPlugin(t.Context(), testguest.Module(t, "plugins/automation/"+name), "", "", nil)
 	if err == nil {
