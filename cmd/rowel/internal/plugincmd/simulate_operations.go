@@ -33,7 +33,7 @@ func operationsFlags() []cli.Flag {
 		},
 		&cli.StringFlag{
 			Name: "checkpoint-interval", Value: "0s",
-			Usage: "`DURATION` how often jobs save their work, such as 30m (default: never)",
+			Usage: "`DURATION` how often jobs save their work, such as 30m; 0s is never (default: 0s)",
 		},
 		&cli.StringFlag{
 			Name: "restart-time", Value: "0s",
