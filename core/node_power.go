@@ -38,7 +38,7 @@ const (
 	RebootThenDrain  = "drain"
 )
 
-// Asleep reports whether the node is off or on its way to either side, so that a job can wait for it.
+// Asleep reports whether the node is powering down, powered down or powering up, so that a job can wait for it.
 func (p *Power) Asleep() bool { return p.State != "" && p.State != Rebooting }
 
 // why describes what keeps jobs away, or is empty.

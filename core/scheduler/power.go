@@ -22,7 +22,7 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 			}
 		}
 		if found {
-			wanted = append(wanted, toWant(&q.Nodes, start.Nodes)...)
+			wanted = append(wanted, nodesToRequest(&q.Nodes, start.Nodes)...)
 		}
 		return found
 	}
@@ -47,9 +47,9 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 	return err
 }
 
-// toWant returns the nodes of a waiting start that are yet to be asked for. Its idle nodes are asked for anew whenever
-// another begins to power up: if they powered down meanwhile, a wide job would never have all its nodes at once.
-func toWant(nodes *inventory.Table, names []string) (wanted []string) {
+// nodesToRequest returns the nodes of a pending start that need a WantNodes command. Idle nodes are requested again
+// whenever another node begins to power up. Otherwise they could power down, and a multi-node job would never start.
+func nodesToRequest(nodes *inventory.Table, names []string) (wanted []string) {
 	var latest time.Time
 	for _, name := range names {
 		node := nodes.Asleep(name)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/simulation"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -61,7 +60,7 @@ func (l *policyLoader) loadOperations() (ops *simulation.Operations, inputs []st
 	}
 	for _, value := range c.StringSlice("automation") {
 		name, config, _ := strings.Cut(value, "=")
-		p, err := l.loadAutomation(name, config)
+		p, err := l.loadKind(abi.KindAutomation, name, config)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -119,25 +118,4 @@ func readFaults(path string) ([]simulation.Fault, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return faults, nil
-}
-
-// loadAutomation loads an automation and configures it, from the file config if given.
-func (l *policyLoader) loadAutomation(name, config string) (*plugin.Plugin, error) {
-	p, settings, err := l.open(name)
-	if err != nil {
-		return nil, err
-	}
-	l.loaded = append(l.loaded, p)
-	if kind := p.Manifest().Kind; kind != abi.KindAutomation {
-		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not an automation", name, kind)
-	}
-	if config != "" {
-		if settings, err = readPluginConfig(config); err != nil {
-			return nil, err
-		}
-	}
-	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings), Grants: p.Manifest().Grants}); err != nil {
-		return nil, core.Errorf(core.Invalid, "%w", err)
-	}
-	return p, nil
 }

@@ -78,15 +78,19 @@ func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, erro
 		return nil, err
 	}
 	l.loaded = append(l.loaded, p)
+	grants, article := plugin.StateGrants(p.Manifest()), "a"
+	if want == abi.KindAutomation { // its actions and commands are simulated
+		grants, article = p.Manifest().Grants, "an"
+	}
 	if kind := p.Manifest().Kind; kind != want {
-		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not a %s", name, kind, want)
+		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not %s %s", name, kind, article, want)
 	}
 	if config != "" {
 		if settings, err = readPluginConfig(config); err != nil {
 			return nil, err
 		}
 	}
-	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings), Grants: plugin.StateGrants(p.Manifest())}); err != nil {
+	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings), Grants: grants}); err != nil {
 		return nil, core.Errorf(core.Invalid, "%w", err)
 	}
 	return p, nil
