@@ -70,6 +70,8 @@ type Origin struct {
 
 	// Attached says that the job ends with its client, which calls Attend until then. It is kept from feature level 5.
 	Attached bool
+
+	Omitted Omitted // set by the controller, and kept from feature level 5
 }
 
 // From returns how the job was submitted.

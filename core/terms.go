@@ -69,6 +69,8 @@ type Terms struct {
 	NodeMemory      bool `json:"node_memory,omitempty"`      // it holds all the memory of its nodes
 	ExactMemory     bool `json:"exact_memory,omitempty"`     // though exclusive, it holds only the memory that it requests
 	UncountedMemory bool `json:"uncounted_memory,omitempty"` // it holds none; its request only selects nodes
+
+	Unscaled *Unscaled `json:"-"` // nil unless its partition has added CPUs for its memory; feature level 5
 }
 
 // noTerms is what On returns of a job without any. It is never changed.

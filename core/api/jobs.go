@@ -146,6 +146,7 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
 			return command, nil, core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
 		}
+		job.Spec.SetOmitted(0) // a client must not hide a second request from the admission rules
 		noteAllMemory(&job)
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default

@@ -138,12 +138,13 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) error {
 	on := job.On()
 	plain := !job.StartsAlone() && job.Gres == "" && on.GresPerTask == "" && on.GresPerJob == "" && !on.Layout.HoldsCores()
-	if plain || job.Validate() != nil {
+	if plain && on.Partitions == "" || job.Validate() != nil {
 		return nil
 	}
 	var refusal Verdict
 	for _, job.Partition = range job.Partitions() {
 		r.Assign(&job)
+		r.Complete(&job)
 		class := r.Class(KeyOf(&job))
 		if !class.DependsOnNodes(&job) {
 			return nil

@@ -19,7 +19,7 @@ func (r *Rules) Infeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why st
 		if job.MaxNodes = asked; job.Validate() != nil || r.partitions[job.Partition] == nil {
 			return ""
 		}
-		if asked > job.Nodes {
+		if r.Complete(&job); asked > job.Nodes {
 			job.MaxNodes = max(job.Nodes, r.Class(KeyOf(&job)).mostNodes(asked))
 		}
 		if r.holdsOnOneOption(&job, nodes) {

@@ -8,38 +8,42 @@ import (
 
 // This file applies core.JobRules to requests.
 
-// ApplyDefaults gives an assigned submission the defaults that depend on what the log does not hold: the options that
-// were typed. A job for a single partition is also completed, so that it can be checked.
+// ApplyDefaults notes which options an assigned submission has omitted, and completes it if it has one partition.
 func (r *Rules) ApplyDefaults(s *core.Submission) {
 	job := &s.Spec
-	p := r.partitions[job.Partition]
-	if p == nil || job.Validate() != nil {
+	if job.Validate() != nil {
 		return
 	}
-	if requeue := p.jobs.Requeue; len(s.Payload.Script) > 0 && !job.Requeue && !job.NoRequeue {
-		job.Requeue = requeue == nil && r.spec.Slurm.Strict || requeue != nil && *requeue
-		job.NoRequeue = requeue != nil && !*requeue
+	var omitted core.Omitted
+	if !job.RequestsMemory() {
+		omitted |= core.OmittedMemory
 	}
-	hasCPUs := job.CPUsPerTask > 1 || job.On().CPUsPerGPU > 0 || slices.Contains(s.Options, "cpus-per-task")
-	if job.On().Partitions == "" {
+	if job.CPUsPerTask == 1 && job.On().CPUsPerGPU == 0 && !slices.Contains(s.Options, "cpus-per-task") {
+		omitted |= core.OmittedCPUs
+	}
+	if !job.Exclusive {
+		omitted |= core.OmittedExclusive
+	}
+	if len(s.Payload.Script) > 0 && !job.Requeue && !job.NoRequeue {
+		omitted |= core.OmittedRequeue
+	}
+	if job.SetOmitted(omitted); job.On().Partitions == "" { // of a list, Apply chooses the first that accepts the job
+		r.Complete(job)
+	}
+}
+
+// Complete applies the job rules of a valid job's partition, in place of those of any earlier partition.
+func (r *Rules) Complete(job *core.JobSpec) {
+	if p := r.partitions[job.Partition]; p != nil {
 		p.complete(job)
 	}
-	if p.jobs.CPUsPerGPU > 0 && !hasCPUs && hasGPUs(job) { // last: as in Slurm, max_memory does not multiply it
-		editTerms(job).CPUsPerGPU = p.jobs.CPUsPerGPU
-	}
 }
 
-// Restrict applies the restrictions of each of a job's partitions, because it may start in any of them.
-func (r *Rules) Restrict(job *core.JobSpec) {
-	for _, name := range job.Partitions() {
-		if p := r.partitions[name]; p != nil {
-			p.restrict(job)
-		}
-	}
-}
-
-// complete applies the partition's rules to a job, in place of those of any earlier partition.
 func (p *Partition) complete(job *core.JobSpec) {
+	job.RestoreRequest()
+	if requeue := p.jobs.Requeue; job.Omits(core.OmittedRequeue) {
+		job.Requeue, job.NoRequeue = requeue == nil && p.strict || requeue != nil && *requeue, requeue != nil && !*requeue
+	}
 	zero, standard, most := job.On().AllMemory, p.jobs.DefaultMemory, p.jobs.MaxMemory
 	counted := p.jobs.CountsMemory()
 	if !zero {
@@ -54,6 +58,9 @@ func (p *Partition) complete(job *core.JobSpec) {
 		on.NodeMemory, on.UncountedMemory, on.ExactMemory, on.Layout.WholeCores = all, !counted, false, false
 	}
 	p.restrict(job)
+	if p.jobs.CPUsPerGPU > 0 && job.Omits(core.OmittedCPUs) && hasGPUs(job) { // last: as in Slurm, max_memory does not multiply it
+		editTerms(job).CPUsPerGPU = p.jobs.CPUsPerGPU
+	}
 }
 
 func giveMemory(job *core.JobSpec, m core.MemoryRule) {
@@ -71,9 +78,6 @@ func (p *Partition) restrict(job *core.JobSpec) {
 	job.Exclusive = job.Exclusive || p.jobs.GivesWholeNodes()
 	if p.jobs.GivesWholeCores() {
 		editTerms(job).Layout.WholeCores = true
-	}
-	if p.jobs.CountsMemory() && job.On().UncountedMemory {
-		editTerms(job).UncountedMemory = false
 	}
 	if whole := p.jobs.ExclusiveMemory; job.Exclusive && whole != nil && !*whole {
 		editTerms(job).ExactMemory = true
@@ -93,7 +97,12 @@ func (p *Partition) restrict(job *core.JobSpec) {
 	if cpus := bounded(ceilDiv(size.MemoryMiB, most)); cpus > size.CPUsPerTask {
 		size.CPUsPerNode = max(size.CPUsPerNode, cpus)
 	}
-	job.Resize(size)
+	if old := job.Size(); size != old {
+		editTerms(job).Unscaled = &core.Unscaled{
+			CPUsPerTask: old.CPUsPerTask, CPUsPerNode: old.CPUsPerNode, CPUsPerGPU: old.CPUsPerGPU, MemPerCPU: old.MemPerCPU,
+		}
+		job.Resize(size)
+	}
 }
 
 // excessMemory returns a Denied error if a job has too much memory even on the most nodes that it accepts.

@@ -152,3 +152,40 @@ func TestPartitionHasItsOwnBillingWeights(t *testing.T) {
 		}
 	}
 }
+
+func TestMovedJobEqualsOneSubmittedThere(t *testing.T) {
+	var spec core.ClusterSpec
+	for i, jobs := range []core.JobRules{
+		{},
+		{DefaultMemory: core.MemoryRule{PerCPU: 100, PerGPU: 300}, CPUsPerGPU: 3, Requeue: new(false)},
+		{DefaultMemory: core.MemoryRule{PerNode: 500}, MaxMemory: core.MemoryRule{PerCPU: 70}},
+		{DefaultMemory: core.MemoryRule{All: true}, WholeCores: new(true)},
+		{WholeNodes: new(true), ExclusiveMemory: new(false), CountMemory: new(false)},
+	} {
+		spec.Partitions = append(spec.Partitions, core.Partition{Name: fmt.Sprint("p", i), Default: i == 0, Jobs: jobs})
+	}
+	spec.Slurm.Strict = true
+	describe := func(j *core.JobSpec) string {
+		terms := *j.On()
+		terms.Unscaled = nil
+		return fmt.Sprintf("%+v %v %v %+v", j.Size(), j.Requeue, j.NoRequeue, terms)
+	}
+	for i, request := range []edit{
+		func(*core.JobSpec) {},
+		func(j *core.JobSpec) { j.Gres = "gpu:2" },
+		func(j *core.JobSpec) { j.MemPerCPU, j.CPUsPerTask, j.Requeue = 151, 2, true },
+		func(j *core.JobSpec) { j.MemoryMiB, j.Exclusive = 250, true },
+		withTerms(core.Terms{AllMemory: true}),
+	} {
+		for _, from := range spec.Partitions {
+			for _, to := range spec.Partitions {
+				moved, _ := submitted(t, spec, func(j *core.JobSpec) { request(j); j.Partition = from.Name })
+				want, _ := submitted(t, spec, func(j *core.JobSpec) { request(j); j.Partition = to.Name })
+				moved.Partition = to.Name
+				if err := rulesOf(t, spec).Class(KeyOf(moved)).Admit(moved); err != nil || describe(moved) != describe(want) {
+					t.Errorf("request %d from %s to %s: %v\ngot  %s\nwant %s", i, from.Name, to.Name, err, describe(moved), describe(want))
+				}
+			}
+		}
+	}
+}

@@ -62,7 +62,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 				continue
 			case "TasksPerGPU", "EvenShares": // they only arrange the shares, which rules judge one by one
 				continue
-			case "NodeMemory", "ExactMemory", "UncountedMemory": // the partition sets them afterwards
+			case "NodeMemory", "ExactMemory", "UncountedMemory", "Unscaled": // the partition sets them afterwards
 				continue
 			case "Layout":
 				fillValue(values[part].FieldByIndex(field.Index))

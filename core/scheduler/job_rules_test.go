@@ -54,17 +54,27 @@ func TestJobsCountInAQOSThatTheirPartitionOverrides(t *testing.T) {
 	c.waitsFor(later, "QOSMaxCpuPerUserLimit", "QOS normal")
 }
 
-func TestJobIsExclusiveIfAnyOfItsPartitionsGivesWholeNodes(t *testing.T) {
-	c := newCluster(t, size(4, 1000))
-	c.specify(func(s *core.ClusterSpec) {
-		s.Partitions = []core.Partition{
-			{Name: "main", Default: true, State: core.PartitionDown}, {Name: "whole", Jobs: core.JobRules{WholeNodes: new(true)}},
+func TestJobGetsTheRulesOfThePartitionInWhichItStarts(t *testing.T) {
+	for down, want := range []core.Resources{size(4, 1000), size(1, 100)} {
+		for _, list := range []string{"main,whole", "whole,main"} {
+			c := newCluster(t, size(4, 1000))
+			c.specify(func(s *core.ClusterSpec) {
+				s.Partitions = []core.Partition{
+					{Name: "main", Default: true, MemPerCPU: 100},
+					{Name: "whole", MemPerCPU: 200, Jobs: core.JobRules{WholeNodes: new(true)}},
+				}
+				s.Partitions[down].State = core.PartitionDown
+			})
+			id := c.submit(1, func(s *core.JobSpec) {
+				s.Terms = &core.Terms{}
+				s.Partition, s.Terms.Partitions = core.SplitPartitions(list)
+				s.SetOmitted(core.OmittedMemory | core.OmittedExclusive)
+			})
+			c.planned()
+			if got := c.job(id).Placements; len(got) != 1 || got[0].Resources != want {
+				t.Errorf("%s with partition %d down: the job holds %v, want %v", list, down, got, want)
+			}
 		}
-	})
-	id := c.submit(1, func(s *core.JobSpec) { s.Terms = &core.Terms{Partitions: "main,whole"} })
-	c.planned()
-	if cpus := c.cpusOf(id); len(cpus) != 1 || cpus[0] != 4 {
-		t.Errorf("the job holds %v CPUs, want all 4", cpus)
 	}
 }
 

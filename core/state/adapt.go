@@ -43,7 +43,6 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	}
 	chosen.Terms = &terms
 	*spec = chosen
-	e.rules.Restrict(spec)
 	return e.classes.Of(e.rules, spec), nil
 }
 
@@ -74,6 +73,9 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 		if room, v := e.classes.Of(e.rules, &next).RoomFrom(e.classes.Of(e.rules, asked), 1, e.account.used); room == 0 {
 			return func() {}, core.Errorf(core.Conflict, "job %s: %s", job.DisplayID(), v.Message)
 		}
+	}
+	if next.Partition != asked.Partition && e.level >= cluster.SharesLevel {
+		e.rules.Complete(&next)
 	}
 	e.respecify(e.editJob(job.ID), &next)
 	return func() {

@@ -53,7 +53,7 @@ func atLevel(level uint32, r *replica) *replica {
 
 func busyAtLevel5(t *testing.T) *replica {
 	r, spec := busyWithPluginData(t), job()
-	spec.Origin = &core.Origin{Attached: true}
+	spec.Origin = &core.Origin{Attached: true, Omitted: core.OmittedExclusive}
 	r.submit(spec)
 
 	r.addNode("wide", 8, 0)

@@ -114,6 +114,7 @@ func updated(c *core.UpdateJobs, spec *core.JobSpec) *core.JobSpec {
 	next := applied(&c.Changes, spec)
 	if c.Size != nil {
 		next.Resize(*c.Size)
+		next.SetOmitted(next.From().Omitted & core.OmittedRequeue)
 	}
 	return next
 }

@@ -59,7 +59,9 @@ func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core
 			seen[job.Spec] = true
 			changed := *job
 			changed.Spec = updated(c, job.Spec)
-			v.rules.Assign(changed.Spec)
+			if v.rules.Assign(changed.Spec); changed.Spec.Partition != job.Spec.Partition {
+				v.rules.Complete(changed.Spec)
+			}
 			preview.Jobs = append(preview.Jobs, changed)
 		}
 	}

@@ -127,6 +127,7 @@ func fromTerms(v *core.Terms) *Terms {
 		NodeMemory:      v.NodeMemory,
 		ExactMemory:     v.ExactMemory,
 		UncountedMemory: v.UncountedMemory,
+		Unscaled:        fromUnscaled(v.Unscaled),
 	}
 }
 
@@ -173,6 +174,7 @@ func toTerms(m *Terms) (_ *core.Terms, err error) {
 		NodeMemory:      m.NodeMemory,
 		ExactMemory:     m.ExactMemory,
 		UncountedMemory: m.UncountedMemory,
+		Unscaled:        toUnscaled(m.Unscaled),
 	}
 	if v.Begin, err = ToTime(m.Begin); err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 // FromSpec returns the message of a spec whose time limit is valid.
 func FromSpec(s *core.JobSpec) *JobSpec {
 	m, origin := fromJobSpec(s), s.From()
-	m.Command, m.SubmitHost, m.Attached = origin.Command, origin.Host, origin.Attached
+	m.Command, m.SubmitHost, m.Attached, m.Omitted = origin.Command, origin.Host, origin.Attached, uint32(origin.Omitted)
 	return m
 }
 
@@ -19,8 +19,9 @@ func ToSpec(m *JobSpec) (*core.JobSpec, error) {
 		return nil, core.Errorf(core.Invalid, "the job has no specification")
 	}
 	s, err := toJobSpec(m)
-	if err == nil && (m.Command != "" || m.SubmitHost != "" || m.Attached) {
-		s.Origin = &core.Origin{Command: m.Command, Host: m.SubmitHost, Attached: m.Attached}
+	origin := core.Origin{Command: m.Command, Host: m.SubmitHost, Attached: m.Attached, Omitted: core.Omitted(m.Omitted)}
+	if err == nil && origin != (core.Origin{}) {
+		s.Origin = new(origin)
 	}
 	return s, err
 }
@@ -87,4 +88,18 @@ func FromPayload(p *core.Payload) *Payload {
 // ToPayload returns the payload in m, an empty one if m is nil.
 func ToPayload(m *Payload) *core.Payload {
 	return &core.Payload{Script: m.GetScript(), Argv: m.GetArgv(), Environment: m.GetEnvironment()}
+}
+
+func fromUnscaled(u *core.Unscaled) *Unscaled {
+	if u == nil {
+		return nil
+	}
+	return &Unscaled{CpusPerTask: u.CPUsPerTask, CpusPerNode: u.CPUsPerNode, CpusPerGpu: u.CPUsPerGPU, MemPerCpuMib: u.MemPerCPU}
+}
+
+func toUnscaled(m *Unscaled) *core.Unscaled {
+	if m == nil {
+		return nil
+	}
+	return &core.Unscaled{CPUsPerTask: m.CpusPerTask, CPUsPerNode: m.CpusPerNode, CPUsPerGPU: m.CpusPerGpu, MemPerCPU: m.MemPerCpuMib}
 }

@@ -324,6 +324,7 @@ type JobSpec struct {
 	Command          string                 `protobuf:"bytes,27,opt,name=command,proto3" json:"command,omitempty"`                         // path of the batch script, or the program; for display only
 	SubmitHost       string                 `protobuf:"bytes,28,opt,name=submit_host,json=submitHost,proto3" json:"submit_host,omitempty"` // as the client reports it; for display only
 	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                      // the job is cancelled unless its client calls AttachedJobService.Attend; from feature level 5
+	Omitted          uint32                 `protobuf:"varint,30,opt,name=omitted,proto3" json:"omitted,omitempty"`                        // set by the cluster: the options left to the partition, as the bits of core.Omitted
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -561,6 +562,13 @@ func (x *JobSpec) GetAttached() bool {
 	return false
 }
 
+func (x *JobSpec) GetOmitted() uint32 {
+	if x != nil {
+		return x.Omitted
+	}
+	return 0
+}
+
 // A job's optional scheduling constraints. Fields are those of core.Terms.
 type Terms struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -607,6 +615,7 @@ type Terms struct {
 	ExactMemory     bool                   `protobuf:"varint,41,opt,name=exact_memory,json=exactMemory,proto3" json:"exact_memory,omitempty"`             // set by the cluster: though exclusive, it holds only the memory that it requests
 	UncountedMemory bool                   `protobuf:"varint,42,opt,name=uncounted_memory,json=uncountedMemory,proto3" json:"uncounted_memory,omitempty"` // set by the cluster: it holds no memory
 	Oversubscribe   bool                   `protobuf:"varint,43,opt,name=oversubscribe,proto3" json:"oversubscribe,omitempty"`                            // the job may share CPUs if its partition allows
+	Unscaled        *Unscaled              `protobuf:"bytes,44,opt,name=unscaled,proto3" json:"unscaled,omitempty"`                                       // set by the cluster
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -942,6 +951,82 @@ func (x *Terms) GetOversubscribe() bool {
 	return false
 }
 
+func (x *Terms) GetUnscaled() *Unscaled {
+	if x != nil {
+		return x.Unscaled
+	}
+	return nil
+}
+
+// The amounts that a job had before a maximum of memory per CPU gave it more CPUs.
+type Unscaled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CpusPerTask   uint32                 `protobuf:"varint,1,opt,name=cpus_per_task,json=cpusPerTask,proto3" json:"cpus_per_task,omitempty"`
+	CpusPerNode   uint32                 `protobuf:"varint,2,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`
+	CpusPerGpu    uint32                 `protobuf:"varint,3,opt,name=cpus_per_gpu,json=cpusPerGpu,proto3" json:"cpus_per_gpu,omitempty"`
+	MemPerCpuMib  uint64                 `protobuf:"varint,4,opt,name=mem_per_cpu_mib,json=memPerCpuMib,proto3" json:"mem_per_cpu_mib,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unscaled) Reset() {
+	*x = Unscaled{}
+	mi := &file_core_wire_types_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unscaled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unscaled) ProtoMessage() {}
+
+func (x *Unscaled) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unscaled.ProtoReflect.Descriptor instead.
+func (*Unscaled) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Unscaled) GetCpusPerTask() uint32 {
+	if x != nil {
+		return x.CpusPerTask
+	}
+	return 0
+}
+
+func (x *Unscaled) GetCpusPerNode() uint32 {
+	if x != nil {
+		return x.CpusPerNode
+	}
+	return 0
+}
+
+func (x *Unscaled) GetCpusPerGpu() uint32 {
+	if x != nil {
+		return x.CpusPerGpu
+	}
+	return 0
+}
+
+func (x *Unscaled) GetMemPerCpuMib() uint64 {
+	if x != nil {
+		return x.MemPerCpuMib
+	}
+	return 0
+}
+
 // How a job's CPUs are arranged on each node. Fields are those of core.CPULayout.
 type CPULayout struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -957,7 +1042,7 @@ type CPULayout struct {
 
 func (x *CPULayout) Reset() {
 	*x = CPULayout{}
-	mi := &file_core_wire_types_proto_msgTypes[5]
+	mi := &file_core_wire_types_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1054,7 @@ func (x *CPULayout) String() string {
 func (*CPULayout) ProtoMessage() {}
 
 func (x *CPULayout) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[5]
+	mi := &file_core_wire_types_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1067,7 @@ func (x *CPULayout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CPULayout.ProtoReflect.Descriptor instead.
 func (*CPULayout) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CPULayout) GetThreadsPerCore() uint32 {
@@ -1038,7 +1123,7 @@ type Dependency struct {
 
 func (x *Dependency) Reset() {
 	*x = Dependency{}
-	mi := &file_core_wire_types_proto_msgTypes[6]
+	mi := &file_core_wire_types_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1135,7 @@ func (x *Dependency) String() string {
 func (*Dependency) ProtoMessage() {}
 
 func (x *Dependency) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[6]
+	mi := &file_core_wire_types_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1148,7 @@ func (x *Dependency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependency.ProtoReflect.Descriptor instead.
 func (*Dependency) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Dependency) GetKind() string {
@@ -1098,7 +1183,7 @@ type Awaits struct {
 
 func (x *Awaits) Reset() {
 	*x = Awaits{}
-	mi := &file_core_wire_types_proto_msgTypes[7]
+	mi := &file_core_wire_types_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1195,7 @@ func (x *Awaits) String() string {
 func (*Awaits) ProtoMessage() {}
 
 func (x *Awaits) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[7]
+	mi := &file_core_wire_types_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1208,7 @@ func (x *Awaits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaits.ProtoReflect.Descriptor instead.
 func (*Awaits) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Awaits) GetList() []*Awaited {
@@ -1150,7 +1235,7 @@ type Awaited struct {
 
 func (x *Awaited) Reset() {
 	*x = Awaited{}
-	mi := &file_core_wire_types_proto_msgTypes[8]
+	mi := &file_core_wire_types_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1162,7 +1247,7 @@ func (x *Awaited) String() string {
 func (*Awaited) ProtoMessage() {}
 
 func (x *Awaited) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[8]
+	mi := &file_core_wire_types_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1175,7 +1260,7 @@ func (x *Awaited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaited.ProtoReflect.Descriptor instead.
 func (*Awaited) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Awaited) GetDependency() *Dependency {
@@ -1203,7 +1288,7 @@ type Payload struct {
 
 func (x *Payload) Reset() {
 	*x = Payload{}
-	mi := &file_core_wire_types_proto_msgTypes[9]
+	mi := &file_core_wire_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1215,7 +1300,7 @@ func (x *Payload) String() string {
 func (*Payload) ProtoMessage() {}
 
 func (x *Payload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[9]
+	mi := &file_core_wire_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1228,7 +1313,7 @@ func (x *Payload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payload.ProtoReflect.Descriptor instead.
 func (*Payload) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Payload) GetScript() []byte {
@@ -1264,7 +1349,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_core_wire_types_proto_msgTypes[10]
+	mi := &file_core_wire_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1361,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[10]
+	mi := &file_core_wire_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1374,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Placement) GetNode() string {
@@ -1365,7 +1450,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_core_wire_types_proto_msgTypes[11]
+	mi := &file_core_wire_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1462,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[11]
+	mi := &file_core_wire_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1475,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Job) GetId() uint64 {
@@ -1664,7 +1749,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_core_wire_types_proto_msgTypes[12]
+	mi := &file_core_wire_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1761,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[12]
+	mi := &file_core_wire_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1774,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Usage) GetCpuMilliseconds() uint64 {
@@ -1742,7 +1827,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1839,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1852,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Node) GetName() string {
@@ -1930,7 +2015,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +2027,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +2040,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Power) GetState() string {
@@ -1999,7 +2084,7 @@ type Reboot struct {
 
 func (x *Reboot) Reset() {
 	*x = Reboot{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2096,7 @@ func (x *Reboot) String() string {
 func (*Reboot) ProtoMessage() {}
 
 func (x *Reboot) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2109,7 @@ func (x *Reboot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
 func (*Reboot) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Reboot) GetBy() string {
@@ -2067,7 +2152,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2164,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2177,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Recovery) GetNodes() string {
@@ -2128,7 +2213,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2225,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,7 +2238,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Objection) GetCheck() string {
@@ -2188,7 +2273,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2200,7 +2285,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2213,7 +2298,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Claim) GetCheck() string {
@@ -2256,7 +2341,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2353,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2366,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -2365,7 +2450,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2462,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2475,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -2418,7 +2503,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2430,7 +2515,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2443,7 +2528,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -2479,7 +2564,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2491,7 +2576,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2504,7 +2589,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Member) GetServerId() string {
@@ -2546,7 +2631,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2643,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2656,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -2605,7 +2690,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2617,7 +2702,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2630,7 +2715,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -2701,7 +2786,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2713,7 +2798,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2811,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -2760,7 +2845,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2857,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2870,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -2827,7 +2912,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2924,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2937,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobChanges) GetName() string {
@@ -2985,7 +3070,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\x9f\x06\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xb9\x06\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -3019,7 +3104,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\acommand\x18\x1b \x01(\tR\acommand\x12\x1f\n" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
-	"\battached\x18\x1d \x01(\bR\battached\"\x89\v\n" +
+	"\battached\x18\x1d \x01(\bR\battached\x12\x18\n" +
+	"\aomitted\x18\x1e \x01(\rR\aomitted\"\xb9\v\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -3077,7 +3163,14 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"nodeMemory\x12!\n" +
 	"\fexact_memory\x18) \x01(\bR\vexactMemory\x12)\n" +
 	"\x10uncounted_memory\x18* \x01(\bR\x0funcountedMemory\x12$\n" +
-	"\roversubscribe\x18+ \x01(\bR\roversubscribe\"\xe5\x01\n" +
+	"\roversubscribe\x18+ \x01(\bR\roversubscribe\x12.\n" +
+	"\bunscaled\x18, \x01(\v2\x12.rowel.v1.UnscaledR\bunscaled\"\x9b\x01\n" +
+	"\bUnscaled\x12\"\n" +
+	"\rcpus_per_task\x18\x01 \x01(\rR\vcpusPerTask\x12\"\n" +
+	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
+	"\fcpus_per_gpu\x18\x03 \x01(\rR\n" +
+	"cpusPerGpu\x12%\n" +
+	"\x0fmem_per_cpu_mib\x18\x04 \x01(\x04R\fmemPerCpuMib\"\xe5\x01\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
@@ -3340,7 +3433,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 31)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 32)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -3348,34 +3441,35 @@ var (
 		(*ArraySpec)(nil),             // 3: rowel.v1.ArraySpec
 		(*JobSpec)(nil),               // 4: rowel.v1.JobSpec
 		(*Terms)(nil),                 // 5: rowel.v1.Terms
-		(*CPULayout)(nil),             // 6: rowel.v1.CPULayout
-		(*Dependency)(nil),            // 7: rowel.v1.Dependency
-		(*Awaits)(nil),                // 8: rowel.v1.Awaits
-		(*Awaited)(nil),               // 9: rowel.v1.Awaited
-		(*Payload)(nil),               // 10: rowel.v1.Payload
-		(*Placement)(nil),             // 11: rowel.v1.Placement
-		(*Job)(nil),                   // 12: rowel.v1.Job
-		(*Usage)(nil),                 // 13: rowel.v1.Usage
-		(*Node)(nil),                  // 14: rowel.v1.Node
-		(*Power)(nil),                 // 15: rowel.v1.Power
-		(*Reboot)(nil),                // 16: rowel.v1.Reboot
-		(*Recovery)(nil),              // 17: rowel.v1.Recovery
-		(*Objection)(nil),             // 18: rowel.v1.Objection
-		(*Claim)(nil),                 // 19: rowel.v1.Claim
-		(*CheckReport)(nil),           // 20: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 21: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 22: rowel.v1.JobValues
-		(*Member)(nil),                // 23: rowel.v1.Member
-		(*JobRef)(nil),                // 24: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 25: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 26: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 27: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 28: rowel.v1.JobChanges
-		nil,                           // 29: rowel.v1.Node.LabelsEntry
-		nil,                           // 30: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 31: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 32: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 33: google.protobuf.Duration
+		(*Unscaled)(nil),              // 6: rowel.v1.Unscaled
+		(*CPULayout)(nil),             // 7: rowel.v1.CPULayout
+		(*Dependency)(nil),            // 8: rowel.v1.Dependency
+		(*Awaits)(nil),                // 9: rowel.v1.Awaits
+		(*Awaited)(nil),               // 10: rowel.v1.Awaited
+		(*Payload)(nil),               // 11: rowel.v1.Payload
+		(*Placement)(nil),             // 12: rowel.v1.Placement
+		(*Job)(nil),                   // 13: rowel.v1.Job
+		(*Usage)(nil),                 // 14: rowel.v1.Usage
+		(*Node)(nil),                  // 15: rowel.v1.Node
+		(*Power)(nil),                 // 16: rowel.v1.Power
+		(*Reboot)(nil),                // 17: rowel.v1.Reboot
+		(*Recovery)(nil),              // 18: rowel.v1.Recovery
+		(*Objection)(nil),             // 19: rowel.v1.Objection
+		(*Claim)(nil),                 // 20: rowel.v1.Claim
+		(*CheckReport)(nil),           // 21: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 22: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 23: rowel.v1.JobValues
+		(*Member)(nil),                // 24: rowel.v1.Member
+		(*JobRef)(nil),                // 25: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 26: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 27: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 28: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 29: rowel.v1.JobChanges
+		nil,                           // 30: rowel.v1.Node.LabelsEntry
+		nil,                           // 31: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 32: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
 	}
 )
 
@@ -3383,58 +3477,59 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	32, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	32, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
-	7,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
-	6,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
-	24, // 7: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
-	9,  // 8: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
-	7,  // 9: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	32, // 10: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
-	1,  // 11: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
-	13, // 12: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
-	4,  // 13: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
-	0,  // 14: rowel.v1.Job.state:type_name -> rowel.v1.JobState
-	2,  // 15: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
-	11, // 16: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	32, // 17: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	32, // 18: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	32, // 19: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
-	8,  // 20: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
-	13, // 21: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	32, // 22: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
-	0,  // 23: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	32, // 24: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	17, // 25: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	29, // 26: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 27: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 28: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	32, // 29: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	32, // 30: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	18, // 31: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	19, // 32: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	15, // 33: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	32, // 34: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	16, // 35: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	32, // 36: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	32, // 37: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	32, // 38: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	33, // 39: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	33, // 40: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	21, // 41: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	30, // 42: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	22, // 43: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	31, // 44: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 45: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	24, // 46: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	25, // 47: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	7,  // 48: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	27, // 49: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	50, // [50:50] is the sub-list for method output_type
-	50, // [50:50] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	33, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	33, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
+	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
+	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
+	25, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
+	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
+	33, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
+	14, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
+	4,  // 14: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
+	0,  // 15: rowel.v1.Job.state:type_name -> rowel.v1.JobState
+	2,  // 16: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
+	12, // 17: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
+	33, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	33, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	33, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	9,  // 21: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
+	14, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
+	33, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
+	33, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	18, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	30, // 27: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 28: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 29: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	33, // 30: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	33, // 31: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	19, // 32: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	20, // 33: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	16, // 34: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	33, // 35: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	17, // 36: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	33, // 37: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	33, // 38: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	33, // 39: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	34, // 40: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	34, // 41: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	22, // 42: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	31, // 43: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	23, // 44: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	32, // 45: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 46: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	25, // 47: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	26, // 48: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 49: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	28, // 50: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -3442,16 +3537,16 @@ func file_core_wire_types_proto_init() {
 	if File_core_wire_types_proto != nil {
 		return
 	}
-	file_core_wire_types_proto_msgTypes[23].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[27].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[24].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[26].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[28].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -28,7 +28,7 @@ var (
 	abiByHand = []string{
 		"spec.User", "spec.UID", "spec.GID", "spec.Array", "spec.Terms", "spec.Origin",
 		"terms.Dependencies", "terms.AnyOf", "terms.Layout", "terms.Signal", "terms.TasksPerGPU", "terms.EvenShares",
-		"terms.NodeMemory", "terms.ExactMemory", "terms.UncountedMemory", "terms.Layout.WholeCores",
+		"terms.NodeMemory", "terms.ExactMemory", "terms.UncountedMemory", "terms.Layout.WholeCores", "terms.Unscaled",
 	}
 
 	// computed are the fields of abi.Submission that core/plugin fills without generated code.
@@ -57,6 +57,7 @@ var conversions = map[string]conversion{
 	"time.Time":     {ToWire: "FromTime", ParseWire: "ToTime", ToABI: "unixMilli", ParseABI: "parseTime"},
 	"*ArraySpec":    {ToWire: "fromArray", ParseWire: "toArray"},
 	"*Terms":        {ToWire: "fromTerms", ParseWire: "toTerms"},
+	"*Unscaled":     {ToWire: "fromUnscaled", FromWire: "toUnscaled"},
 	"CPULayout":     {ToWire: "fromLayout", FromWire: "toLayout"},
 	"[]Dependency":  {ToWire: "fromDependencies", ParseWire: "toDependencies"},
 }

@@ -31,7 +31,9 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	a.Scope, a.Timed, a.available = scope, false, map[availableKey]int64{}
 	a.Limits.update(scope.Source, scope.Now)
 	a.Match.NextCycle()
-	a.variants.nextCycle()
+	if a.variants.nextCycle(); !sameRules {
+		a.variants.previous = nil
+	}
 	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, scope.Sharing, !sameRules)
 }
 

@@ -64,6 +64,7 @@ func (cs *cohorts) hash(s *core.JobSpec) uint64 {
 	type fields struct {
 		numbers [6]uint64
 		texts   [12]string
+		omitted core.Omitted
 	}
 	on := s.On()
 	return maphash.Comparable(cs.seed, fields{
@@ -72,6 +73,7 @@ func (cs *cohorts) hash(s *core.JobSpec) uint64 {
 			s.Partition, s.Account, s.QOS, s.User, string(s.Gres), string(on.Licenses), on.Constraint, on.NodeList,
 			on.Exclude, on.Prefer, on.Partitions, on.Reservation,
 		},
+		s.From().Omitted,
 	})
 }
 
@@ -94,7 +96,8 @@ func sameRequest(a, b *core.JobSpec) bool {
 		t.Begin, t.Dependencies, t.Input, t.Priority = time.Time{}, nil, "", 0
 		return t
 	}
-	return a == b || spec(*a) == spec(*b) && (a.Terms == b.Terms || reflect.DeepEqual(terms(*a.On()), terms(*b.On())))
+	return a == b || spec(*a) == spec(*b) && a.From().Omitted == b.From().Omitted &&
+		(a.Terms == b.Terms || reflect.DeepEqual(terms(*a.On()), terms(*b.On())))
 }
 
 // refresh brings a cohort up to date with this cycle.

@@ -31,13 +31,17 @@ type variants struct {
 
 func (v *variants) nextCycle() { v.previous, v.current = v.current, map[variantKey]*core.JobSpec{} }
 
-func (v *variants) spec(key variantKey) *core.JobSpec {
+func (a *Assessor) variant(key variantKey) *core.JobSpec {
+	v := &a.variants
 	if known := v.previous[key]; known != nil {
 		v.current[key] = known
 		return known
 	}
-	spec, on := *key.of, key.of.On()
-	spec.Partition = key.partition
+	spec := *key.of
+	if spec.Partition = key.partition; key.partition != key.of.Partition && !a.RoundUp {
+		a.Limits.Rules.Complete(&spec)
+	}
+	on := spec.On()
 	if on.MinTime > 0 && (spec.TimeLimit == core.Unlimited || on.MinTime < spec.TimeLimit) {
 		spec.TimeLimit = on.MinTime
 	}
@@ -56,8 +60,7 @@ func (v *variants) spec(key variantKey) *core.JobSpec {
 // variantsOf returns the specs with which a job could run, until the next call. Most jobs have only their own.
 func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 	on := spec.On()
-	threadCounts := a.Match.ThreadVariants(on.Layout)
-	if on.Partitions == "" && on.MinTime == 0 && on.Prefer == "" && len(threadCounts) == 0 {
+	if on.Partitions == "" && on.MinTime == 0 && on.Prefer == "" && len(a.Match.ThreadVariants(on.Layout)) == 0 {
 		a.variants.single[0] = spec
 		return a.variants.single[:]
 	}
@@ -66,9 +69,9 @@ func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 			continue
 		}
 		add := func(preferred bool) {
-			specs = append(specs, a.variants.spec(variantKey{spec, partition, preferred, 0}))
-			for _, threads := range threadCounts {
-				specs = append(specs, a.variants.spec(variantKey{spec, partition, preferred, threads}))
+			specs = append(specs, a.variant(variantKey{spec, partition, preferred, 0}))
+			for _, threads := range a.Match.ThreadVariants(specs[len(specs)-1].On().Layout) {
+				specs = append(specs, a.variant(variantKey{spec, partition, preferred, threads}))
 			}
 		}
 		if on.Prefer != "" {

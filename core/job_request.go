@@ -1,0 +1,57 @@
+package core
+
+// A queued job holds its request as its partition has completed it. This file recovers the request itself, so that
+// another partition can complete it differently.
+
+// Omitted is the set of options that a submission left to its partition. The bits are part of the log.
+type Omitted uint32
+
+// The options that a partition can supply.
+const (
+	OmittedMemory Omitted = 1 << iota
+	OmittedCPUs
+	OmittedExclusive
+	OmittedRequeue
+)
+
+// Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
+type Unscaled struct {
+	CPUsPerTask, CPUsPerNode, CPUsPerGPU uint32
+	MemPerCPU                            uint64
+}
+
+// Omits reports whether the submission left an option to its partition.
+func (s *JobSpec) Omits(option Omitted) bool { return s.From().Omitted&option != 0 }
+
+// SetOmitted makes the job's present values its request, except for these options.
+func (s *JobSpec) SetOmitted(options Omitted) {
+	if origin := s.From(); origin.Omitted != options {
+		if origin.Omitted, s.Origin = options, nil; origin != (Origin{}) {
+			s.Origin = new(origin)
+		}
+	}
+	if s.On().Unscaled != nil {
+		s.Terms = new(*s.Terms)
+		s.Terms.Unscaled = nil
+	}
+}
+
+// RestoreRequest removes the defaults and the CPUs that a partition has added.
+func (s *JobSpec) RestoreRequest() {
+	size := s.Size()
+	if u := s.On().Unscaled; u != nil {
+		size.CPUsPerTask, size.CPUsPerNode, size.CPUsPerGPU, size.MemPerCPU = u.CPUsPerTask, u.CPUsPerNode, u.CPUsPerGPU, u.MemPerCPU
+		s.SetOmitted(s.From().Omitted)
+	}
+	if s.Omits(OmittedMemory) {
+		size.MemoryMiB, size.MemPerCPU, size.MemPerGPU = 0, 0, 0
+	}
+	if s.Omits(OmittedCPUs) {
+		size.CPUsPerGPU = 0
+	}
+	if s.Omits(OmittedRequeue) {
+		s.Requeue, s.NoRequeue = false, false
+	}
+	size.Exclusive = size.Exclusive && !s.Omits(OmittedExclusive)
+	s.Resize(size)
+}
