@@ -12,6 +12,8 @@ type JobRules struct {
 	CPUsPerGPU uint32   `json:"cpus_per_gpu,omitempty"` // for jobs without --cpus-per-task and --cpus-per-gpu
 	MinRunTime Duration `json:"min_run_time,omitempty"` // before preemption may cancel or requeue a job
 
+	ReclaimLicenses *bool `json:"reclaim_licenses,omitempty"` // jobs preempt for licenses, not only for nodes
+
 	// These are true if unset.
 	CountMemory     *bool `json:"count_memory,omitempty"`     // jobs hold the memory that they request
 	ExclusiveMemory *bool `json:"exclusive_memory,omitempty"` // exclusive jobs hold all memory, whatever they request
@@ -57,6 +59,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		WholeNodes:      cmp.Or(own.WholeNodes, all.WholeNodes),
 		WholeCores:      cmp.Or(own.WholeCores, all.WholeCores),
 		YieldToTiers:    cmp.Or(own.YieldToTiers, all.YieldToTiers),
+		ReclaimLicenses: cmp.Or(own.ReclaimLicenses, all.ReclaimLicenses),
 		CountMemory:     cmp.Or(own.CountMemory, all.CountMemory),
 		ExclusiveMemory: cmp.Or(own.ExclusiveMemory, all.ExclusiveMemory),
 		CPUsPerGPU:      cmp.Or(own.CPUsPerGPU, all.CPUsPerGPU),

@@ -149,6 +149,12 @@ func (c *Class) Takes(to []Take, d *Demand) []Take {
 	return to
 }
 
+// LicenseTakes returns the licenses that one start of a job takes.
+func (c *Class) LicenseTakes(job *core.JobSpec) []Take {
+	takes := c.Takes(nil, &Demand{Licenses: job.On().Licenses})
+	return slices.DeleteFunc(takes, func(t Take) bool { return t.Scope != OfLicense })
+}
+
 // Queued appends what that many jobs of the class take of each limit until they are over.
 func (c *Class) Queued(to []Take, jobs uint32) []Take {
 	for i := range c.queued {

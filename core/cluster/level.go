@@ -67,3 +67,9 @@ func (r *Rules) Levelled() bool {
 	return slices.ContainsFunc(r.spec.Partitions, func(p core.Partition) bool { return p.Tier != first }) ||
 		slices.ContainsFunc(r.spec.QOS, func(q core.QOS) bool { return len(q.Preempts) > 0 })
 }
+
+// ReclaimsLicenses reports whether a job may preempt others for their licenses.
+func (r *Rules) ReclaimsLicenses(job *core.JobSpec) bool {
+	p := r.partitions[job.Partition]
+	return job.On().Licenses != "" && p != nil && p.jobs.ReclaimLicenses != nil && *p.jobs.ReclaimLicenses
+}

@@ -31,7 +31,10 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 				job.DisplayID(), name, len(p.Victims))
 		}
 	}
-	if err := e.permits(job, p.Start); err != nil {
+	reclaimed := e.reclaimedLicenses(job, p.Victims)
+	e.giveBack(reclaimed)
+	err := e.permits(job, p.Start)
+	if e.account.take(reclaimed); err != nil {
 		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 	}
 	for _, id := range p.Victims {
@@ -42,6 +45,19 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 		planned.Started = append(planned.Started, e.start(p.Start, plan))
 	}
 	return nil
+}
+
+// reclaimedLicenses returns the licenses in use that a preempting job may count on. A suspended job keeps its own.
+func (e *entry) reclaimedLicenses(job *core.Job, victims []core.JobID) (takes []cluster.Take) {
+	if !e.rules.ReclaimsLicenses(job.Spec) {
+		return nil
+	}
+	for holder := range e.tables.jobs.in(phaseAllocated) {
+		if holder.State == core.JobCompleting || slices.Contains(victims, holder.ID) && e.fate(holder) != core.PreemptSuspend {
+			takes = append(takes, e.classes.Of(e.rules, holder.Spec).LicenseTakes(holder.Spec)...)
+		}
+	}
+	return takes
 }
 
 // makesWay returns why a job does not make way for another, or nil.

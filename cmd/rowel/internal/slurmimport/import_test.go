@@ -164,6 +164,7 @@ func TestConversions(t *testing.T) {
 		{conf: partition + " TRESBillingWeights=mem=0.001", want: "gib = 1024"},
 		{conf: partition, want: "jobs { requeue = true whole_cores = true count_memory = true"},
 		{conf: "JobRequeue=0 PreemptExemptTime=1:30" + partition, want: `jobs { requeue = false whole_cores = true min_run_time = "1m30s"`},
+		{conf: "PreemptParameters=youngest_first,reclaim_licenses" + partition, want: "reclaim_licenses = true"},
 		{conf: "SelectType=select/linear" + partition, want: "whole_nodes = true"},
 		{conf: partition + " OverSubscribe=EXCLUSIVE DefCpuPerGPU=4", want: "jobs { whole_nodes = true cpus_per_gpu = 4 }"},
 		{conf: partition + " OverSubscribe=FORCE", want: "oversubscribe { jobs = 4 force = true }"},

@@ -27,6 +27,14 @@ func (im *importer) convertJobRules() {
 	if !convertResources(&rules, lower(im.global["selecttypeparameters"])) {
 		convertResources(&rules, defaultResources)
 	}
+	parameters := im.take(im.global, "preemptparameters")
+	for _, item := range split(lower(parameters)) {
+		if item == "reclaim_licenses" {
+			rules.ReclaimLicenses = new(true)
+		} else if !inList(unset, item) {
+			im.note(Unsupported, parameters, "%s is left out: Rowel preempts as few jobs as it needs, lowest priority first", item)
+		}
+	}
 	im.spec.Jobs = rules
 }
 

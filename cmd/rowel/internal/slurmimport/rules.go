@@ -38,7 +38,6 @@ func globalRules() []rule {
 		{Unsupported, "prologflags", "", "the prolog runs before a job's first task on a node; see docs/nodes.md"},
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
 			"size, partition and QOS factors, and decays continuously"},
-		{Unsupported, "preemptparameters", unset, "Rowel preempts as few jobs as it needs, lowest priority first"},
 		{Unsupported, "jobcomp*", "jobcomp/none 0", "the automation export hands each finished job to a command as JSON; see " +
 			"docs/plugins/automations.md"},
 		{Unsupported, "plugstackconfig", "", "Rowel does not load SPANK plugins"},

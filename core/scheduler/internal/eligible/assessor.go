@@ -152,5 +152,8 @@ func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
 		a.limitSplit(&r)
 		r.Split = a.Match.Intern(r.Split)
 	}
+	if a.mayReclaim(&r) {
+		return a.reclaiming(r)
+	}
 	return r
 }

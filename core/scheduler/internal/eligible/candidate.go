@@ -15,6 +15,7 @@ type Request struct {
 	match.Shape
 	Spec        *core.JobSpec  // the chosen variant; may belong to another job of the cohort
 	Takes       []cluster.Take // of limits, by each start
+	Missing     []cluster.Take // licenses beyond those in Takes, for which it must preempt
 	Count       uint32         // how many times it may start; 0: it is not eligible
 	Tier        uint32
 	TimeLimit   uint32 // seconds, or abi.NoLimit

@@ -109,7 +109,7 @@ func (q *Queue) refresh(c *cohort) {
 	if c.volatile || c.generation != q.generation {
 		q.reassess(c)
 	} else if len(r.Takes) > 0 {
-		if r.Count, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) {
+		if r.Count, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) || q.mayReclaim(r) {
 			q.reassess(c)
 		}
 	}

@@ -62,7 +62,7 @@ func (q *Queue) licenseClaimOf(take cluster.Take) int {
 // claimLicenses removes the entries that would delay a claimant, and fills Carried.
 func (q *Queue) claimLicenses() {
 	for _, job := range q.LicenseWaits {
-		takes := q.Limits.class(job.Spec).Takes(nil, &cluster.Demand{Licenses: job.Spec.On().Licenses})
+		takes := q.Limits.class(job.Spec).LicenseTakes(job.Spec)
 		q.Limits.room(takes) // loads their usage
 		q.noteWaiting(job, takes, true)
 	}
@@ -126,11 +126,9 @@ type licenseRelease struct {
 // licenseReleases returns when running jobs give back licenses, by the number of the limit and in time order.
 func (q *Queue) licenseReleases() map[uint32][]licenseRelease {
 	releases := map[uint32][]licenseRelease{}
-	for job := range q.Source.Allocated() {
-		if licenses := job.Spec.On().Licenses; licenses != "" {
-			for _, take := range q.Limits.class(job.Spec).Takes(nil, &cluster.Demand{Licenses: licenses}) {
-				releases[take.Number] = append(releases[take.Number], licenseRelease{inventory.ExpectedEnd(job), take.Amount})
-			}
+	for _, h := range q.Limits.licenseHolders() {
+		for _, take := range h.takes {
+			releases[take.Number] = append(releases[take.Number], licenseRelease{inventory.ExpectedEnd(h.Job), take.Amount})
 		}
 	}
 	for _, list := range releases {

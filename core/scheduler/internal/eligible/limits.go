@@ -19,13 +19,14 @@ type Limits struct {
 	classes cluster.Classes
 	loaded  []bool             // by number of the limit: Usage is current
 	inUse   cluster.NodesInUse // nil until this cycle needs it
+	holders []licenseHolder    // likewise
 }
 
 func (l *Limits) update(source Source, now time.Time) {
 	if l.Rules != source.Rules() {
 		l.Rules, l.HasLevels = source.Rules(), source.Rules().Levelled()
 	}
-	l.source, l.now, l.inUse = source, now, nil
+	l.source, l.now, l.inUse, l.holders = source, now, nil, nil
 	clear(l.loaded)
 }
 

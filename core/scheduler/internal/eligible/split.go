@@ -66,8 +66,8 @@ func (a *Assessor) limitSplit(r *Request) {
 			return false
 		}
 		a.volatile = true
-		starts, _ := a.Limits.room(takes)
-		return starts == 0
+		starts, reached := a.Limits.room(takes)
+		return starts == 0 && reached.Scope != cluster.OfLicense // those come last, and are the same on any nodes
 	}
 	if split.MaxNodes = max(r.Nodes, min(split.MaxNodes, r.Size)); exceeds(split.MaxNodes) {
 		more := sort.Search(int(split.MaxNodes-r.Nodes), func(i int) bool { return exceeds(r.Nodes + 1 + uint32(i)) })
@@ -80,12 +80,13 @@ func (a *Assessor) limitSplit(r *Request) {
 func (l *Limits) TakesFor(r *Request, needs []core.Resources) ([]cluster.Take, cluster.Verdict) {
 	class, demand := l.class(r.Spec), cluster.Total(r.Spec, needs)
 	takes := class.Takes(nil, &demand)
-	if r.atNodeLimit {
-		takes = slices.DeleteFunc(takes, func(t cluster.Take) bool { return t.Measure == cluster.Nodes })
-		for _, take := range r.Takes {
-			if take.Measure == cluster.Nodes {
-				takes = append(takes, take)
-			}
+	fixed := func(t cluster.Take) bool {
+		return t.Scope == cluster.OfLicense || r.atNodeLimit && t.Measure == cluster.Nodes
+	}
+	takes = slices.DeleteFunc(takes, fixed)
+	for _, take := range r.Takes {
+		if fixed(take) {
+			takes = append(takes, take)
 		}
 	}
 	return takes, class.Exceeds(&demand)

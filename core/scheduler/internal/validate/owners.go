@@ -40,7 +40,7 @@ func (v *Validator) packOwnedNodes() {
 
 // fill starts a job on its user's nodes as often as it may start and fits.
 func (v *Validator) fill(owned *ownedNodes, row uint32, c *eligible.Candidate) {
-	for v.jobs.started[row] < c.Count && v.Usage.Allows(c.Takes) {
+	for v.jobs.started[row] < c.Count && c.Missing == nil && v.Usage.Allows(c.Takes) {
 		nodes := owned.find(c)
 		if nodes == nil {
 			return

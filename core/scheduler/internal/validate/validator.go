@@ -31,6 +31,8 @@ type Validator struct {
 	plan   *abi.Plan
 	nodes  nodeAccounts
 	jobs   jobAccounts
+
+	reclaimed eligible.Reclaimed
 }
 
 // jobAccounts is the effect of a plan on the window's jobs. Slices and uint32 keys are by job row.
@@ -122,7 +124,10 @@ func (v *Validator) start(proposal abi.Proposal) error {
 	if v.atLimit(row, takes) {
 		return nil
 	}
-	v.nodes.allocate(&a)
+	if v.nodes.allocate(&a); c.Missing != nil {
+		v.addPreemption(row, &a, nil)
+		return nil
+	}
 	v.addStart(row, &a, takes)
 	if c.Spec.On().MinTime > 0 {
 		v.jobs.flexible[c.ID] = c
@@ -208,13 +213,26 @@ func (v *Validator) preempt(proposal abi.Proposal) error {
 		}
 		victims = append(victims, id)
 	}
-	if v.atLimit(proposal.Job, a.Takes) {
-		return nil
+	if !v.atLimit(proposal.Job, a.Takes) {
+		v.addPreemption(proposal.Job, &a, v.withSharers(proposal, victims))
+	}
+	return nil
+}
+
+// addPreemption also preempts the holders of the licenses that the job lacks.
+func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobID) {
+	if a.Missing != nil {
+		var enough bool
+		v.jobs.limited[row] = a.Missing[0].Verdict()
+		if victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, &a.Request, victims); !enough {
+			return
+		}
 	}
 	v.Usage.Add(a.Takes) // so that no later start takes what it needs
-	v.jobs.note(proposal.Job, core.ReasonResources)
-	v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(&a), Victims: v.withSharers(proposal, victims)})
-	return nil
+	v.jobs.note(row, core.ReasonResources)
+	if len(victims) > 0 { // else they are already ending
+		v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(a), Victims: victims})
+	}
 }
 
 // mayPreempt reports whether the input lets a job preempt that of a placement.
