@@ -362,3 +362,16 @@ func TestUnequalSharesAtALimitOnNodesAddTheNodeWithMostRoom(t *testing.T) {
 	c.runCycles(c.sharing(backfill.Options{}))
 	c.onNodes(id, "n2", "n3")
 }
+
+func TestScatteredReservationSparesTheLastNodes(t *testing.T) {
+	c := newCluster(t)
+	for _, node := range []string{"a", "b", "c"} {
+		c.register(node, size(8, 1000))
+		c.occupy(node, 3, lasts(9*time.Hour))
+	}
+	c.occupy("a", 5, lasts(time.Hour))
+	wide, long := c.submit(1, tasks(11, 0), lasts(time.Hour)), c.submit(4, lasts(9*time.Hour))
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.wants(wide, core.JobPending)
+	c.onNodes(long, "c")
+}

@@ -154,22 +154,25 @@ func (x *splitter) best(offers []offer, count uint32, at int64) (chosen []offer)
 // fewest takes the largest offers, first among the nodes that the policy prefers. If those would be more nodes than
 // the job accepts, it takes the largest of all. The result is ordered by node.
 func (x *splitter) fewest(offers []offer) []offer {
-	c, score := x.s.c, x.s.o.Score
 	byGres := func(o *offer) uint64 { return ^(uint64(o.most.Gres)<<32 | uint64(o.most.Tasks)) }
 	byTasks := func(o *offer) uint64 { return ^(uint64(o.most.Tasks)<<32 | uint64(o.most.Gres)) }
-	preference := func(o *offer) uint64 { return uint64(c.Nodes.Weight[o.node]) }
-	if score != nil {
-		preference = func(o *offer) uint64 { return descending(score(c, x.job, o.node)) }
-	}
 	sorted := sortedOffers(offers, byGres)
-	chosen := x.prefix(sortedOffers(sorted, preference), preference)
+	chosen := x.prefix(sortedOffers(sorted, x.preference))
 	if chosen == nil {
-		chosen = x.prefix(sorted, preference)
+		chosen = x.prefix(sorted)
 	}
 	if chosen == nil && x.Gres > 0 {
-		chosen = x.prefix(sortedOffers(offers, byTasks), preference)
+		chosen = x.prefix(sortedOffers(offers, byTasks))
 	}
 	return chosen
+}
+
+// preference is the policy's rank of an offer's node, least first.
+func (x *splitter) preference(o *offer) uint64 {
+	if score := x.s.o.Score; score != nil {
+		return descending(score(x.s.c, x.job, o.node))
+	}
+	return uint64(x.s.c.Nodes.Weight[o.node])
 }
 
 // sortedOffers returns a copy, by key and otherwise in the same order.
@@ -187,7 +190,7 @@ func sortedOffers(offers []offer, key func(*offer) uint64) []offer {
 
 // prefix returns the first offers that hold the request, or nil. For the last it takes the smallest equally preferred
 // one that suffices, which keeps larger nodes whole.
-func (x *splitter) prefix(offers []offer, preference func(*offer) uint64) []offer {
+func (x *splitter) prefix(offers []offer) []offer {
 	tasks, gres := x.Tasks, x.Gres // still missing
 	for i := range min(len(offers), int(x.MaxNodes)) {
 		o := offers[i]
@@ -195,9 +198,9 @@ func (x *splitter) prefix(offers []offer, preference func(*offer) uint64) []offe
 			tasks, gres = tasks-min(tasks, o.most.Tasks), gres-min(gres, o.most.Gres)
 			continue
 		}
-		rank := preference(&o)
+		rank := x.preference(&o)
 		for _, other := range offers[i+1:] {
-			if other.most.Tasks >= tasks && other.most.Gres >= gres && other.free < o.free && preference(&other) == rank {
+			if other.most.Tasks >= tasks && other.most.Gres >= gres && other.free < o.free && x.preference(&other) == rank {
 				o = other
 			}
 		}

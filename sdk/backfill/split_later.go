@@ -58,14 +58,35 @@ func (t *tally) suffices() bool {
 }
 
 // divide is splitter.divide for the current offers.
-func (t *tally) divide(at int64, free func(n uint32) room) division {
+func (t *tally) divide(at int64, free func(n uint32) room) division { return t.x.divide(t.offers(free), at) }
+
+func (t *tally) offers(free func(n uint32) room) []offer {
 	offers := make([]offer, 0, t.nodes)
 	for n, most := range t.most {
 		if most.Tasks > 0 {
 			offers = append(offers, offer{uint32(n), most, free(uint32(n))})
 		}
 	}
-	return t.x.divide(offers, at)
+	return offers
+}
+
+// divideLater is divide for a reservation without generic resources. If the job must scatter, it fills the nodes in their
+// fixed order. Successive reservations then spare the same nodes, and the long jobs that pass them gather there.
+func (x *splitter) divideLater(offers []offer, at int64) division {
+	if chosen := x.evenly(offers, x.even.nodes, at); chosen != nil {
+		return x.fill(chosen)
+	}
+	var chosen []offer
+	missing := x.Tasks
+	for _, o := range sortedOffers(offers, x.preference) {
+		if o.most.Tasks = min(o.most.Tasks, missing); missing > 0 {
+			chosen, missing = append(chosen, o), missing-o.most.Tasks
+		}
+	}
+	if count := uint32(len(chosen)); count < x.MinNodes || count > x.MaxNodes {
+		return x.divide(offers, at)
+	}
+	return x.fill(chosen)
 }
 
 // mostRefusals is how often a search fails to divide offers, as when Options.Select refuses them, before it tries
@@ -162,7 +183,7 @@ func (x *splitter) forecastPlain(set []uint64) reservation {
 			return reservation{}
 		}
 	}
-	d := t.divide(at, func(n uint32) room { return t.free[n] })
+	d := x.divideLater(t.offers(func(n uint32) room { return t.free[n] }), at)
 	v := x.reservationAt(at, d)
 	for i, n := range d.nodes {
 		v.spare[n] = t.free[n] - d.parts[i].need
