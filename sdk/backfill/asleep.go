@@ -4,7 +4,39 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/cycle"
 )
+
+// addAwakeSets appends a copy of each node set without the nodes that are powered down or booting. It returns the number
+// of the first copy, or 0 if all nodes are up.
+func addAwakeSets(c *cycle.Cycle) uint32 {
+	var asleep []uint32
+	for n, weight := range c.Nodes.Weight {
+		if weight >= abi.PowerWeight {
+			asleep = append(asleep, uint32(n))
+		}
+	}
+	if asleep == nil {
+		return 0
+	}
+	given, removed := c.Sets, setOf(asleep, c.SetWords())
+	c.Sets = slices.Clip(given) // the input stays as it is
+	for i, word := range given {
+		c.Sets = append(c.Sets, word&^removed[i%len(removed)])
+	}
+	return uint32(len(given) / len(removed))
+}
+
+// placeAwakeFirst is place, but it has nodes powered up only for a job that does not fit on the others.
+func (s *scheduler) placeAwakeFirst(job uint32, r request, passed int) division {
+	if awake := r; s.awake > 0 {
+		awake.set += s.awake
+		if d := s.place(job, awake, passed); len(d.nodes) > 0 {
+			return d
+		}
+	}
+	return s.place(job, r, passed)
+}
 
 // reservingWeights returns the weights by which a reservation chooses, or nil if no node is powered down. Busy nodes
 // come first, then those that are furthest from being up, and idle ones last.
@@ -14,7 +46,7 @@ import (
 func (s *scheduler) reservingWeights() []uint32 {
 	const step, idle = abi.PowerWeight, 7
 	nodes := &s.c.Nodes
-	if !slices.ContainsFunc(nodes.Weight, func(weight uint32) bool { return weight >= step }) {
+	if s.awake == 0 {
 		return nil
 	}
 	weights := slices.Clone(nodes.Weight)

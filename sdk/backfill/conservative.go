@@ -224,6 +224,9 @@ func (s *scheduler) book(job uint32, r request) {
 	if s.booked == nil {
 		s.booked, s.chooses = s.newBookings(), true
 	}
+	if weights := s.reservingWeights(); weights != nil {
+		defer s.useWeights(s.useWeights(weights))
+	}
 	limit := s.c.Jobs.Limit[job]
 	var at int64
 	var d division

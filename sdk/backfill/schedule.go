@@ -78,6 +78,7 @@ type scheduler struct {
 	nodes    index
 	chooses  bool      // among all nodes that have room: the index alone does not say which is used
 	releases []release // of the running and the started jobs, until there are bookings
+	awake    uint32    // see addAwakeSets
 
 	places   places    // of ModeEASY
 	booked   *bookings // of ModeConservative; nil until a job waits
@@ -120,10 +121,11 @@ func newScheduler(c *cycle.Cycle, o Options) *scheduler {
 	if o.Select != nil && c.Splits.Len() > 0 { // splitter.best changes the column, which is the input's
 		c.Jobs.Nodes = slices.Clone(c.Jobs.Nodes)
 	}
+	awake := addAwakeSets(c)
 	sets := len(c.Sets) / c.SetWords()
 	return &scheduler{
 		c: c, o: o, nodes: newIndex(c, o.Placement), chooses: o.Filter != nil || o.ranks(),
-		releases: releasesOf(c), blocked: newBlockade(sets),
+		releases: releasesOf(c), blocked: newBlockade(sets), awake: awake,
 		unmet: newFailures(sets), unmetSpare: newFailures(sets), impossible: newFailures(sets),
 		scattering: newScattering(c.Free.CPUs, sets),
 		picked:     make([]uint32, 0, 64), above: levelsAbove(c), runTimes: runTimesOf(c, o), selector: newSelector(c, o),
@@ -198,7 +200,7 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 			break
 		}
 		if len(splits) > 0 && splits[job] != 0 && s.hasCPUsFor(splits[job]-1) &&
-			s.mayScatter(job, s.places.passedBy(now, limits[job])) {
+			s.mayScatter(job, r.set, s.places.passedBy(now, limits[job])) {
 			break
 		}
 		known++
@@ -209,7 +211,7 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 
 // start proposes the job if it has room beside the reservations that it outlasts, and books what it takes.
 func (s *scheduler) start(job uint32, r request, passed int) bool {
-	d := s.place(job, r, passed)
+	d := s.placeAwakeFirst(job, r, passed)
 	s.before = s.before[:0]
 	for _, n := range d.nodes {
 		s.before = append(s.before, roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n]))

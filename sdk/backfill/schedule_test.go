@@ -60,6 +60,15 @@ func TestReservationLeavesNodesThatAreUpToTheJobsBehindIt(t *testing.T) {
 			Nodes(1, 4, 0).Run(job{ID: 2, CPUs: 4, Limit: time.Hour}, 4).
 			Queue(job{ID: 3, Priority: 9, Nodes: 4, CPUs: 4, Limit: time.Hour}, job{ID: 4, CPUs: 4, Limit: 2 * time.Hour})
 		easy(t, c).Starts(4, 0)
+		sdktest.Schedule(t, c, scheduleWith(backfill.Options{Mode: backfill.ModeConservative})).Starts(4, 0)
+	}
+}
+
+func TestNodeIsPoweredUpOnlyIfTheOthersAreFull(t *testing.T) {
+	first := func(_ *sdk.Cycle, node uint32) int64 { return -int64(node) }
+	for _, o := range []backfill.Options{{}, {Placement: backfill.LeastWaste}, {NodeScore: first}, {Mode: backfill.ModeStrict}} {
+		c := sdktest.New().Nodes(1, 2, 0).Nodes(1, 3, 0).Weigh(0, 3*abi.PowerWeight).Queue(job{ID: 1, CPUs: 2}, job{ID: 2, CPUs: 2})
+		sdktest.Schedule(t, c, scheduleWith(o)).Starts(1, 1).Starts(2, 0)
 	}
 }
 

@@ -50,12 +50,12 @@ func (s *scheduler) hasCPUsFor(row uint32) bool {
 }
 
 // mayScatter reports whether a search for unequal shares could find room for a job now.
-func (s *scheduler) mayScatter(job uint32, passed int) bool {
+func (s *scheduler) mayScatter(job, set uint32, passed int) bool {
 	c, k := s.c, &s.scattering
 	if k.budget <= 0 || !c.Splittable(job) || !s.hasCPUsFor(c.Jobs.Split[job]-1) {
 		return false
 	}
-	split, seconds, known := c.SplitOf(job), s.counted(job, passed), k.ceilings[c.Jobs.Set[job]]
+	split, seconds, known := c.SplitOf(job), s.counted(job, passed), k.ceilings[set]
 	for i := range known {
 		if known[i].covers(&split, seconds) {
 			return false
@@ -72,7 +72,7 @@ func (s *scheduler) place(job uint32, r request, passed int) division {
 		return s.splitterOf(job, r).exactly(s.picked)
 	case found:
 		return division{nodes: s.picked}
-	case s.mayScatter(job, passed):
+	case s.mayScatter(job, r.set, passed):
 		return s.splitterOf(job, r).scatter(passed)
 	}
 	return division{}
