@@ -16,12 +16,11 @@ import (
 // BenchmarkArrayWithAutomations runs arrays of 1,000 short jobs in turns on two clusters, of which one has all shipped
 // automations. An array is done when its last job has ended and been exported. xPlain is the ratio of their rates.
 func BenchmarkArrayWithAutomations(b *testing.B) {
-	for _, batch := range []int{1, 100} {
-		b.Run(fmt.Sprint("max_batch=", batch), func(b *testing.B) { benchmarkAutomatedArrays(b, batch) })
-	}
+	b.Run("defaults", func(b *testing.B) { benchmarkAutomatedArrays(b, "") })
+	b.Run("max_batch=1", func(b *testing.B) { benchmarkAutomatedArrays(b, `{"max_batch": 1}`) })
 }
 
-func benchmarkAutomatedArrays(b *testing.B, exportBatch int) {
+func benchmarkAutomatedArrays(b *testing.B, exportConfig string) {
 	logs := b.TempDir()
 	start := func() *cluster {
 		c := newCluster(b, 1, logCommand(logs, "export"))
@@ -33,7 +32,7 @@ func benchmarkAutomatedArrays(b *testing.B, exportBatch int) {
 	}
 	plain, automated := start(), start()
 	for name, config := range map[string]string{
-		"heal": "", "power": "", "idle": "", "export": fmt.Sprintf(`{"max_batch": %d}`, exportBatch),
+		"heal": "", "power": "", "idle": "", "export": exportConfig,
 		"budget": `{"accounts": {"lab": {"cpu_hours": 1e6}}}`,
 	} {
 		automated.automate(b, name, config)

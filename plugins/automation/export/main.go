@@ -31,7 +31,7 @@ func init() { sdk.Register(automation) }
 func main() {}
 
 func configure(v json.Value) error {
-	settings.batch, settings.attempts = int(v.Get("max_batch").Int(1)), v.Get("attempts").Bool(false)
+	settings.batch, settings.attempts = int(v.Get("max_batch").Int(100)), v.Get("attempts").Bool(false)
 	return nil
 }
 

@@ -84,7 +84,8 @@ func (im *importer) convertJobCompletion() {
 			im.note(Unsupported, kind, "left out: JobCompLoc must be the absolute path of the script")
 			return
 		}
-		im.use(core.PluginUse{Name: "export", Version: exportVersion, Grants: []string{"command:export"}}, map[string]bool{"attempts": true})
+		im.use(core.PluginUse{Name: "export", Version: exportVersion, Grants: []string{"command:export"}},
+			map[string]any{"attempts": true, "max_batch": 1})
 		im.addCommand("export", script, 0, "/bin/sh", "-c", jobcompAdapter, "jobcomp", script.Value, im.spec.Slurm.Name())
 		im.note(Changed, kind, "the automation export runs the script at least once for each job, and requires jq on the controllers. "+
 			"It lacks GID, GROUPNAME, LIMIT, BATCH, DERIVED_EC, CONSTRAINTS, DEPENDENCY, RESERVATION, STATEREASONPREV, DB_FLAGS, "+

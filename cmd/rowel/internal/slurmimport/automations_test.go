@@ -73,6 +73,7 @@ func TestAutomationsAreSetUp(t *testing.T) {
 			want: []string{`account "a" { parent = "root" }`, `period = "never"`, "stays spent", "only accounts have budgets"},
 		},
 		{conf: partition, dump: large.String() + "User - ann", want: []string{"exceed the size"}, without: `plugin "budget"`},
+		{conf: "JobCompType=jobcomp/script JobCompLoc=/done" + partition, want: []string{"max_batch = 1 "}},
 		{conf: "JobCompType=jobcomp/filetxt" + partition, want: []string{"plugin activate export"}, without: `plugin "export"`},
 	} {
 		result := must(importText(t, nodes+test.conf, test.dump))(t)
