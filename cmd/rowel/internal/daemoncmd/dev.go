@@ -223,10 +223,9 @@ func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded 
 	signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
 	defer signal.Stop(interrupts)
 	before, _ := client.Status(ctx) // the summary can do without it
-	err = runcmd.Follow(ctx, client, job, &runcmd.Attachment{
-		Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
-	})
-	printRunSummary(ctx, client, before.GetPolicy(), c.App.ErrWriter)
+	run := &runcmd.Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second}
+	err = runcmd.Follow(ctx, client, job, run)
+	printRunSummary(ctx, client, run.Ended, before.GetPolicy(), c.App.ErrWriter)
 	return err
 }
 
@@ -260,10 +259,9 @@ Press Ctrl-C to stop it.
 `, loaded.Name, loaded.DataDir, filepath.Join(loaded.DataDir, controller.SocketName))
 }
 
-// printRunSummary prints the last job's result and the policy that placed it. policy is the status at its submission.
-func printRunSummary(ctx context.Context, client *api.Client, policy *wire.PolicyStatus, to io.Writer) {
-	jobs, _, err := client.History(ctx, api.HistoryFilter{Limit: 1})
-	if err != nil || len(jobs) == 0 || len(jobs[0].Placements) == 0 {
+// printRunSummary prints the job's result and the policy that placed it. policy is the status at its submission.
+func printRunSummary(ctx context.Context, client *api.Client, jobs []*core.Job, policy *wire.PolicyStatus, to io.Writer) {
+	if len(jobs) == 0 || len(jobs[0].Placements) == 0 {
 		return // the job's error is reported separately
 	}
 	status, err := client.Status(ctx)

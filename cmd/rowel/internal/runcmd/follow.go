@@ -20,6 +20,7 @@ type Attachment struct {
 	Stdout, Stderr io.Writer
 	Interrupts     <-chan os.Signal
 	ReasonInterval time.Duration // polling interval for a pending job's reason
+	Ended          []*core.Job   // set by Follow
 }
 
 // Follow submits a job, streams its output and waits for it. A nonzero exit code is returned as a command.ExitError.
@@ -49,6 +50,7 @@ func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *At
 	if err != nil {
 		return orInterrupted(ctx, err)
 	}
+	a.Ended = jobs
 	return exitWithOutput(jobs, streamErr, a.Stderr)
 }
 
