@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testguest"
@@ -54,4 +55,23 @@ func TestOutdatedRuleIsShadowedAndUpgraded(t *testing.T) {
 	says("several plugins run in shadow mode", "plugin", "shadow", "stop")
 	says("Stopped shadowing with "+check.String(), "plugin", "shadow", "stop", "check")
 	says("Rolled back to limits@0.1.0", "plugin", "rollback", "limits")
+}
+
+func TestDrainLimitKeepsNodesInServiceAndWarns(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 1)
+	c.addAgent("n2", 1)
+	check := c.install(t, testguest.File(t, "test/testdata/blocklist"))
+	c.putFeed("blocked", "n1\nn2\n")
+	c.rowel("plugin", "activate", check.String(), "--on", "leader", "--interval", "1s", "--fail-after", "1")
+	eventually(t, hangTimeout, "status warns", func() bool {
+		stdout, stderr, _ := cli(t, c, "", "status")
+		return waitFor(t.Context(), 300*time.Millisecond) &&
+			strings.Contains(stdout+stderr, "nodes drained by plugins: 1, limit: 1, unhealthy but in service: 1")
+	})
+	if withheld := c.replicas[0].metric(t, `rowel_plugin_drains{of="withheld"}`); withheld != 1 {
+		t.Errorf("the metric counts %v nodes, want 1", withheld)
+	}
+	c.finish(c.submit(c.script("runs", ""))[0], hangTimeout)
 }

@@ -51,6 +51,10 @@ func TestIdlePolicyIsReportedUntilItGivesAReason(t *testing.T) {
 	eventually(t, hangTimeout, "queue shows the reason", func() bool {
 		return waitFor(t.Context(), 300*time.Millisecond) && strings.Contains(run("queue"), reason)
 	})
+	eventually(t, hangTimeout, "status and the metric show the idle wait", func() bool {
+		return waitFor(t.Context(), 300*time.Millisecond) && strings.Contains(run("status"), "Idle wait   job 1 has been pending") &&
+			c.replicas[0].metric(t, "rowel_scheduler_idle_wait_seconds") > 0
+	})
 	if explanation := run("explain", "1"); !strings.Contains(explanation, reason) {
 		t.Errorf("explain lacks the reason:\n%s", explanation)
 	}

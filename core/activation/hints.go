@@ -13,10 +13,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// hintWarnings returns a warning for each of a job's partitions whose policy cannot see its hints.
+// hintWarnings returns a warning for each of a job's partitions whose policy cannot see its hints. Every gate can.
 func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 	hints := spec.On().Hints
-	if len(hints) == 0 {
+	if len(hints) == 0 || len(r.config.View().ActiveSlots(core.PluginGate)) > 0 {
 		return nil
 	}
 	for _, partition := range spec.Partitions() {

@@ -34,6 +34,21 @@ func TestLongestIdleWaitCountsDeferredJobs(t *testing.T) {
 	run(0, 0)
 }
 
+func TestLongestIdleWaitCountsGatedJobs(t *testing.T) {
+	c, policy := newCluster(t, size(4, 100)), newPolicy("easy@1", easy)
+	s := c.scheduler(scheduler.Config{WatchStranded: true, Gates: gateList{newGate("site", deferUser("bob"))}}, policy, policy)
+	for _, want := range []core.JobID{c.submit(1, otherUser), 0} {
+		for range 2 {
+			c.cycles(s, 1)
+			c.now = c.now.Add(time.Minute)
+		}
+		if job, _ := s.LongestIdleWait(); job != want {
+			t.Errorf("job %d waits beside idle nodes, want %d", job, want)
+		}
+		c.submit(1) // it takes the idle node
+	}
+}
+
 func (p *policy) WaitsOnFailure() bool { return p.Name() == "waits@1.0.0" }
 
 func TestPolicyThatWaitsOnFailureStartsNothing(t *testing.T) {

@@ -30,6 +30,7 @@ type pipeline struct {
 	validator validate.Validator
 	stranded  strandedJobs
 	idle      idleWaits
+	gatedIdle idleWaits
 	claims    []eligible.Claim           // its reservations, as other policies must respect them
 	shared    map[string]*sharedPipeline // by partition
 
@@ -176,7 +177,7 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, policy Policy, view
 	p.validator.Adjust()
 	if s.config.WatchStranded {
 		p.stranded.update(&p.input.Picture, result.Plan, result.Policy, p.queue.Now)
-		p.idle.update(&p.input.Picture, result.Plan, p.queue.Now)
+		p.idle.update(plannedBesideIdle(&p.input.Picture, result.Plan), p.queue.Now)
 	}
 	if !s.config.SkipReasons {
 		p.validator.SetReasons(result.Policy, p.stranded.rows)

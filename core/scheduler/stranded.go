@@ -64,7 +64,13 @@ func (s *Scheduler) publishStrandings() {
 			p.stranded = strandedJobs{checked: p.stranded.checked}
 			p.idle = idleWaits{checked: p.idle.checked}
 		}
+		if len(p.gates.Deferred) == 0 || !s.config.WatchStranded {
+			p.gatedIdle = idleWaits{}
+		} else {
+			p.gatedIdle.update(p.gatedBesideIdle, p.queue.Now)
+		}
 		longest.keepLonger(p.idle.longest)
+		longest.keepLonger(p.gatedIdle.longest)
 		if p.stranded.Jobs > 0 {
 			all = append(all, p.stranded.Stranding)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -33,13 +34,20 @@ type Cycle struct {
 // In a queue longer than the window, deferred jobs are parked outside it, so that they hide no others. The gates see
 // them again in turns, and a job that passes returns to the window in the next cycle.
 type Stage struct {
-	Restricts bool // the last Select deferred a job or excluded a node
+	Restricts bool       // the last Select deferred a job or excluded a node
+	Deferred  []Deferral // by the last Select
 
 	memories map[memoryKey]*memory
 	parked   map[core.JobID]*parkedJob
 	turn     uint64
 	rotated  time.Time         // when the parked jobs last took turns
 	sets     map[setKey]uint32 // valid for one Select
+}
+
+// Deferral is a deferred job, with the nodes that it could use without that gate.
+type Deferral struct {
+	Job core.JobID
+	match.Shape
 }
 
 type memoryKey struct {
@@ -63,7 +71,7 @@ type setKey struct {
 func (s *Stage) Select(
 	ctx context.Context, c Cycle, q *eligible.Queue, w *window.Window, options window.Options,
 ) (changes []core.StateChange, _ error) {
-	s.turn, s.sets, s.Restricts = s.turn+1, map[setKey]uint32{}, false
+	s.turn, s.sets, s.Restricts, s.Deferred = s.turn+1, map[setKey]uint32{}, false, s.Deferred[:0]
 	long := len(q.Entries) > options.Size
 	again := s.park(q, long, options.Size)
 	w.Select(q, options)
@@ -168,15 +176,16 @@ func (s *Stage) apply(m *memory, q *eligible.Queue, jobs []*eligible.Candidate, 
 		}
 		s.Restricts = true
 		q.WakeAt(m.since.Add(verdictLife))
+		before := Deferral{c.ID, c.Shape}
 		if v.deferred != "" {
 			if c.Count = min(c.Count, v.allow); c.Count == 0 {
-				deferred[c.ID] = v.deferred
+				deferred[c.ID], s.Deferred = v.deferred, append(s.Deferred, before)
 				return true
 			}
 		}
 		for _, e := range v.exclusions {
 			if !s.exclude(q, c, e) {
-				deferred[c.ID] = e.reason
+				deferred[c.ID], s.Deferred = e.reason, append(s.Deferred, before)
 				return true
 			}
 		}
