@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/tetratelabs/wazero"
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/plugin/meter"
 )
@@ -58,6 +60,22 @@ func (c codeCache) store(ctx context.Context, metered []byte) (*engine, error) {
 		_ = os.Rename(dir, c.dir) // after a failure, the next load compiles again
 	}
 	return e, err
+}
+
+// lock waits while another process compiles the same module, and returns the function that ends this one's turn. It only
+// saves work, so it gives up on an error or after 20 seconds.
+func (c codeCache) lock(ctx context.Context) (unlock func()) {
+	file, err := os.Create(filepath.Join(filepath.Dir(c.dir), strings.Replace(buildPattern, "*", filepath.Base(c.dir), 1)))
+	if err != nil {
+		return func() {}
+	}
+	for range 1000 {
+		if ctx.Err() != nil || unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) != unix.EWOULDBLOCK {
+			break
+		}
+		_, _ = unix.Poll(nil, 20) // 20 ms of real time, also under a test's virtual clock
+	}
+	return func() { _, _ = os.Remove(file.Name()), file.Close() }
 }
 
 // removeAbandonedBuilds deletes the temporary directories of processes that were killed while compiling.

@@ -148,3 +148,21 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+func TestOneProcessAtATimeCompilesAModule(t *testing.T) {
+	root := t.TempDir()
+	unlock := openCodeCache(root, "a").lock(t.Context())
+	openCodeCache(root, "b").lock(t.Context())()
+	second := make(chan func())
+	go func() { second <- openCodeCache(root, "a").lock(t.Context()) }()
+	select {
+	case <-second:
+		t.Fatal("two hold the lock")
+	case <-time.After(100 * time.Millisecond):
+	}
+	unlock()
+	(<-second)()
+	if left, _ := os.ReadDir(root); len(left) > 0 {
+		t.Errorf("the cache has %v", left)
+	}
+}

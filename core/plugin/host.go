@@ -181,6 +181,9 @@ func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, e
 	defer h.compile.Unlock()
 	cache := openCodeCache(h.cacheDir, sha)
 	if h.cacheDir != "" {
+		if len(cache.files()) == 0 && ctx.Err() == nil {
+			defer cache.lock(ctx)()
+		}
 		if e, err := cache.load(ctx); err == nil {
 			return e, nil
 		}
