@@ -11,6 +11,7 @@ RACE      ?=
 TESTFLAGS ?=
 BENCHTIME ?= 1s
 FUZZTIME ?= 1m
+RUN_BUF   ?= go run github.com/bufbuild/buf/cmd/buf@$(BUF)
 
 # The timeout of one package.
 TESTLIMIT = 30m
@@ -94,7 +95,7 @@ deb: build ## build a Debian package, bin/rowel_VERSION_ARCH.deb
 test-install: ## test `go install` and the Debian package
 	go mod download
 	go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) --version >/dev/null
-	go test -tags install -count=1 -timeout 20m $(TESTFLAGS) ./test/install
+	go $(GOTEST) $(TAGS),install ./test/install
 
 # The controller compiles the one plugin that the demo runs.
 demo: ## run examples/hello.sh as a job on a temporary single-process cluster
@@ -187,7 +188,8 @@ lint: ## run gofumpt, go vet and staticcheck
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
 .PHONY: compat
 compat: plugins ## check compatibility with every release; needs the git history
-	CI=true go test -tags compat -count=1 -parallel 4 -timeout $(TESTLIMIT) $(TESTFLAGS) ./test/compat -buf $(BUF)
+	CI=true go $(GOTEST) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)'
+	CI=true go $(GOTEST) $(TAGS),compat -run '^TestRollingUpgrade' ./test
 
 # The database comes as a Go module too, so that whoever can build Rowel can ask it. Much of what it knows is about Go itself: what
 # is shipped is built with the Go that go.mod names, whichever is installed.
@@ -226,7 +228,7 @@ soak: build ## load three controllers with 10,000 nodes and a million jobs for o
 	go run ./test/soak $(SOAKFLAGS)
 
 proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
-	go run github.com/bufbuild/buf/cmd/buf@$(BUF) generate
+	$(RUN_BUF) generate
 	go run mvdan.cc/gofumpt@$(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
 	go generate ./core/internal/jobgen
 	cd kubernetes && go run sigs.k8s.io/controller-tools/cmd/controller-gen@$(CONTROLLER) object \

@@ -1,3 +1,5 @@
+//go:build compat
+
 package test
 
 import (
@@ -12,9 +14,9 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// TestStepsWorkThroughoutAnUpgrade runs the released srun and the new one, inside and outside jobs, while first the
+// TestRollingUpgradeKeepsSteps runs the released srun and the new one, inside and outside jobs, while first the
 // controller and then each agent is upgraded. One job runs through all of it.
-func TestStepsWorkThroughoutAnUpgrade(t *testing.T) {
+func TestRollingUpgradeKeepsSteps(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
 	testenv.EachRelease(t, testStepsDuringUpgrade)
