@@ -62,13 +62,14 @@ func TestDrainLimitKeepsNodesInServiceAndWarns(t *testing.T) {
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 1)
 	c.addAgent("n2", 1)
+	c.addAgent("n3", 1) // the default limit is at least two nodes
 	check := c.install(t, testguest.File(t, "test/testdata/blocklist"))
-	c.putFeed("blocked", "n1\nn2\n")
+	c.putFeed("blocked", "every node")
 	c.rowel("plugin", "activate", check.String(), "--on", "leader", "--interval", "1s", "--fail-after", "1")
 	eventually(t, hangTimeout, "status warns", func() bool {
 		stdout, stderr, _ := cli(t, c, "", "status")
 		return waitFor(t.Context(), 300*time.Millisecond) &&
-			strings.Contains(stdout+stderr, "nodes drained by plugins: 1, limit: 1, unhealthy but in service: 1")
+			strings.Contains(stdout+stderr, "nodes drained by plugins: 2, limit: 2, unhealthy but in service: 1")
 	})
 	if withheld := c.replicas[0].metric(t, `rowel_plugin_drains{of="withheld"}`); withheld != 1 {
 		t.Errorf("the metric counts %v nodes, want 1", withheld)
