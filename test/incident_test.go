@@ -370,13 +370,13 @@ func TestServerOfAnotherClusterIsKeptOut(t *testing.T) {
 	a.process, b.process = nil, nil // they get other configurations
 	w.configure(2, trios[0]...)
 	w.configure(5, trios[1]...)
-	w.start(2)
+	w.start(2) // alone at first, because a leader stops dialing the old address once its own member reports the new one
+	eventually(t, hangTimeout, a.name+" refuses the leader of the cluster in whose place it is", func() bool {
+		return strings.Contains(a.log.String(), "cluster_id="+held[0].cluster)
+	})
 	w.start(5)
 	for n, trio := range trios {
-		stranger, mine := w.replicas[trio[2]], trios[1-n][2]
-		eventually(t, hangTimeout, stranger.name+" refuses the leader of the cluster in whose place it is", func() bool {
-			return strings.Contains(stranger.log.String(), "cluster_id="+held[n].cluster)
-		})
+		mine := trios[1-n][2]
 		w.checkMembers(&held[n], trio[0], trio[1], mine)
 		w.awaitVoters(trio[0], trio[0], trio[1], mine) // its own cluster finds it where it is now
 	}
