@@ -48,6 +48,9 @@ func TestScontrolChanges(t *testing.T) {
 	if got := f.resumed.GetNames(); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("resumed %v", got)
 	}
+	if got = f.scontrol(t, "update NodeName=n1 NodeAddr=10.0.0.9 NodeHostname=n1"); got.code != 0 || !strings.Contains(got.stderr, "not stored") {
+		t.Errorf("a ResumeProgram's update of the address: %+v", got)
+	}
 	f.scontrol(t, "delete NodeName=n1").fails(t, 1, "node n1 has jobs")
 	for request, want := range map[string]string{
 		"notify 7": "notify is not supported", "show colour": "invalid entity", "write x 7": "write batch_script JOB",

@@ -158,10 +158,17 @@ func updateByName(s *session, name string, list []assignment) error {
 // updateNodes drains or resumes nodes. A health check command changes its own node through the agent.
 func updateNodes(s *session, names string, list []assignment) error {
 	state, _ := take(&list, "state")
-	reason, _ := take(&list, "reason")
+	reason, hasReason := take(&list, "reason")
+	_, addressed := take(&list, "nodeaddr", "nodehostname")
 	if len(list) > 0 {
 		return usagef("Update of this parameter is not supported: %.80q: set it in the agent's configuration, or %s",
 			list[0].key, editSpecification)
+	}
+	if addressed { // a cloud's ResumeProgram sets them, and must not fail
+		command.WarnAll(s.App.ErrWriter, []string{"NodeAddr and NodeHostname are not stored: a node's address is learned when its agent connects"})
+		if state == "" && !hasReason {
+			return nil
+		}
 	}
 	own, err := slurmcli.OwnNode(cmp.Or(names, "-"))
 	if err != nil {
