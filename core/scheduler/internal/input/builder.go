@@ -24,6 +24,7 @@ type Builder struct {
 
 	strings dictionary
 	gres    gresTable
+	placed  placedRows
 	levels  levelTable
 	limits  limitTable
 
@@ -118,6 +119,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 	c.Memory, c.End, c.Priority = c.Memory[:0], c.End[:0], c.Priority[:0]
 	c.Demand, c.Level, c.Ending = c.Demand[:0], c.Level[:0], c.Ending[:0]
 	b.timeLimits = 0
+	b.placed.begin(&q.Nodes)
 	for job := range q.Source.Allocated() {
 		b.timeLimits = mix(b.timeLimits, uint64(job.Spec.TimeLimit))
 		current, until := q.Limits.RunningLevel(job)
@@ -135,9 +137,8 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 		if job.State == core.JobCompleting {
 			end, ending = soon, 1
 		}
-		for i := range job.Placements {
-			row, known := q.Nodes.Rows[job.Placements[i].Node]
-			if !known {
+		for i, row := range b.placed.of(job) {
+			if row == unknownNode {
 				continue
 			}
 			held := q.Nodes.Held(job, job.Placements[i])
