@@ -99,7 +99,7 @@ test-install: ## test `go install` and the Debian package
 
 # The controller compiles the one plugin that the demo runs.
 demo: ## run examples/hello.sh as a job on a temporary single-process cluster
-	@echo "Compiling a controller and an agent. The first time, this takes about two minutes on two cores."
+	@echo "Compiling a controller and an agent. The first time, this takes about a minute on two cores."
 	@GOGC=off GOMEMLIMIT=1GiB go build -trimpath $(TAGS) '-gcflags=all=$(QUICK)' -ldflags=-s -o bin/demo/rowel ./cmd/rowel/internal/demo
 	bin/demo/rowel dev --port 0 --wasm -- examples/hello.sh
 
