@@ -58,7 +58,9 @@ func (t *tally) suffices() bool {
 }
 
 // divide is splitter.divide for the current offers.
-func (t *tally) divide(at int64, free func(n uint32) room) division { return t.x.divide(t.offers(free), at) }
+func (t *tally) divide(at int64, free func(n uint32) room) division {
+	return t.x.divide(t.offers(free), at)
+}
 
 func (t *tally) offers(free func(n uint32) room) []offer {
 	offers := make([]offer, 0, t.nodes)
